@@ -1,7 +1,7 @@
 /** Runs simulated fleets. All invariants hold, a seed always goes the same way, and planted bugs are found. */
 import { expect } from 'vitest';
 import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
-import { CALM, plantedBugs, runPlanted } from './planted-bugs.ts';
+import { CALM, CLONED, plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
 testNewSeeds('fleet', 3, runSeed, async ([outcome], first) => expect((await runSeed(first)).hash).toBe(outcome?.hash));
@@ -11,6 +11,13 @@ testEvent(
   6,
   (seed) => runSeed(seed, { ...CALM, callRate: 20, cutRate: 3, brokerRate: 1.5, faultMsMax: 1_500, delayMsMax: 80 }),
   'exempt.jobNotSent.dying',
+);
+
+testEvent(
+  'other clusters refuse the commands of a clone',
+  3,
+  (seed) => runSeed(seed, CLONED),
+  ({ story }) => story.some((line) => line.includes('clone: commands for another cluster wait: the sender is a clone')),
 );
 
 testPlantedBugs(plantedBugs, runPlanted);

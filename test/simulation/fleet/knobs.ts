@@ -11,7 +11,7 @@ const MISTAKES = [
   'repeatedCommand',
   'clone',
 ] as const;
-export type Mistake = (typeof MISTAKES)[number] | 'replacedBroker' | 'forgottenStandby' | 'lostBeforePromotion';
+export type Mistake = (typeof MISTAKES)[number] | 'emptiedClone' | 'replacedBroker' | 'forgottenStandby' | 'lostBeforePromotion';
 
 const OUTAGES = ['killed', 'cutOff', 'cutFromClusters'] as const;
 

@@ -1,7 +1,12 @@
 /** What an operator does on a bad day. A seed draws some of it, and each mistake that was made is counted as `mistake.NAME`. */
+import { CancelProcessInstanceRequest } from '@millrace/proto/gateway';
+import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import { cancelProcessInstance } from '../../../broker/src/shell/gateway/service/commands/cancel-process-instance.ts';
+import { submitCommand } from '../../../broker/src/shell/gateway/service/submit.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import type { Faults } from './faults.ts';
 import type { Mistake } from './knobs.ts';
+import { rootsOf } from './mover.ts';
 import type { Operator } from './operator.ts';
 import type { SimCluster, SimFleet } from './sim-fleet.ts';
 import type { SimProcess } from './sim-process.ts';
@@ -40,6 +45,7 @@ export class Mistakes {
       wrongClock: () => this.#setClock(),
       otherTimeZone: () => this.#addStranger(),
       clone: () => this.#startClone(),
+      emptiedClone: () => this.#startClone((clone) => this.#cancelAll(clone)),
     };
     this.open++;
     await this.#fleet.pause(this.#random.integer(BEGIN_MS_MAX));
@@ -103,7 +109,7 @@ export class Mistakes {
   }
 
   /** The disk of a broker that runs is copied, and started on another machine with the same flags. */
-  async #startClone(): Promise<boolean> {
+  async #startClone(use?: (clone: SimProcess) => Promise<boolean>): Promise<boolean> {
     const cluster = this.#anySingle();
     if (cluster === undefined) return false;
     const clone = this.#fleet.newBroker(cluster, 'clone');
@@ -111,9 +117,21 @@ export class Mistakes {
     await this.#fleet.pause(this.#random.integer(STEP_MS_MAX));
     this.#fleet.tell('operator', `starts a clone of cluster ${cluster.id}`);
     clone.start();
+    const isUsed = use === undefined || (await use(clone));
     await this.#fleet.pause(BEGIN_MS_MAX + this.#random.integer(BEGIN_MS_MAX));
     clone.kill();
-    return true;
+    return isUsed;
+  }
+
+  /** If other clusters believed the clone, this would close the subscriptions of the original's instances. */
+  async #cancelAll(clone: SimProcess): Promise<boolean> {
+    while (!clone.isReady || clone.leaders.length === 0) await this.#fleet.pause(LOOK_MS);
+    const { gateway } = clone;
+    if (gateway === undefined) return false;
+    this.#fleet.tell('operator', 'cancels the instances of the clone');
+    const cancel = (processInstanceKey: bigint) =>
+      submitCommand(cancelProcessInstance, CancelProcessInstanceRequest.fromPartial({ processInstanceKey }), gateway);
+    return (await Promise.all(rootsOf({ brokers: [clone] }).map(cancel))).some((result) => !isProblem(result));
   }
 
   #anySingle(): SimCluster | undefined {

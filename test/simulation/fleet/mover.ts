@@ -60,7 +60,7 @@ export class Mover {
   }
 }
 
-function rootsOf({ brokers }: SimCluster): readonly bigint[] {
+export function rootsOf({ brokers }: Pick<SimCluster, 'brokers'>): readonly bigint[] {
   return brokers
     .flatMap(({ leaders }) => leaders)
     .flatMap((leader) =>

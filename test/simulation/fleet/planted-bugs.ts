@@ -44,6 +44,9 @@ function refuted(name: keyof typeof refutedDesigns, seed: number, breaks: RegExp
 /** Only instances of `roam`, which move often and slowly. */
 export const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
 
+/** An operator cancels the instances of a clone, while those of the original wait for messages. */
+export const CLONED: Partial<Knobs> = { ...CALM, mistakes: ['emptiedClone'], moveRate: 3, callRate: 20 };
+
 function shortcut(name: keyof typeof moveShortcuts, seed: number, breaks: RegExp): PlantedFleetBug {
   return { name, seed, breaks, knobs: MOVING, member: moveShortcuts[name] };
 }
@@ -99,6 +102,7 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   reported('the target of a released move returns with its copies', 7, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
   reported('a cluster with another time zone is added', 1, /^two time zones/, { mistakes: ['otherTimeZone'] }),
   reported('a message overtakes its subscription', 1, /^message lost/, { delayMsMax: 80 }),
+  reported('a cluster believes the clone of another', 3, /^message lost/, CLONED),
 ];
 
 export function runPlanted({ member, knobs }: PlantedFleetBug, seed: number): Promise<Outcome> {

@@ -4,6 +4,7 @@ import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
 import { Moves } from '../../../broker/src/core/engine/state/moves.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { OwnCluster } from '../../../broker/src/shell/gateway/link/own-cluster.ts';
+import { SenderCheck } from '../../../broker/src/shell/gateway/link/sender-check.ts';
 import { StartHold } from '../../../broker/src/shell/gateway/link/start-hold.ts';
 import { SubscriptionWait } from '../../../broker/src/shell/partition/replica/leader/subscription-wait.ts';
 import type { PlantedMember } from '../planted-member.ts';
@@ -31,4 +32,5 @@ export const reportedFaults = {
   'the target of a released move returns with its copies': [Moves.prototype, 'verdicts', { value: () => [] }],
   'a cluster with another time zone is added': [OwnCluster.prototype, 'inspect', { value: hideSettings }],
   'a message overtakes its subscription': [SubscriptionWait.prototype, 'processed', { value: () => [] }],
+  'a cluster believes the clone of another': [SenderCheck.prototype, 'refuse', { value: () => Promise.resolve(undefined) }],
 } as const satisfies Readonly<Record<string, PlantedMember>>;

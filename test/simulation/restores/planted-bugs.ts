@@ -91,6 +91,7 @@ export const plantedBugs: readonly PlantedRestoreBug[] = [
   { name: 'no pause', breaks: /^not paused/, knobs: PLAIN, member: [Timeline.prototype, 'isPaused', { get: () => false }] },
   {
     name: 'follow-up commands behind the cut are dropped',
+    seed: 2,
     breaks: /^never ends: wide/,
     knobs: { ...PLAIN, wideShare: 1 },
     member: [RestoredState.prototype, 'replay', { value: dropFollowUps }],
@@ -104,6 +105,7 @@ export const plantedBugs: readonly PlantedRestoreBug[] = [
   { name: 'a rehearsal is the newest', breaks: /^wrong timeline/, knobs: { ...PLAIN, mistakes: ['rehearsal'] }, member: writtenLast },
   {
     name: 'a resume ignores brokers that still write',
+    seed: 3,
     breaks: /^two clusters/,
     knobs: { ...PLAIN, mistakes: ['formerClusterEarly'] },
     member: method(Archiver.prototype, 'takeOver', (sound) => sound().then(() => undefined)),
