@@ -8,7 +8,7 @@ import { quietFigures } from './bench-figures.mjs';
 import { buildCommit, commitId, programIn } from './built-commit.mjs';
 
 /** The engines that test/bench/peer.ts starts, and the benchmark whose work they can do. */
-const peers = { bullmq: 'end-to-end', operaton: 'one-task', temporal: 'one-task' };
+const peers = { bullmq: 'end-to-end', dbos: 'end-to-end', operaton: 'one-task', temporal: 'one-task' };
 
 /** Returns what runs in turn with a benchmark: its command and its environment. */
 async function opponentOf(name, against, commandOf) {

@@ -1,10 +1,10 @@
 /**
  * Benchmark of another engine: `npm run bench peer -- --engine temporal`. Temporal and Operaton do the work of the benchmark
- * `one-task`, BullMQ that of `end-to-end`. The processor time is that of the engine and its database. These benchmarks run it
- * in turn with our broker, for example `npm run bench one-task -- --against temporal`.
+ * `one-task`, BullMQ and DBOS that of `end-to-end`. The processor time is that of the engine and its database. These benchmarks run
+ * it in turn with our broker, for example `npm run bench one-task -- --against temporal`.
  *
- * Flags: `--engine temporal|operaton|bullmq`, `--in-flight 64,128`, `--seconds 8`, `--warm-up 30`; for BullMQ the defaults are
- * those of `end-to-end`. Flags of our broker are ignored.
+ * Flags: `--engine temporal|operaton|bullmq|dbos`, `--in-flight 64,128`, `--seconds 8`, `--warm-up 30`; for BullMQ and DBOS the defaults
+ * are those of `end-to-end`. Flags of our broker are ignored.
  */
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { END_TO_END_DEFAULTS } from './end-to-end/shapes.ts';
 import { ClosedLoop } from './load/closed-loop.ts';
 import { startBullmq } from './peers/bullmq.ts';
+import { startDbos } from './peers/dbos.ts';
 import { startOperaton } from './peers/operaton.ts';
 import type { StartPeer } from './peers/peer.ts';
 import { startTemporal } from './peers/temporal.ts';
@@ -21,7 +22,15 @@ import { startTemporal } from './peers/temporal.ts';
 /** Time for the last instances to end, in milliseconds. */
 const DRAIN_MS = 1_000;
 const ONE_TASK_DEFAULTS = { 'in-flight': '64,128', 'warm-up': '30', seconds: '8' };
-const peers: Readonly<Record<string, StartPeer>> = { bullmq: startBullmq, operaton: startOperaton, temporal: startTemporal };
+/** `shapes`: those of `end-to-end` that ask for the same work as the engine does. */
+const peers: Readonly<
+  Record<string, { readonly start: StartPeer; readonly shapes: readonly string[]; readonly defaults: typeof ONE_TASK_DEFAULTS }>
+> = {
+  bullmq: { start: startBullmq, shapes: ['job', 'enqueue'], defaults: END_TO_END_DEFAULTS },
+  dbos: { start: startDbos, shapes: ['steps', 'tasks'], defaults: END_TO_END_DEFAULTS },
+  operaton: { start: startOperaton, shapes: ['job'], defaults: ONE_TASK_DEFAULTS },
+  temporal: { start: startTemporal, shapes: ['job'], defaults: ONE_TASK_DEFAULTS },
+};
 
 const text = { type: 'string' } as const;
 const { values: given } = parseArgs({
@@ -29,10 +38,12 @@ const { values: given } = parseArgs({
   options: { engine: text, shape: text, 'in-flight': text, 'warm-up': text, seconds: text },
 });
 const { engine = '', shape = 'job' } = given as Record<string, string>;
-const flags = { ...(engine === 'bullmq' ? END_TO_END_DEFAULTS : ONE_TASK_DEFAULTS), ...given };
-const start = peers[engine];
-if (start === undefined) throw new Error(`Expected an engine of ${Object.keys(peers).join(', ')}, but got '${engine}'`);
-if (shape !== 'job') throw new Error(`Expected the shape job, which is all that ${engine} runs here, but got '${shape}'`);
+const chosen = peers[engine];
+if (chosen === undefined) throw new Error(`Expected an engine of ${Object.keys(peers).join(', ')}, but got '${engine}'`);
+const { start, shapes, defaults } = chosen;
+if (!shape.split(',').every((one) => shapes.includes(one)))
+  throw new Error(`Expected --shape ${shapes.join(' or ')}, which is all that ${engine} runs here, but got '${shape}'`);
+const flags = { ...defaults, ...given };
 
 for (const inFlight of String(flags['in-flight']).split(',').map(Number)) {
   const folder = mkdtempSync(join(tmpdir(), `millrace-bench-${engine}-`));

@@ -2,7 +2,7 @@
  * Benchmark of durable steps: `npm run bench steps [-- flags]`. It prints the processor time of one instance, for the broker and
  * for the program that creates it and works on it. `tasks-5` has five tasks, and `steps-5` one task whose handler has five steps.
  *
- * Flags: `--only tasks-5,steps-5,steps-100,steps-1000`, `--units 50000` (tasks or steps in each round), `--in-flight 256`.
+ * Flags: `--only tasks-5,steps-5,steps-100,steps-1000`, `--units 50000` (tasks or steps in each round, at least), `--in-flight 256`.
  */
 import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
@@ -34,7 +34,8 @@ for (const shape of flags.only.split(',')) {
   if (task === undefined) throw new Error(`Expected tasks-N or steps-N, but got '${shape}'`);
   const count = Number(digits);
   const jobs = task === 'tasks' ? count : 1;
-  const instances = Math.ceil(Number(flags.units) / count);
+  // With fewer in flight, a long handler would share each commit with fewer others.
+  const instances = Math.max(inFlight, Math.ceil(Number(flags.units) / count));
   await broker.deploy(`${shape}.bpmn`, straightProcess(shape, Array(jobs).fill({ task })));
   const round = (): Promise<void> =>
     new Promise((resolve, reject) => {

@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { ClosedLoop } from '../load/closed-loop.ts';
 import { createClient, worker } from '../load/sdk.ts';
 import { OpenInstances } from './open-instances.ts';
-import { orderOf, shapes } from './shapes.ts';
+import { FIRST_STEPS, orderOf, shapes } from './shapes.ts';
 
 /** Wait before a refused creation is repeated, in milliseconds. */
 const REFUSED_MS = 20;
@@ -22,12 +22,21 @@ export async function startApplication(processId: string, addresses: readonly st
   const client = createClient({ addresses, env: {} });
   for (const resource of shape.resources) await client.deploy(resource);
   const open = new OpenInstances(loop);
-  const last = worker({ addresses, max: loop.inFlight }).task<{ id: number }>('work', ({ variables: { id } }) => {
+  const finish = (id: number): Record<string, unknown> => {
     open.finish(id);
     return orderOf(id);
-  });
+  };
+  const declared = worker({ addresses, max: loop.inFlight });
+  const last =
+    processId === 'steps'
+      ? declared.task<{ id: number }>('work', async ({ variables: { id } }, ctx) => {
+          for (const name of FIRST_STEPS) await ctx.step(name, () => ({ ok: true }));
+          return ctx.step('work', () => finish(id));
+        })
+      : declared.task<{ id: number }>('work', ({ variables: { id } }) => finish(id));
+  const isEnqueued = shape.resources.length === 0;
   const all =
-    processId === 'job'
+    processId === 'job' || isEnqueued
       ? last
       : last
           .task('step', () => ({ ok: true }))
@@ -40,7 +49,8 @@ export async function startApplication(processId: string, addresses: readonly st
   const create = async (id: number): Promise<void> => {
     while (!isClosed) {
       try {
-        return void (await client.createInstance({ processId, variables: shape.variablesOf(id) }));
+        const variables = shape.variablesOf(id);
+        return void (await (isEnqueued ? client.enqueue('work', variables) : client.createInstance({ processId, variables })));
       } catch (error) {
         if (!isClosed && (error as { code?: string }).code !== 'RESOURCE_EXHAUSTED') throw error;
         refused++;

@@ -19,7 +19,8 @@ export class OpenInstances {
       (error: unknown) => {
         console.error(`A creation failed: ${String(error)}`);
         if (this.#slots.delete(id)) this.#loop.ended(slot, false);
-        this.#loop.created(slot, false);
+        // Creations that fail at once must not keep timers from running.
+        setImmediate(() => this.#loop.created(slot, false));
       },
     );
   }

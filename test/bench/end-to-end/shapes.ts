@@ -5,7 +5,10 @@ import { straightProcess } from '../load/straight-process.ts';
 /** The defaults of the flags, which are the same for both sides of a pair. */
 export const END_TO_END_DEFAULTS = { 'in-flight': '256', 'warm-up': '10', seconds: '10' };
 
-/** A process whose last job has the type `work`. Its id is the name of the shape. */
+/** The names of the first four of five steps. */
+export const FIRST_STEPS = ['check', 'reserve', 'charge', 'pack'];
+
+/** A process whose last job has the type `work`. Its id is the name of the shape. Without resources, that job is enqueued. */
 export interface Shape {
   readonly resources: readonly { readonly name: string; readonly content: Buffer }[];
   /** `id` is different for each instance. */
@@ -29,6 +32,15 @@ function faultReportOf(id: number): Record<string, unknown> {
 
 export const shapes: Readonly<Record<string, Shape>> = {
   job: { resources: [{ name: 'job.bpmn', content: straightProcess('job', [{ task: 'work' }]) }], variablesOf: orderOf },
+  enqueue: { resources: [], variablesOf: orderOf },
+  tasks: {
+    resources: [
+      { name: 'tasks.bpmn', content: straightProcess('tasks', [...FIRST_STEPS.map(() => ({ task: 'step' })), { task: 'work' }]) },
+    ],
+    variablesOf: orderOf,
+  },
+  // The handler has five durable steps.
+  steps: { resources: [], variablesOf: orderOf },
   // 8 jobs, a script, a loop over three disks, a called process, a timer and a message.
   repair: {
     resources: [
