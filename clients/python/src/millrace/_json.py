@@ -14,6 +14,7 @@ from millrace.errors import MillraceError, invalid_argument
 
 if TYPE_CHECKING:
     from millrace._numbers import ReadNumber
+    from millrace.codec import Codec
 
 _encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 _SIMPLE = frozenset({str, int, bool, type(None)})
@@ -58,6 +59,23 @@ def dump_variables(variables: object) -> str:
         raise invalid_argument(f"Expected variables that are a JSON object, but got {text[:40]}")
     # A lone surrogate has no UTF-8, but JSON can write it as an escape.
     return text if text.isascii() else text.encode(errors="backslashreplace").decode()
+
+
+async def encoded(variables: Any, codec: Codec | None) -> Any:
+    """Return variables as a command sends them. Call it once: each call seals and stores anew."""
+    if codec is None or variables is None:
+        return variables
+    return await codec._open().encode(variables)
+
+
+async def decoded(text: str, read_number: ReadNumber, codec: Codec | None) -> dict[str, Any]:
+    """Read the variables of an answer, and open those that a codec has written."""
+    variables = load_variables(text, read_number)
+    try:
+        return variables if codec is None else await codec._open(read_number).decode(variables)
+    except MillraceError as error:
+        error.retryable = False  # The command has taken effect, so it must not be repeated blindly.
+        raise
 
 
 def _dump(value: object) -> str:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._connection import Connection, Method
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
-from millrace._json import dump_variables, load_variables
+from millrace._json import decoded, dump_variables, encoded, load_variables
 from millrace._names import names
 from millrace._program import reader_for
 from millrace._suspensions import SuspensionCommands
@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
     from millrace._oauth import OAuth
     from millrace._values import Record
+    from millrace.codec import Codec
 
 Variables = dict[str, Any]
 """Variables of a process, by name."""
@@ -121,6 +122,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         deadline: Duration | None = None,
         interceptors: Sequence[grpc.aio.ClientInterceptor] = (),
         exact_numbers: bool | None = None,
+        codec: Codec | None = None,
     ) -> None:
         """Create a client. What is not given comes from the environment, then from the defaults.
 
@@ -136,6 +138,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
                 `float`. True: as a subclass whose text has all digits, so that
                 `Decimal(str(number))` is exact. Default: True if the program's own modules name
                 `Decimal` or `Fraction`. Either is sent with all its digits if it is unchanged.
+            codec: seals variables and stores large ones; see `millrace.codec`.
 
         """
         settings = read_settings(
@@ -147,13 +150,14 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             deadline=None if deadline is None else seconds(deadline),
         )
         self._connection = Connection(settings, interceptors)
+        self._codec = codec
         self._exact_numbers = exact_numbers
         self._read_number = reader_for(exact_numbers)
 
     @functools.cached_property
     def schedules(self) -> Schedules:
         """The schedules of the cluster."""
-        return Schedules(self._connection, self._read_number)
+        return Schedules(self._connection, self._read_number, self._codec)
 
     async def __aenter__(self) -> Client:
         return self
@@ -213,7 +217,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         With a `request_id` that you choose, the command is safe to repeat: Millrace answers a
         second one with the first instance.
         """
-        request = self._creation(process_id, variables, version, tenant_id)
+        request = await self._creation(process_id, variables, version, tenant_id)
         if request_id is not None:
             answer = await self._connection.call(
                 _CREATE_ONCE,
@@ -252,7 +256,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         `fetch` names the variables to return; default: all.
         """
         request = pb.CreateProcessInstanceWithResultRequest(
-            request=self._creation(process_id, variables, version, tenant_id),
+            request=await self._creation(process_id, variables, version, tenant_id),
             requestTimeout=milliseconds(timeout),
             fetchVariables=names("fetch", fetch),
         )
@@ -263,7 +267,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             answer.version,
             answer.processDefinitionKey,
             answer.tenantId,
-            load_variables(answer.variables, self._read_number),
+            await decoded(answer.variables, self._read_number, self._codec),
         )
 
     async def cancel_instance(self, key: int) -> None:
@@ -280,7 +284,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         """
         request = pb.SetVariablesRequest(
             elementInstanceKey=element_instance_key,
-            variables=dump_variables(variables),
+            variables=await self._text(variables),
             local=local,
         )
         await self._connection.call(SET_VARIABLES, request, is_idempotent=True)
@@ -305,7 +309,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             correlationKey=correlation_key,
             timeToLive=milliseconds(time_to_live),
             messageId=message_id,
-            variables=dump_variables(variables),
+            variables=await self._text(variables),
             tenantId=self._tenant(tenant_id),
         )
         is_kept = message_id != "" and request.timeToLive > 0
@@ -322,7 +326,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         """Broadcast a signal to everything that waits for it, and return its key."""
         request = pb.BroadcastSignalRequest(
             signalName=name,
-            variables=dump_variables(variables),
+            variables=await self._text(variables),
             tenantId=self._tenant(tenant_id),
         )
         return (await self._connection.call(_SIGNAL, request)).key
@@ -361,7 +365,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
 
     async def complete_job(self, job_key: int, variables: Record | None = None) -> None:
         """Complete a job that a handler has left to another program."""
-        request = pb.CompleteJobRequest(jobKey=job_key, variables=dump_variables(variables))
+        request = pb.CompleteJobRequest(jobKey=job_key, variables=await self._text(variables))
         await self._connection.call(COMPLETE_JOB, request, is_idempotent=True)
 
     async def delete_resource(self, key: int) -> None:
@@ -372,7 +376,10 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
     def _tenant(self, tenant_id: str | None) -> str:
         return self._connection.settings.tenant_id if tenant_id is None else tenant_id
 
-    def _creation(
+    async def _text(self, variables: Record | None) -> str:
+        return dump_variables(await encoded(variables, self._codec))
+
+    async def _creation(
         self,
         process_id: str,
         variables: Record | None,
@@ -382,7 +389,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         return pb.CreateProcessInstanceRequest(
             bpmnProcessId=process_id,
             version=version,
-            variables=dump_variables(variables),
+            variables=await self._text(variables),
             tenantId=self._tenant(tenant_id),
         )
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from millrace._connection import Connection, Method
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
-from millrace._json import dump_variables, load_variables
+from millrace._json import decoded, dump_variables, encoded
 from millrace._time import Duration, backoff_ms, checked_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
 
@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
     from millrace._numbers import ReadNumber
     from millrace._values import Record
+    from millrace.codec import Codec
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -89,6 +90,7 @@ class JobCommands:
 
     _connection: Connection
     _read_number: ReadNumber
+    _codec: Codec | None = None
 
     @overload
     async def enqueue(
@@ -129,7 +131,8 @@ class JobCommands:
         nothing. After an unknown outcome the call is repeated, and starts no second run. Raises
         INVALID_ARGUMENT, or FAILED_PRECONDITION at the limit of types or ids.
         """
-        return await self._enqueue_one(self._request_of(NewJob(job, variables, **options)))
+        new = await self._encoded(NewJob(job, variables, **options))
+        return await self._enqueue_one(self._request_of(new))
 
     async def enqueue_all(self, jobs: Iterable[NewJob]) -> list[JobRun[Any] | MillraceError]:
         """Enqueue any number of jobs. Return a run or an error for each, in their order."""
@@ -137,7 +140,7 @@ class JobCommands:
         valid: dict[int, pb.EnqueueJobRequest] = {}
         for index, job in enumerate(jobs):
             try:
-                valid[index] = self._request_of(job)
+                valid[index] = self._request_of(await self._encoded(job))
             except MillraceError as error:
                 results[index] = error
         unsent: MillraceError | None = None
@@ -180,7 +183,7 @@ class JobCommands:
                 _RESULT, request, is_idempotent=True, wait=request.wait_ms / 1_000, failed=renew
             )
             if answer.state == pb.RESULT_STATE_COMPLETED:
-                return load_variables(answer.result, self._read_number)
+                return await decoded(answer.result, self._read_number, self._codec)
             expected = f"Expected a result of instance {key}"
             if answer.HasField("incident"):
                 raise _incident_error(expected, answer.incident)
@@ -192,6 +195,11 @@ class JobCommands:
                 cure = "ask again, or set a longer timeout"
                 reason = f"{expected} within {limit} s, but it still runs: {cure}"
                 raise MillraceError("DEADLINE_EXCEEDED", reason, retryable=True)
+
+    async def _encoded(self, new: NewJob) -> NewJob:
+        if self._codec is None or not isinstance(new, NewJob):
+            return new
+        return replace(new, variables=await encoded(new.variables, self._codec))
 
     def _request_of(self, new: NewJob) -> pb.EnqueueJobRequest:
         if not isinstance(new, NewJob):

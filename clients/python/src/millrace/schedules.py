@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import uuid
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Literal, get_args
 
 from millrace._connection import Connection, Method
 from millrace._contract.millrace.v1 import schedules_pb2 as pb
-from millrace._json import dump_variables, load_variables
+from millrace._json import decoded, dump_variables, encoded, load_variables
 from millrace._time import Duration, checked_ms, epoch_ms
 from millrace.errors import invalid_argument
 from millrace.jobs import JobDefinition, JobOptions, definition_of, options_to_wire
@@ -17,6 +17,7 @@ from millrace.jobs import JobDefinition, JobOptions, definition_of, options_to_w
 if TYPE_CHECKING:
     from millrace._numbers import ReadNumber
     from millrace._values import Record
+    from millrace.codec import Codec
 
 # The words are in the order of the contract.
 Overlap = Literal["skip", "allow", "queue", "replace"]
@@ -115,7 +116,10 @@ class Schedules:
     except for `set` and `remove`. `tenant_id` is that of the client by default.
     """
 
-    def __init__(self, connection: Connection, read_number: ReadNumber) -> None:
+    def __init__(
+        self, connection: Connection, read_number: ReadNumber, codec: Codec | None = None
+    ) -> None:
+        self._codec = codec
         self._connection = connection
         self._read_number = read_number
 
@@ -167,17 +171,17 @@ class Schedules:
             "cron": cron,
             "time_zone": time_zone,
             "every_ms": checked_ms("every", every or 0),
-            "variables": dump_variables(variables),
+            "variables": dump_variables(await encoded(variables, self._codec)),
             "overlap": _number_of("overlap", Overlap, overlap),
             "missed": _number_of("missed", Missed, missed),
             "jitter_ms": checked_ms("jitter", jitter),
         }
         answer = await self._call("SetSchedule", definition.tenant_id, id=id, settings=settings)
-        return self._read(answer.schedule, changed=answer.changed)
+        return await self._opened(answer.schedule, changed=answer.changed)
 
     async def get(self, id: str, *, tenant_id: str | None = None) -> Schedule:
         """Return a schedule with its next time and its last run."""
-        return self._read((await self._call("GetSchedule", tenant_id, id=id)).schedule)
+        return await self._opened((await self._call("GetSchedule", tenant_id, id=id)).schedule)
 
     async def list(
         self, *, failing: bool = False, limit: int | None = None, tenant_id: str | None = None
@@ -246,6 +250,12 @@ class Schedules:
         method = Method(pb, "Schedules", name, request, answer)
         message = request(tenant_id=tenant, **members)
         return await self._connection.call(method, message, is_idempotent=True)
+
+    async def _opened(self, wire: pb.Schedule, *, changed: bool = False) -> Schedule:
+        schedule, text = self._read(wire, changed=changed), wire.settings.variables
+        if self._codec is None or not text:
+            return schedule
+        return replace(schedule, variables=await decoded(text, self._read_number, self._codec))
 
     def _read(self, wire: pb.Schedule, *, changed: bool = False) -> Schedule:
         given, options = wire.settings, wire.settings.job_options

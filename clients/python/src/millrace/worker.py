@@ -39,6 +39,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from millrace._numbers import ReadNumber
+    from millrace.codec import Codec
     from millrace.job import Job
     from millrace.settings import Settings
 
@@ -119,6 +120,7 @@ class Worker:
         max_lost_leases: int = 5,
         exact_numbers: bool | None = None,
         send_logs: bool = True,
+        codec: Codec | None = None,
     ) -> None:
         """Declare a worker. It connects when it starts.
 
@@ -139,6 +141,7 @@ class Worker:
                 it kills its worker, gets an incident. 0: never.
             exact_numbers: as in `Client`. Default: that of the client.
             send_logs: whether the lines of `job.log` go to the broker.
+            codec: as in `Client`. Default: that of the client.
 
         """
         if max_jobs < 1:
@@ -160,6 +163,7 @@ class Worker:
         self._lost_leases_max = max_lost_leases
         self._exact_numbers = exact_numbers
         self._send_logs = send_logs
+        self._codec = codec or (client._codec if isinstance(client, Client) else None)
         self._interceptors: list[Interceptor] = []
         self._tasks: dict[str, _Task] = {}
         self._started: _RunningWorker | None = None
@@ -432,6 +436,9 @@ def _job_type(
     handler = attempts(task.handler, None if task.timeout is None else seconds(task.timeout))
     for interceptor in reversed([*worker._interceptors, *task.interceptors]):
         handler = functools.partial(intercept, interceptor, handler)
+    fetch = task.fetch
+    if worker._codec is not None:
+        handler, fetch = worker._codec._around(handler, fetch)
     backoff = task.backoff
     of_client = (settings.tenant_id,) if settings.tenant_id else ()
     tenant_ids = worker._tenant_ids or settings.worker_tenant_ids or of_client
@@ -449,7 +456,7 @@ def _job_type(
         else backoff
         if callable(backoff)
         else lambda _: backoff,
-        fetch=task.fetch,
+        fetch=fetch,
         tenant_ids=tenant_ids,
         lost_leases_max=worker._lost_leases_max
         if task.lost_leases_max is None

@@ -14,6 +14,8 @@ from millrace.errors import BpmnError, RetryableError, StepFailedError
 from millrace.jobs import JobDefinition, JobOptions, definition_of, options_to_wire
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from millrace._numbers import ReadNumber
 
 EntryId = tuple[int, str, int]
@@ -94,12 +96,12 @@ def value_text(value: object) -> str:
     return "" if value is None else dump_variables({"result": value})[len('{"result":') : -1]
 
 
-def failed_step(error: BaseException) -> pb.StepEntry:
+def failed_step(error: BaseException, pack: Callable[[Any], Any]) -> pb.StepEntry:
     """Return a failure as a handler in any language sees it."""
     chosen = deciding(error)
     kind, value = type(chosen).__name__, ""
     if isinstance(chosen, BpmnError):
-        kind, value = "BpmnError", dump_variables(chosen.variables)
+        kind, value = "BpmnError", dump_variables(pack(chosen.variables))
     elif isinstance(chosen, RetryableError) and chosen.retries == 0:
         kind = "NonRetryable"
     code = getattr(chosen, "code", None)
@@ -135,10 +137,12 @@ def value_of(entry: pb.JournalEntry, read_number: ReadNumber) -> Any:
     return load_variables(f'{{"result":{entry.value}}}', read_number)["result"]
 
 
-def error_of(entry: pb.JournalEntry, read_number: ReadNumber) -> Exception:
+def error_of(
+    entry: pb.JournalEntry, read_number: ReadNumber, unpack: Callable[[Any], Any]
+) -> Exception:
     """Return what the handler gets for an entry that has failed."""
     failure = entry.failure
     if failure.type == "BpmnError":
-        variables = value_of(entry, read_number) if entry.value else None
+        variables = unpack(value_of(entry, read_number)) if entry.value else None
         return BpmnError(failure.code, failure.message, variables=variables)
     return StepFailedError(entry.name, failure.type, failure.message, failure.code or None)

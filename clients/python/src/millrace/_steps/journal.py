@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import copy
 import logging
 import math
 from typing import TYPE_CHECKING
@@ -17,17 +18,18 @@ from millrace._json import JOURNAL_HEADER, broker_header
 from millrace._time import Backoff
 from millrace._worker.held import Phase
 from millrace._worker.log import event
-from millrace._worker.outcome import Failed, GivenBack, is_refusal
+from millrace._worker.outcome import Failed, GivenBack, codec_failure, is_refusal, of_error
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
     from millrace._steps.entries import EntryId
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Outcome
     from millrace._worker.runner import Runner
+    from millrace.codec._session import Session
 
 _WRITE = Method(pb, "Journal", "WriteJournal", pb.WriteJournalRequest, pb.WriteJournalResponse)
 
@@ -58,12 +60,13 @@ class Journal:
         self._held = held
         self._merged: ActivatedJob | None = None
         self._parked_with: str | None = None
+        self._unread: Sequence[pb.JournalEntry] = ()
         self.positions: dict[EntryId, int] = {}
         self.settled: list[pb.JournalEntry] = []
         self.park_delay = 0.0
         self.next_due_at = math.inf
         self.writing: asyncio.Task[None] | None = None
-        self.refusal: Failed | None = None
+        self.refusal: Outcome | None = None
         """Why no step can be written."""
         self.outcome: Outcome | None = None
         """What the job gets in place of the outcome of its handler."""
@@ -92,7 +95,17 @@ class Journal:
             self.refusal = Failed(f"Expected a journal in the header {JOURNAL_HEADER}, but {error}")
             return
         self.park_delay = max(self.park_delay, state.park_delay_ms / 1_000)
+        if self._held.codec is not None:
+            # `read` opens those of the first delivery. The next write brings any later ones.
+            self._unread = state.settled
+            return
         for entry in state.settled:
+            self._add(entry)
+
+    async def read(self, codec: Session) -> None:
+        """Open the entries before the handler runs: a wait between two would decide a race."""
+        unread, self._unread = self._unread, ()
+        for entry in await codec.decode_entries(unread):
             self._add(entry)
 
     def write(self, entries: list[pb.NewEntry], *, park: bool) -> None:
@@ -143,11 +156,37 @@ class Journal:
     async def _write(self, request: pb.WriteJournalRequest) -> None:
         if request.park:
             await self._held.flush()  # A parked job takes no checkpoints.
-        await self._repeat(request)
+        if await self._encode(request):
+            await self._repeat(request)
         self.writing = None
         self.on_change()
         if self.is_parked:
             self.stop(GivenBack())
+
+    async def _encode(self, request: pb.WriteJournalRequest) -> bool:
+        """Seal and store the values of a write. Return whether it can be sent."""
+        if (codec := self._held.codec) is not None and request.entries:
+            try:
+                entries = await codec.encode_entries(request.entries)
+            except MillraceError as error:
+                self._fail(error)
+                return False
+            for entry, written in zip(request.entries, entries, strict=True):
+                entry.MergeFrom(written)
+        return True
+
+    async def _decode(self, answer: pb.WriteJournalResponse) -> None:
+        """Move the entries of an answer into the journal, if they need a codec."""
+        if (codec := self._held.codec) is not None:
+            try:
+                for entry in await codec.decode_entries(list(answer.settled)):
+                    self._add(copy.copy(entry))
+            except MillraceError as error:
+                self._fail(error)
+            del answer.settled[:]
+
+    def _fail(self, error: MillraceError) -> None:
+        self.refusal = of_error(codec_failure(error), self._held.wire.retries, self._held.backoff)
 
     async def _repeat(self, request: pb.WriteJournalRequest) -> None:
         held, runner, backoff = self._held, self._held.runner, Backoff()
@@ -168,6 +207,7 @@ class Journal:
                 elif request.lease_token == held.wire.jobLeaseToken:
                     runner.lose(held, "gone")
             else:
+                await self._decode(answer)
                 self._accept(answer, request.lease_token)
                 return
 

@@ -28,7 +28,7 @@ class StepRun:
         self._held = held
         self._journal = held.journal = held.journal or Journal(held)
         self.replay = Replay(held, self._journal, main_task)
-        self.uses = Uses(self.replay, job, held.job_type.read_number)
+        self.uses = Uses(self.replay, job, held.job_type.read_number, held.codec)
 
     async def end(self, error: BaseException | None, limit: float | None, stop: float) -> None:
         """Wind the run down, and raise what takes the place of the handler's result or `error`.

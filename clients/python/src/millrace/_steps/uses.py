@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from millrace._numbers import ReadNumber
     from millrace._steps.callers import Caller
     from millrace._steps.entries import EntryId
+    from millrace.codec._session import Session
     from millrace.job import Job
     from millrace.jobs import JobDefinition
 
@@ -57,7 +58,11 @@ class _MisuseError(Exception):
 class Uses:
     """`awaited` and `blocking` serve any thread. The rest runs in the driver's loop."""
 
-    def __init__(self, driver: Driver, job: Job[Any], read_number: ReadNumber) -> None:
+    def __init__(
+        self, driver: Driver, job: Job[Any], read_number: ReadNumber, codec: Session | None = None
+    ) -> None:
+        self._pack: Callable[[Any], Any] = _same if codec is None else codec.pack
+        self._unpack: Callable[[Any], Any] = _same if codec is None else codec.unpack
         self._driver, self._read_number = driver, read_number
         self._job_id, self._tenant_id = job.id, job.tenant_id
         self._counts: Counter[tuple[str, str]] = Counter()
@@ -145,8 +150,8 @@ class Uses:
             message = f"The worker refused {_label(kind, name)}. {error}"
             await self._driver.refuse(message, drops_steps=is_nested)
         if not entry.HasField("failure"):
-            return entries.value_of(entry, self._read_number)
-        failure = entries.error_of(entry, self._read_number)
+            return self._unpack(entries.value_of(entry, self._read_number))
+        failure = entries.error_of(entry, self._read_number, self._unpack)
         self._failed[failure] = entry_id = (entry.kind, entry.name, entry.occurrence)
         raise failure from self._originals.get(entry_id)
 
@@ -193,7 +198,7 @@ class Uses:
     ) -> pb.JournalEntry:
         tenant = self._tenant_id
         return await self._open(
-            caller, name, lambda: entries.call_of(job, process, variables, tenant)
+            caller, name, lambda: entries.call_of(job, process, self._pack(variables), tenant)
         )
 
     async def _step(
@@ -239,10 +244,10 @@ class Uses:
             value, error = await caller.run(code, step)
             try:
                 if error is None:
-                    ended = pb.StepEntry(value=entries.value_text(value))
+                    ended = pb.StepEntry(value=entries.value_text(self._pack(value)))
                 else:
                     self._originals[entry_id] = error
-                    ended = entries.failed_step(error)
+                    ended = entries.failed_step(error, self._pack)
             except MillraceError as problem:
                 message = f"The worker refused the result of the step {name!r}. {problem.reason}"
                 raise NonRetryableError(message) from problem
@@ -259,6 +264,10 @@ def _checked() -> Iterator[None]:
         yield
     except (MillraceError, TypeError, ValueError) as error:
         raise _MisuseError(getattr(error, "reason", error)) from error
+
+
+def _same(value: object) -> object:
+    return value
 
 
 def _label(kind: str, name: object) -> str:

@@ -74,7 +74,9 @@ class Checkpoints:
             variables, self._waiting, wire = self._waiting, {}, held.wire
             is_fenced = bool(wire.jobLeaseToken) and self._is_offered
             try:
-                await self._send(dump_variables(variables), is_fenced=is_fenced)
+                codec = held.codec
+                written = variables if codec is None else await codec.encode_packed(variables)
+                await self._send(dump_variables(written), is_fenced=is_fenced)
             except MillraceError as error:
                 if not is_fenced or error.code not in {"NOT_FOUND", "UNIMPLEMENTED"}:
                     log_failure(held, error)

@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from millrace._worker.outcome import BackoffPolicy, Outcome
     from millrace._worker.reporter import Reporter
     from millrace._worker.runner import Runner
+    from millrace.codec._session import Session
     from millrace.job import Job, LostReason
 
 
@@ -75,6 +76,7 @@ class HeldJob:
         "attempt",
         "blocking",
         "checkpoints",
+        "codec",
         "current",
         "deadline",
         "has_finished",
@@ -107,6 +109,7 @@ class HeldJob:
         self.task: asyncio.Task[None] | None = None
         self.outcome: Outcome | None = None
         self.checkpoints: Checkpoints | None = None
+        self.codec: Session | None = None
         self.journal: Journal | None = None
         self.reporter: Reporter | None = None
         self.reported = 0.0

@@ -252,6 +252,11 @@ def of_result(result: object) -> Outcome:
         return Failed(error.reason)
 
 
+def codec_failure(error: MillraceError) -> RetryableError:
+    """Return what fails a job whose values the codec cannot read or write."""
+    return RetryableError(str(error), retries=None if error.retryable else 0)
+
+
 def text_of(error: BaseException) -> str:
     """Return what a failed job says: the text of the error, and of its causes if they say more."""
     return "; ".join(dict.fromkeys(map(_with_causes, members(error))))

@@ -201,7 +201,7 @@ class Runner:
     def progress(self, held: HeldJob, variables: object) -> None:
         """Save a checkpoint of a job. Any thread may call this."""
         try:
-            text = dump_variables(variables)
+            text = dump_variables(variables if held.codec is None else held.codec.pack(variables))
         except MillraceError as error:
             checkpoints.log_failure(held, error)
             return

@@ -1,0 +1,49 @@
+"""The codec that a client and a worker take."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from millrace._numbers import read_exactly
+from millrace.codec._jobs import around
+from millrace.codec._options import Encrypt, Offload
+from millrace.codec._pack import pack
+from millrace.codec._reader import Reader
+from millrace.codec._session import Session
+from millrace.codec._writer import Writer
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from millrace._numbers import ReadNumber
+    from millrace._values import Record
+    from millrace.codec._jobs import Handler
+
+
+class Codec:
+    """Pass it as `codec` to `Client` or `Worker`. Without options it only carries `bytes`."""
+
+    def __init__(self, *, offload: Offload | None = None, encrypt: Encrypt | None = None) -> None:
+        if not isinstance(offload, Offload | None) or not isinstance(encrypt, Encrypt | None):
+            raise TypeError("Expected offload=Offload(...) and encrypt=Encrypt(...)")
+        self._offload, self._encrypt = offload, encrypt
+
+    def encode(self, variables: Record) -> dict[str, Any]:
+        """Seal and store variables that go to the broker in another way, such as by REST.
+
+        It blocks while it asks the stores, and raises `CodecError`.
+        """
+        return Writer(self._open()).variables(pack(variables))
+
+    def decode(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        """Open and load variables that have come in another way. It blocks like `encode`."""
+        return Reader(self._open()).variables(dict(variables), "load")
+
+    def _open(self, read_number: ReadNumber = read_exactly) -> Session:
+        return Session(self._offload, self._encrypt, read_number)
+
+    def _around(self, handler: Handler, fetch: tuple[str, ...]) -> tuple[Handler, tuple[str, ...]]:
+        """Return a handler that uses this codec, and the variables to fetch for it."""
+        subject = () if self._encrypt is None else (self._encrypt.subject,)
+        fetched = tuple(dict.fromkeys((*fetch, *subject))) if fetch else ()
+        return around(handler, self._open, fetch), fetched

@@ -1,0 +1,74 @@
+"""Puts a codec around all interceptors: they see plain values, and each outcome is encoded."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Any
+
+from millrace._json import JOURNAL_HEADER
+from millrace._steps.journal import Journal
+from millrace._values import is_record
+from millrace._worker.failures import deciding
+from millrace._worker.outcome import codec_failure, text_of
+from millrace.codec._errors import CodecError
+from millrace.errors import BpmnError, MillraceError, RetryableError
+from millrace.job import Job
+
+if TYPE_CHECKING:
+    from millrace._numbers import ReadNumber
+    from millrace._worker.held import HeldJob
+    from millrace.codec._session import Session
+
+Handler = Callable[[Job[Any]], Awaitable[Any]]
+
+
+def around(
+    handler: Handler, open_session: Callable[[ReadNumber], Session], fetch: tuple[str, ...]
+) -> Handler:
+    """Return the outermost step of a job type. `fetch`: the variables that its task names."""
+
+    async def run(job: Job[Any]) -> Any:
+        held: HeldJob = job._lease  # type: ignore[assignment]
+        held.codec = session = open_session(held.job_type.read_number)
+        try:
+            job.variables = await session.decode(job.variables, is_lazy=not fetch)
+            name = session.subjects.name
+            session.subjects.of_job = job.variables.get(name)
+            if fetch and name not in fetch:
+                job.variables.pop(name, None)
+            if JOURNAL_HEADER in held.wire.customHeaders:
+                held.journal = Journal(held)
+                await held.journal.read(session)
+            result = await handler(job)
+        except BaseException as error:
+            if (encoded := await _encoded(error, session)) is None:
+                raise
+            raise encoded from error
+        try:
+            # The worker refuses any other result.
+            return await session.encode(result) if is_record(result) else result
+        except MillraceError as error:
+            raise codec_failure(error) from error
+
+    return run
+
+
+async def _encoded(error: BaseException, session: Session) -> Exception | None:
+    """Return what takes the place of an error. The handler's own is not changed."""
+    chosen = deciding(error)
+    if isinstance(chosen, CodecError):
+        return codec_failure(chosen)
+    if not isinstance(chosen, BpmnError | RetryableError) or chosen.variables is None:
+        return None
+    variables, note = None, ""
+    try:
+        variables = await session.encode(chosen.variables)
+    except MillraceError as problem:
+        if isinstance(chosen, BpmnError):
+            return codec_failure(problem)
+        note = f". Its variables were left out: {problem.reason}"
+    if isinstance(chosen, BpmnError):
+        return BpmnError(chosen.code, str(chosen), variables=variables)
+    return RetryableError(
+        text_of(error) + note, backoff=chosen.backoff, retries=chosen.retries, variables=variables
+    )

@@ -1,0 +1,71 @@
+"""Opens the envelopes in one set of values. See "Reading" in docs/reference/codec-format.md."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, Literal, NoReturn
+
+from millrace.codec._envelope import Fields, fields_of, is_envelope, unescaped
+from millrace.codec._errors import malformed, of_variable
+from millrace.codec._stored import Stored
+
+if TYPE_CHECKING:
+    from millrace.codec._session import Session
+
+References = Literal["load", "stand-in", "refuse"]
+"""What becomes of an envelope with an object."""
+
+
+class Reader:
+    """It blocks while it asks the stores."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._contents = session.contents()
+
+    def variables(self, variables: dict[str, Any], references: References) -> dict[str, Any]:
+        """Read a set of variables."""
+        read = {}
+        for name, value in variables.items():
+            with of_variable(name):
+                read[unescaped(name)] = self.value(value, name, references)
+        return read
+
+    def value(self, value: Any, name: str, references: References) -> Any:
+        """Read a value. `name`: that of the nearest member."""
+        if isinstance(value, list):
+            return [self.value(item, name, references) for item in value]
+        if not isinstance(value, dict):
+            return value
+        if not is_envelope(value):
+            return {unescaped(n): self.value(part, n, references) for n, part in value.items()}
+        fields = fields_of(value)
+        if "subject" in fields:
+            self._session.subjects.arrived(name, fields["subject"])
+        if "object" not in fields or references == "load":
+            return self.open(fields, name)
+        if references == "refuse":
+            raise malformed("its content has a reference")
+
+        def load() -> Any:
+            # Another reader asks for the key again, which may be deleted by then.
+            with of_variable(name):
+                return Reader(self._session).open(fields, name)
+
+        return Stored(name, fields, load)
+
+    def open(self, fields: Fields, name: str) -> Any:
+        """Return the value of an envelope."""
+        payload = self._contents.read(fields)
+        if fields["type"] == "bytes":
+            return payload
+        read_number = self._session.read_number
+        try:
+            value = json.loads(payload.decode(), parse_float=read_number, parse_constant=_refuse)
+        except (ValueError, ArithmeticError):
+            raise malformed("its content is no JSON") from None  # The cause has the value.
+        return self.value(value, name, "refuse")
+
+
+def _refuse(constant: str) -> NoReturn:
+    raise ValueError(constant)

@@ -1,0 +1,70 @@
+"""Which names are sealed, and for whom. See "The subject" in docs/reference/codec-format.md."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from millrace.codec._envelope import is_subject
+from millrace.codec._errors import CodecError
+
+if TYPE_CHECKING:
+    from millrace.codec._options import Encrypt
+
+_EXACT_FLOAT_MAX = 2**53 - 1
+
+
+class Subjects:
+    """Remembers what one job came with. Any thread may use it."""
+
+    def __init__(self, encrypt: Encrypt | None) -> None:
+        self.name = None if encrypt is None else encrypt.subject
+        """Name of the subject variable."""
+        self.of_job: object = None
+        """Its value in the job."""
+        self._sealed = set(() if encrypt is None else encrypt.variables)
+        self._arrived: dict[tuple[str, str], None] = {}
+
+    def arrived(self, name: str, subject: str) -> None:
+        """Note a sealed value of the job. One without a name is the result of a step."""
+        self._arrived[name, subject] = None
+        if name and name != self.name:
+            self._sealed.add(name)
+
+    def is_sealed(self, name: str) -> bool:
+        """Return whether members of this name are sealed."""
+        return name in self._sealed
+
+    def of(self, name: str, nearest: object) -> str:
+        """Return the subject of a sealed name. `nearest`: the subject variable around it."""
+        arrived = list(self._arrived)
+        subject = (
+            self._text_of(nearest)
+            or _only({subject for one, subject in arrived if one == name})
+            or self._text_of(self.of_job)
+            or _only({subject for _, subject in arrived})
+        )
+        if subject is None:
+            reason = f"Expected a subject whose key seals {name!r}, but there is none"
+            cure = f"Add the variable {self.name!r} to the same variables"
+            raise CodecError("no-subject", f"{reason}. {cure}")
+        return subject
+
+    def of_steps(self) -> str | None:
+        """Return the subject of the results of steps. Of several, any is better than none."""
+        first = next((subject for _, subject in list(self._arrived)), None)
+        return self._text_of(self.of_job) or first
+
+    def _text_of(self, value: object) -> str | None:
+        if value is None:
+            return None
+        if isinstance(value, float) and value.is_integer() and abs(value) <= _EXACT_FLOAT_MAX:
+            value = int(value)
+        text = str(value) if type(value) is int else value
+        if not is_subject(text):
+            expected = "a whole number or a text of 1 to 256 bytes"
+            raise CodecError("no-subject", f"Expected the subject {self.name!r} to be {expected}")
+        return str(text)
+
+
+def _only(subjects: set[str]) -> str | None:
+    return subjects.pop() if len(subjects) == 1 else None

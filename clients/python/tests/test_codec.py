@@ -1,0 +1,198 @@
+"""The codec: the vectors that all SDKs share, its stores, and a job with a real broker."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import io
+import json
+import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any
+
+import pytest
+from conftest import ROOT
+
+from millrace import BpmnError, Client, Job, MillraceError, RetryableError, Worker
+from millrace.codec import (
+    Codec,
+    CodecError,
+    Encrypt,
+    FolderKeys,
+    FolderStore,
+    Offload,
+    S3Store,
+    load,
+    load_sync,
+)
+
+if TYPE_CHECKING:
+    from millrace.testing import TestBroker
+
+VECTORS = json.loads((ROOT / "codec/vectors.json").read_text())
+IBAN = "DE02120300000000202051"
+SCAN = bytes(range(256)) * 8
+
+
+@pytest.fixture
+def codec(tmp_path: Path) -> Codec:
+    keys, objects = tmp_path / "keys", tmp_path / "objects"
+    objects.mkdir()
+    for one in VECTORS["keys"] + VECTORS["deleted"]:
+        (keys / one["folder"]).mkdir(parents=True, exist_ok=True)
+        name = f"{one['id']}.key" if "id" in one else "deleted"
+        (keys / one["folder"] / name).write_bytes(bytes.fromhex(one.get("hex", "")))
+    for name, content in VECTORS["objects"].items():
+        (objects / name).write_bytes(base64.b64decode(content))
+    return Codec(
+        offload=Offload(FolderStore(objects), VECTORS["settings"]["threshold"]),
+        encrypt=Encrypt(FolderKeys(keys), ["iban"], "customerId"),
+    )
+
+
+def value_of(text: str) -> Any:
+    return json.loads(
+        text, object_hook=lambda o: bytes.fromhex(o["$bytes"]) if "$bytes" in o else o
+    )
+
+
+def shape_of(part: dict[str, Any]) -> object:
+    if (fields := part.get("millrace:codec")) is None:
+        return part
+    seal = f" sealed {fields['subject']} {fields['key']}" if "key" in fields else ""
+    return f"<{fields['type']}{seal}{' stored' if 'object' in fields else ''}>"
+
+
+@pytest.mark.parametrize("case", VECTORS["read"], ids=lambda case: case["name"])
+def test_reads(codec: Codec, case: dict[str, str]) -> None:
+    if "failure" not in case:
+        assert codec.decode(json.loads(case["wire"])) == value_of(case["value"])
+        return
+    with pytest.raises(CodecError, match="Variable 'a': ") as caught:
+        codec.decode(json.loads(case["wire"]))
+    assert (caught.value.failure, caught.value.retryable) == (case["failure"], False)
+
+
+@pytest.mark.parametrize("case", VECTORS["write"], ids=lambda case: case["name"])
+async def test_writes(codec: Codec, case: dict[str, str]) -> None:
+    session = codec._open()
+    session.subjects.of_job = (await session.decode(value_of(case.get("job", "{}")))).get(
+        "customerId"
+    )
+    if "failure" in case:
+        with pytest.raises(CodecError) as caught:
+            await session.encode(value_of(case["value"]))
+        assert caught.value.failure == case["failure"]
+        return
+    wire = json.dumps(await session.encode(value_of(case["value"])))
+    assert json.loads(wire, object_hook=shape_of) == json.loads(case["shape"])
+    assert IBAN not in wire
+    assert codec.decode(json.loads(wire)) == value_of(case["value"])
+
+
+async def test_a_reference_is_passed_on_but_never_used(codec: Codec) -> None:
+    wire = codec.encode({"scan": SCAN})
+    scan = (await codec._open().decode(wire, is_lazy=True))["scan"]
+    uses: list[Any] = [bool, len, str, list, lambda one: one == b"", lambda one: one.hex()]
+    for use in uses:
+        with pytest.raises(CodecError, match="was not loaded"):
+            use(scan)
+    assert load_sync(scan) == SCAN
+    assert codec.encode({"scan": scan}) == wire
+    inside = {"customerId": 17, "iban": scan, "large": [scan, "x" * 500]}
+    expected = {"customerId": 17, "iban": SCAN, "large": [SCAN, "x" * 500]}
+    assert codec.decode(codec.encode(inside)) == expected
+
+
+def test_keys_race_rotate_and_end(tmp_path: Path) -> None:
+    keys = FolderKeys(tmp_path, rotate_after=3_600)
+    with ThreadPoolExecutor(8) as pool:
+        (first,) = set(pool.map(keys.current, ["a"] * 8))
+    assert keys.rotate("a").id == "2"
+    os.utime(next(tmp_path.glob("*/2.key")), (0, 0))
+    assert (keys.current("a").id, keys.get("a", "1")) == ("3", first.key)
+    assert (keys.delete("a"), keys.delete("a")) == (3, 0)
+    with pytest.raises(CodecError, match="were deleted"):
+        keys.current("a")
+    with pytest.raises(CodecError, match="Create or mount it"):
+        FolderKeys(tmp_path / "typo").current("a")
+
+
+def test_s3_has_the_objects_below_its_prefix() -> None:
+    bucket: dict[tuple[str, str], bytes] = {}
+    client = SimpleNamespace(
+        exceptions=SimpleNamespace(NoSuchKey=KeyError),
+        put_object=lambda **o: bucket.update({(o["Bucket"], o["Key"]): o["Body"]}),
+        get_object=lambda **o: {"Body": io.BytesIO(bucket[o["Bucket"], o["Key"]])},
+    )
+    codec = Codec(offload=Offload(S3Store(client, "acme", prefix="claims/"), above=0))
+    wire = codec.encode({"a": SCAN})
+    assert bucket == {("acme", "claims/" + wire["a"]["millrace:codec"]["object"]): SCAN}
+    assert codec.decode(wire) == {"a": SCAN}
+    bucket.clear()
+    with pytest.raises(CodecError, match="is missing"):
+        codec.decode(wire)
+
+
+def test_other_programs_do_not_load_it() -> None:
+    program = "import sys, millrace; sys.exit('millrace.codec' in sys.modules)"
+    subprocess.run([sys.executable, "-c", program], check=True)
+
+
+def files_of(*folders: str | Path) -> bytes:
+    files = [file for folder in folders for file in Path(folder).rglob("*") if file.is_file()]
+    return b"".join(file.read_bytes() for file in files)
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_a_job_with_steps(broker: TestBroker, codec: Codec, tmp_path: Path) -> None:
+    client = Client(broker.address, tls=False, codec=codec)
+    worker, ran = Worker(client), []
+
+    def look_up() -> object:
+        ran.append("step")
+        return [IBAN, SCAN]
+
+    def refuse() -> None:
+        raise BpmnError("NO", variables={"why": IBAN})
+
+    @worker.task("inner", fetch=["iban"])
+    def inner(job: Job[Any]) -> dict[str, Any]:
+        return {"names": list(job.variables), "iban": job.variables["iban"]}
+
+    @worker.task("outer", backoff=0)
+    async def outer(job: Job[Any]) -> dict[str, Any]:
+        found = await job.step("look-up", look_up)
+        with pytest.raises(BpmnError) as caught:
+            await job.step("refuse", refuse)
+        called = await job.call("call", "inner", {"customerId": 17, "iban": IBAN})
+        if "saved" not in job.variables:
+            job.progress({"saved": {"iban": IBAN, "mark": b"\xff"}})
+            raise RetryableError("again", variables={"failed": {"iban": IBAN}})
+        seen = [found, caught.value.variables, called, await load(job.variables["scan"])]
+        seen += [job.variables["saved"], job.variables["failed"]]
+        return {"iban": seen, "scan": job.variables["scan"]}
+
+    async with client, worker:
+        variables = {"customerId": 17, "iban": IBAN, "scan": SCAN, "note": "readable-note"}
+        run = await client.enqueue("outer", variables, backoff=(0.001, 0.001))
+        result = asyncio.ensure_future(client.result(run, timeout=60))
+        while not (await asyncio.wait((result,), timeout=0.05))[0]:
+            await broker.advance(0.01)
+        seen = [[IBAN, SCAN], {"why": IBAN}, {"names": ["iban"], "iban": IBAN}, SCAN]
+        seen += [{"iban": IBAN, "mark": b"\xff"}, {"iban": IBAN}]
+        assert (result.result(), ran) == ({"iban": seen, "scan": SCAN}, ["step"])
+
+        schedule = await client.schedules.set("s", job="none", every=86_400, variables=variables)
+        assert schedule.variables == variables
+        await client.publish_message("m", "k", variables, time_to_live=60)
+        sealed = codec.encode({"customerId": 18, "iban": IBAN})
+        FolderKeys(tmp_path / "keys").delete("18")
+        with pytest.raises(MillraceError, match=r"incident.*Variable 'iban'.*were deleted"):
+            await client.result(await broker.client.enqueue("inner", sealed))
+    written = files_of(broker._folder, tmp_path / "objects")
+    assert (b"readable-note" in written, IBAN.encode() in written) == (True, False)
