@@ -6,8 +6,19 @@ import (
 	"time"
 )
 
-// raceKey marks the context of a branch of a race.
+// raceKey finds the branch of a race in a context.
 type raceKey struct{}
+
+// A raceBranch belongs to the mutex of the journal.
+type raceBranch struct {
+	// races counts the inner ones that it waits for.
+	races int
+}
+
+func branchOf(ctx context.Context) *raceBranch {
+	branch, _ := ctx.Value(raceKey{}).(*raceBranch)
+	return branch
+}
 
 // Race runs the branches in goroutines, and returns the index and the error of the first that returns.
 // The context of the others ends, and Race does not wait for them. Unlike a select statement, it has the
@@ -23,27 +34,24 @@ func Race(ctx context.Context, branches ...func(ctx context.Context) error) (win
 	if len(branches) == 0 {
 		return -1, r.refuse(errors.New("expected a race with at least one branch, but it has none"))
 	}
-	added := len(branches)
-	if ctx.Value(raceKey{}) != nil {
-		// They take the place of the branch that waits for them.
-		added--
-	}
-	ctx, cancel := context.WithCancel(context.WithValue(ctx, raceKey{}, true))
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := r.enterRace(ctx, added); err != nil {
+	added, err := r.enterRace(ctx, len(branches))
+	if err != nil {
 		return -1, err
 	}
-	defer r.leaveRace(added)
+	defer r.leaveRace(branchOf(ctx), added)
 	type ending struct {
 		index int
 		err   error
 	}
 	endings := make(chan ending, len(branches))
 	for index, branch := range branches {
+		own := context.WithValue(ctx, raceKey{}, added[index])
 		go func() {
 			err := errors.New("a branch of a race called runtime.Goexit")
 			defer func() { endings <- ending{index, err} }()
-			_, err = guarded(func(ctx context.Context, _ *Job) (any, error) { return nil, branch(ctx) })(ctx, &Job{})
+			_, err = guarded(func(ctx context.Context, _ *Job) (any, error) { return nil, branch(ctx) })(own, &Job{})
 		}()
 	}
 	first := <-endings
@@ -52,26 +60,39 @@ func Race(ctx context.Context, branches ...func(ctx context.Context) error) (win
 	return first.index, first.err
 }
 
-func (r *stepRun) enterRace(ctx context.Context, branches int) error {
+func (r *stepRun) enterRace(ctx context.Context, count int) ([]*raceBranch, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	if r.parked != nil {
 		r.wentOn()
 	}
-	err := r.problem(ctx)
-	if err == nil {
-		r.branches += branches
+	if err := r.problem(ctx); err != nil {
+		return nil, err
 	}
-	return err
+	added := make([]*raceBranch, count)
+	for index := range added {
+		added[index] = new(raceBranch)
+		r.branches[added[index]] = true
+	}
+	if outer := branchOf(ctx); outer != nil {
+		outer.races++
+	}
+	return added, nil
 }
 
-func (r *stepRun) leaveRace(branches int) {
+func (r *stepRun) leaveRace(outer *raceBranch, added []*raceBranch) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	if r.parked != nil {
 		goroutine, _ := caller()
 		r.told[goroutine] = true
 	}
-	r.branches, r.activeAt = r.branches-branches, time.Now()
+	for _, branch := range added {
+		delete(r.branches, branch)
+	}
+	if outer != nil {
+		outer.races--
+	}
+	r.activeAt = time.Now()
 	r.advance()
 }

@@ -62,15 +62,21 @@ func (r *stepRun) live() []*use {
 	})
 }
 
-// isRacing reports whether a branch of a race is at work.
+// isRacing reports whether a branch of a race is at work. One with goroutines may wait in several uses.
 func (r *stepRun) isRacing(live []*use) bool {
-	waiting := 0
+	if len(r.branches) == 0 {
+		return false
+	}
+	waits := map[*raceBranch]bool{}
 	for _, u := range live {
-		if u.isInRace {
-			waiting++
+		waits[branchOf(u.ctx)] = true
+	}
+	for branch := range r.branches {
+		if branch.races == 0 && !waits[branch] {
+			return true
 		}
 	}
-	return waiting < r.branches
+	return false
 }
 
 // position returns that of a use in the journal, or -1.
@@ -102,7 +108,6 @@ func (r *stepRun) handOver() {
 		if u.isInRace && isRacing {
 			continue
 		}
-		isRacing = isRacing || u.isInRace
 		if position := r.position(u.key); position >= 0 {
 			u.result = r.journal.settled[position]
 			if position == len(r.journal.settled)-1 {
@@ -111,8 +116,13 @@ func (r *stepRun) handOver() {
 		} else {
 			r.noteFailure(u, live)
 		}
+		if u.key.kind == waitKind {
+			delete(r.openWaits, u.key.name)
+		}
 		r.drop(u)
 		u.wake <- struct{}{}
+		// A branch that waits in another goroutine cannot end yet, and this one may end without a sign.
+		isRacing = isRacing || (u.isInRace && r.isRacing(r.live()))
 	}
 }
 

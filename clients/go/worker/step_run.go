@@ -61,13 +61,15 @@ type stepRun struct {
 	counts map[entryKey]uint32
 	// pending are the uses that are not handed over, in the order in which they were made.
 	pending []*use
+	// openWaits are the names of the waits that were not handed over. One that is dropped stays open in the broker.
+	openWaits map[string]bool
 	// running has the goroutines that run the code of a step.
 	running map[string]bool
 	// results wait for the next write. failures are handed over, and not written.
 	results  []*millracepb.NewEntry
 	failures []*use
-	// branches counts those of races. hasGoroutines: a use was made in a goroutine of the handler's own.
-	branches      int
+	// branches are those of the races that are under way. hasGoroutines: a use was made in a goroutine of the handler's own.
+	branches      map[*raceBranch]bool
 	hasGoroutines bool
 	// isParking: the write under way may park the job, so all uses wait for its answer.
 	isWriting, isParking bool
@@ -102,7 +104,8 @@ func runOf(ctx context.Context) (*stepRun, error) {
 		a.held.journal.CompareAndSwap(nil, &journal{held: a.held, positions: map[entryKey]int{}})
 		r := &stepRun{
 			journal: a.held.journal.Load(), jobID: (&Job{Key: a.held.wire.Key, id: a.jobID}).ID(),
-			counts: map[entryKey]uint32{}, running: map[string]bool{}, stopped: make(chan struct{}),
+			counts: map[entryKey]uint32{}, openWaits: map[string]bool{}, running: map[string]bool{},
+			branches: map[*raceBranch]bool{}, stopped: make(chan struct{}),
 		}
 		r.ctx, r.cancel = context.WithCancel(a.Context)
 		if !a.steps.CompareAndSwap(nil, r) {
@@ -181,7 +184,7 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 	}
 	all := entryKey{kind: kind, name: name}
 	r.counts[all]++
-	u := &use{key: entryKey{kind, name, r.counts[all]}, ctx: ctx, entry: entry, isInRace: ctx.Value(raceKey{}) != nil, wake: make(chan struct{}, 1)}
+	u := &use{key: entryKey{kind, name, r.counts[all]}, ctx: ctx, entry: entry, isInRace: branchOf(ctx) != nil, wake: make(chan struct{}, 1)}
 	if entry != nil {
 		entry.Occurrence = u.key.occurrence
 	}
@@ -192,6 +195,9 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 	}
 	if err := r.misuse(u); err != nil {
 		return nil, r.end(Permanent(err))
+	}
+	if kind == waitKind {
+		r.openWaits[name] = true
 	}
 	r.pending, r.activeAt = append(r.pending, u), time.Now()
 	r.advance()
@@ -212,6 +218,8 @@ func (r *stepRun) misuse(u *use) error {
 		return fmt.Errorf("expected %s in the handler, but it is inside a step. Move it out of that step", u.key)
 	case slices.ContainsFunc(r.pending, isTwin):
 		return fmt.Errorf("expected %s once at a time, but two are under way. Give each a name of its own", u.key)
+	case u.key.kind == waitKind && r.openWaits[name]:
+		return fmt.Errorf("expected %s to get the next message, but an earlier wait of that name was dropped and would take it. Use Wait.Timeout in place of a race or a deadline", u.key)
 	}
 	return nil
 }

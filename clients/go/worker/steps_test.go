@@ -25,7 +25,7 @@ var stepTests = map[string]func(*rig){
 	"replay": testReplay, "parallel": testParallel, "race": testRace, "race-with-wait": testRaceWithWait, "failed-race": testFailedRace,
 	"caught-parking": testCaughtParking, "parked-early": testParkedEarly, "messages": testMessages, "calls": testCalls,
 	"caught-failure": testCaughtFailure, "uncaught-failure": testUncaughtFailure, "tries": testTries, "lost-answer": testLostAnswer,
-	"no-journal": testNoJournal, "drain": testDrainBetweenSteps,
+	"no-journal": testNoJournal, "drain": testDrainBetweenSteps, "race-with-goroutines": testRaceWithGoroutines,
 }
 
 func (r *rig) publish(name string) error {
@@ -105,6 +105,23 @@ func testRace(r *rig) {
 	r.wake(2, 3*time.Hour)
 	r.expectResult(key, "1")
 	r.equal(r.count("<0>"), 0)
+}
+
+// The two sleeps of one branch must not be taken for a sign that another branch waits.
+func testRaceWithGoroutines(r *rig) {
+	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		winner, err := worker.Race(ctx, sleeping("late", 2*time.Hour), func(ctx context.Context) error {
+			other := make(chan error)
+			go func() { other <- worker.Sleep(ctx, "left", 9*time.Hour) }()
+			return errors.Join(worker.Sleep(ctx, "right", 9*time.Hour), <-other)
+		}, func(ctx context.Context) error {
+			time.Sleep(100 * time.Millisecond)
+			return worker.Sleep(ctx, "soon", time.Hour)
+		})
+		return is(winner), err
+	})
+	r.wake(1, 2*time.Hour)
+	r.expectResult(key, "2")
 }
 
 func testRaceWithWait(r *rig) {

@@ -68,6 +68,8 @@ class Uses:
         self._counts: Counter[tuple[str, str]] = Counter()
         self._in_use: dict[tuple[str, str], int] = {}
         """The uses that are not handed over, with the turns in which they were made."""
+        self._open_waits: set[str] = set()
+        """The waits that were not handed over. One that is cancelled stays open in the broker."""
         self._unstarted: dict[object, tuple[str, Coroutine[Any, Any, Any]]] = {}
         self._originals: dict[EntryId, BaseException] = {}
         self._failed: dict[BaseException, EntryId] = {}
@@ -186,7 +188,15 @@ class Uses:
     async def _wait(
         self, caller: Caller, name: str, key: str, limit: Duration | None, message: str | None
     ) -> pb.JournalEntry:
-        return await self._open(caller, name, lambda: entries.wait_of(message or name, key, limit))
+        if name in self._open_waits:
+            raise _MisuseError(
+                "An earlier wait of that name was cancelled, and would take its message. Use the "
+                "timeout of wait_for in place of a race"
+            )
+        self._open_waits.add(name)
+        entry = await self._open(caller, name, lambda: entries.wait_of(message or name, key, limit))
+        self._open_waits.remove(name)
+        return entry
 
     async def _call(
         self,

@@ -8,8 +8,8 @@ final class Branch {
   /** Null if another thread has made it. */
   final Branch parent;
 
-  /** Comes before the names of its uses. */
-  final String prefix;
+  /** It is a branch of a race, or was made inside one. */
+  final boolean isInRace;
 
   /** It runs code of the handler, outside of a step. */
   boolean isBusy = true;
@@ -17,9 +17,9 @@ final class Branch {
   /** Another branch has decided the outcome. */
   boolean isDropped;
 
-  Branch(Branch parent, String prefix) {
+  Branch(Branch parent, boolean isRace) {
     this.parent = parent;
-    this.prefix = prefix;
+    this.isInRace = isRace || parent != null && parent.isInRace;
   }
 
   static boolean isLive(Branch branch) {

@@ -32,14 +32,13 @@ final class Fork<T> {
   }
 
   List<T> all() throws Exception {
-    run(codes.size(), parent == null ? "" : parent.prefix);
+    run(codes.size(), false);
     return results;
   }
 
-  /** The prefix keeps the counts of other uses the same in a replay, which skips the branches. */
-  T first(String prefix) throws Exception {
+  T first() throws Exception {
     try {
-      run(1, prefix);
+      run(1, true);
       return latest;
     } finally {
       replay.uses.stream()
@@ -49,10 +48,10 @@ final class Fork<T> {
     }
   }
 
-  private void run(int needed, String prefix) throws Exception {
+  private void run(int needed, boolean isRace) throws Exception {
     missing = needed;
     try {
-      start(prefix);
+      start(isRace);
       replay.await(() -> missing == 0);
     } finally {
       decide();
@@ -65,12 +64,12 @@ final class Fork<T> {
     }
   }
 
-  private void start(String prefix) throws InterruptedException {
+  private void start(boolean isRace) throws InterruptedException {
     replay.forking++;
     try {
       while (started.size() < codes.size() && missing > 0) {
         var index = started.size();
-        var branch = new Branch(parent, prefix);
+        var branch = new Branch(parent, isRace);
         started.add(branch);
         replay.branches.add(branch);
         replay.journal.session.threads.execute(() -> work(branch, index));

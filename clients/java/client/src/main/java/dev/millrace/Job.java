@@ -329,12 +329,12 @@ public final class Job {
   }
 
   /**
-   * Runs branches as {@link #all} does. The first one that ends gives the result or the failure, as
-   * of a step with this name, and the others are interrupted. So each replay has the same winner.
+   * Runs branches as {@link #all} does. The first one that ends gives the result or the exception,
+   * and the others are interrupted. Branches get their results in the order of the journal, so each
+   * replay has the same winner.
    */
-  public <T> T race(String name, Class<T> resultType, List<Callable<? extends T>> branches)
-      throws InterruptedException {
-    return steps().race(name, resultType, branches);
+  public <T> T race(List<Callable<? extends T>> branches) throws Exception {
+    return steps().race(branches);
   }
 
   /**

@@ -139,9 +139,7 @@ final class JournalWriter {
             .anyMatch(
                 use ->
                     use.isRunning
-                        || use.id.kind() == EntryKind.ENTRY_KIND_STEP
-                            && Branch.isLive(use.branch)
-                            && !use.isForked);
+                        || use.id.kind() == EntryKind.ENTRY_KIND_STEP && Branch.isLive(use.branch));
     if (replay.end != null
         || hasStep
         || !replay.isIdle()

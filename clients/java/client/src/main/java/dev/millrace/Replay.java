@@ -36,9 +36,6 @@ final class Replay {
     /** The code of its step runs. */
     boolean isRunning;
 
-    /** It is a race that waits for its branches. */
-    boolean isForked;
-
     Use(Entries.Id id) {
       this.id = id;
     }
@@ -63,6 +60,9 @@ final class Replay {
 
   private final Thread handler;
   private final Map<Entries.Id, Integer> counts = new HashMap<>();
+
+  /** Names of the waits that were not handed over. One that is dropped stays open at the broker. */
+  private final Set<String> openWaits = new HashSet<>();
 
   /** Threads that have got {@link RunEnded}. */
   private final Set<Thread> told = new HashSet<>();
@@ -106,11 +106,8 @@ final class Replay {
   /** Counts a use. The caller must {@link #leave} it. */
   Use open(EntryKind kind, String name) throws InterruptedException {
     enter();
-    var branch = Branch.CURRENT.get();
-    var fullName = branch == null ? name : branch.prefix + name;
     try {
       Entries.checkName(name);
-      Entries.checkName(fullName);
       journal.refresh();
     } catch (IllegalArgumentException e) {
       throw refuse(e.getMessage()); // NOPMD - The message says all.
@@ -118,16 +115,20 @@ final class Replay {
     if (uses.stream()
         .anyMatch(
             use ->
-                use.id.kind() == kind
-                    && use.id.name().equals(fullName)
-                    && Branch.isLive(use.branch))) {
+                use.id.kind() == kind && use.id.name().equals(name) && Branch.isLive(use.branch))) {
       throw refuse(
           "expected one use of '"
               + name
               + "' at a time. Give each parallel branch names of its own");
     }
-    var occurrence = counts.merge(new Entries.Id(kind, fullName, 0), 1, Integer::sum);
-    var use = new Use(new Entries.Id(kind, fullName, occurrence));
+    if (kind == EntryKind.ENTRY_KIND_WAIT && !openWaits.add(name)) {
+      throw refuse(
+          "expected the wait '"
+              + name
+              + "' to get the next message, but an earlier one of that name was dropped and would take it. Use its timeout in place of a race");
+    }
+    var occurrence = counts.merge(new Entries.Id(kind, name, 0), 1, Integer::sum);
+    var use = new Use(new Entries.Id(kind, name, occurrence));
     uses.add(use);
     writer.addFailures();
     touch();
@@ -160,8 +161,16 @@ final class Replay {
   JournalEntry handOver(Use use) throws InterruptedException {
     await(() -> isIdle() && writer.hasConfirmedFailures() && use.equals(firstSettled()));
     var settled = journal.get(use.id);
+    if (use.id.kind() == EntryKind.ENTRY_KIND_WAIT) {
+      openWaits.remove(use.id.name());
+    }
     isCaughtUp |= settled.position() == journal.size() - 1;
     return settled.entry();
+  }
+
+  boolean hasResultBeside(Use use) {
+    var first = firstSettled();
+    return first != null && !first.equals(use);
   }
 
   Use firstSettled() {
@@ -265,8 +274,7 @@ final class Replay {
     } else if (end == End.REFUSED) {
       throw JobFailure.permanent(refusal);
     } else if (thrown instanceof StepFailed failed) {
-      // The cause of a failed race can be a failure from the journal.
-      throw failed.isFinal || failed.getCause() instanceof StepFailed
+      throw failed.isFinal
           ? JobFailure.permanent(
               "step '" + failed.getStep() + "' has failed for good: " + failed.getMessage())
           : (Exception) failed.getCause();

@@ -48,7 +48,7 @@ final class Steps {
       throws InterruptedException {
     var tries = new Tries(options);
     while (true) {
-      var entry = tryOnce(name, tries, use -> run(use, tries, code));
+      var entry = tryOnce(name, tries, code);
       if (!entry.hasFailure() || tries.endWith(entry.getFailure())) {
         return valueOf(name, entry, type);
       }
@@ -60,29 +60,17 @@ final class Steps {
     }
   }
 
-  /**
-   * A race is a step whose result is that of its first branch, so a replay does not run it again.
-   */
-  <T> T race(String name, Type type, List<Callable<? extends T>> branches)
-      throws InterruptedException {
-    var tries = new Tries(StepOptions.ONCE);
-    var entry =
-        tryOnce(
-            name,
-            tries,
-            use -> {
-              use.isForked = true;
-              try {
-                if (branches.isEmpty()) {
-                  throw replay.refuse("expected a branch in the race '" + name + "'");
-                }
-                return new Fork<T>(replay, branches)
-                    .first(use.id.name() + "#" + use.id.occurrence() + "/");
-              } finally {
-                use.isForked = false;
-              }
-            });
-    return valueOf(name, entry, type);
+  <T> T race(List<Callable<? extends T>> branches) throws Exception {
+    journal.lock.lock();
+    try {
+      replay.enter();
+      if (branches.isEmpty()) {
+        throw replay.refuse("expected a race with at least one branch, but it has none");
+      }
+      return new Fork<T>(replay, branches).first();
+    } finally {
+      journal.lock.unlock();
+    }
   }
 
   <T> List<T> all(List<Callable<? extends T>> branches) throws Exception {
@@ -120,12 +108,8 @@ final class Steps {
     return valueOf(name, entry, type);
   }
 
-  /** Gets the result of a step that is not in the journal. It has the lock, but may give it up. */
-  private interface Body {
-    Object run(Replay.Use use) throws Exception;
-  }
-
-  private JournalEntry tryOnce(String name, Tries tries, Body body) throws InterruptedException {
+  private JournalEntry tryOnce(String name, Tries tries, Step.Code<?> code)
+      throws InterruptedException {
     journal.lock.lock();
     try {
       var use = replay.open(EntryKind.ENTRY_KIND_STEP, name);
@@ -136,7 +120,7 @@ final class Steps {
           tries.key = jobId + ":" + use.id.name() + ":" + use.id.occurrence();
         }
         if (journal.get(use.id) == null) {
-          record(use, name, tries, outcomeOf(use, tries, body));
+          record(use, name, tries, outcomeOf(use, tries, code));
         }
         return replay.handOver(use);
       } finally {
@@ -147,22 +131,19 @@ final class Steps {
     }
   }
 
-  private StepEntry outcomeOf(Replay.Use use, Tries tries, Body body) throws InterruptedException {
+  private StepEntry outcomeOf(Replay.Use use, Tries tries, Step.Code<?> code)
+      throws InterruptedException {
     var beganAt = System.nanoTime();
     Supplier<StepEntry.Builder> outcome;
     try {
-      var value = body.run(use);
+      var value = run(use, tries, code);
       outcome = () -> Entries.result(json, value);
     } catch (InterruptedException e) {
       throw e;
     } catch (Exception e) {
       replay.check();
       var thrown = Futures.unwrapped(e);
-      // The failure of a race acts as that of its step would.
-      tries.thrown =
-          thrown instanceof StepFailed inner && inner.getCause() instanceof Exception cause
-              ? cause
-              : thrown;
+      tries.thrown = thrown;
       outcome = () -> Entries.failure(json, thrown);
     }
     return orRefuse(use.id.name(), outcome)
@@ -191,7 +172,12 @@ final class Steps {
 
   private Object run(Replay.Use use, Tries tries, Step.Code<?> code) throws Exception {
     var barrier = replay.writer.barrier;
-    replay.await(() -> replay.writer.confirmed >= barrier);
+    // A result that waits may decide the race, and then a replay must not begin the loser's step.
+    var mayLose = use.branch != null && use.branch.isInRace;
+    replay.await(
+        () ->
+            replay.writer.confirmed >= barrier
+                && (!mayLose || replay.isIdle() && !replay.hasResultBeside(use)));
     if (journal.session.demand.isDone()) {
       replay.endWith(Replay.End.GIVEN_BACK);
       replay.check();

@@ -41,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -310,19 +311,19 @@ class StepsTest {
 
   @Test
   void keepsTheWinnerOfARace() throws InterruptedException {
+    var begun = new AtomicInteger();
     var run =
         start(
             job -> {
               seen.add(
-                  job.race(
-                      "race",
-                      String.class,
+                  job.<String>race(
                       List.of(
                           () ->
                               job.step(
                                   "slow",
                                   String.class,
                                   step -> {
+                                    begun.incrementAndGet();
                                     new CountDownLatch(1).await();
                                     return "step";
                                   }),
@@ -336,6 +337,7 @@ class StepsTest {
     advanceAfter("given-back", 1);
     CLIENT.result(run, WAIT);
     assertEquals(List.of("sleep", "sleep"), seen);
+    assertTrue(begun.get() <= 1, "the replay has begun the step that had lost");
   }
 
   @Test
