@@ -77,8 +77,7 @@ function shipStarters() {
   const sdks = ['go', 'java', 'python', 'rust'].flatMap((language) => filesBelow('clients', language, NOT_OF_SDK));
   mirror('broker/dist/sdks', new Map(sdks.map((path) => [path, { from: `clients/${path}` }])));
   const templates = filesBelow('templates', '', /^README\.md$/);
-  const files = new Map(templates.map((path) => [path, { from: `templates/${path}` }]));
-  mirror('broker/dist/templates', files.set('shared/processes/order.bpmn.tmpl', { from: 'examples/first-worker/order.bpmn' }));
+  mirror('broker/dist/templates', new Map(templates.map((path) => [path, { from: `templates/${path}` }])));
 }
 
 /**
