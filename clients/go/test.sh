@@ -21,4 +21,5 @@ else
   for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers job-id token-basic attempt-checkpoint attempt-tokens; do
     conformance --client "$TOOLS/worker" --scenario "$scenario" --job-stream
   done
+  conformance --client "$TOOLS/worker" --parallel 4 --job-stream --scenario 'steps-*' --scenario job-attempt --scenario job-progress
 fi

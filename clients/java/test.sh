@@ -13,7 +13,7 @@ if [ "$1" = full ]; then
 else
   maven package dependency:build-classpath
 fi
-worker="java -cp client/target/classes:client/target/test-classes:$(cat client/target/classpath) dev.millrace.ConformanceWorker"
+worker="java $MAVEN_OPTS -cp client/target/classes:client/target/test-classes:$(cat client/target/classpath) dev.millrace.ConformanceWorker"
 
 if [ "$1" = full ]; then
   conformance --parallel 4 --job-stream
@@ -24,4 +24,5 @@ else
   for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers job-id token-basic attempt-timeout attempt-tokens attempt-duplicate; do
     conformance --scenario "$scenario" --job-stream
   done
+  conformance --parallel 4 --job-stream --scenario 'steps-*' --scenario job-attempt --scenario job-progress
 fi

@@ -22,4 +22,5 @@ else
   done
   conformance "$worker" --scenario attempt-tokens --job-stream
   conformance "$worker poll" --scenario attempt-checkpoint
+  conformance "$worker" --parallel 4 --job-stream --scenario 'steps-*' --scenario job-attempt --scenario job-progress
 fi

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BpmnError, Retryable, worker } from '@millrace/worker';
+import { follow } from './millrace-plan.mjs';
 
 const env = (name) => process.env[`MILLRACE_CONFORMANCE_${name}`];
 const source = process.argv[2] ?? 'auto';
@@ -43,6 +44,7 @@ function handle(job, ctx) {
   if (wish === 'wait-for-abort') return waitForAbort(job, ctx);
   if (wish === 'obey') return obey(fail, ctx);
   if (wish === 'checkpoint') return checkpoint(job.variables, ctx);
+  if (wish === 'plan') return follow(job.variables.plan, job, ctx).then((values) => ({ value: values }));
   if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
   return { done: true };
 }

@@ -2,11 +2,12 @@
 
 import asyncio
 import contextlib
+import functools
 import os
 import sys
 import time
 
-from millrace import BpmnError, Job, RetryableError, Worker
+from millrace import BpmnError, Job, RetryableError, RunningStep, StepFailedError, Worker
 
 
 def env(name: str) -> str:
@@ -50,6 +51,68 @@ def checkpoint(job: Job) -> dict:
     raise RetryableError("asked to")
 
 
+def fail_at_first(job: Job) -> None:
+    if job.retries == 3:
+        raise ValueError("asked to")
+
+
+async def run_step(job: Job, action: dict, step: RunningStep) -> str:
+    print(action["name"], flush=True)
+    while "gate" in action and not os.path.exists(action["gate"]):
+        await asyncio.sleep(0.01)
+    if action.get("fail"):
+        fail_at_first(job)
+    return step.id
+
+
+async def race(job: Job, branches: list) -> int:
+    tasks = [asyncio.create_task(follow(job, branch)) for branch in branches]
+    try:
+        (winner, *_), _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for task in tasks:
+            task.cancel()
+    winner.result()
+    return tasks.index(winner)
+
+
+async def act(job: Job, action: dict) -> object:
+    op, name, seconds = action["op"], action.get("name", ""), action.get("ms", 0) / 1_000
+    if op == "step":
+        code = functools.partial(run_step, job, action)
+        return await job.step(name, code, attempts=action.get("attempts", 1))
+    if op == "sleep":
+        return await job.sleep(name, seconds)
+    if op == "wait":
+        return await job.wait_for(name, correlation_key="key", timeout=seconds)
+    if op == "call":
+        return await job.call(name, "other", {"n": 1})
+    if op == "all":
+        return await asyncio.gather(*(follow(job, branch) for branch in action["branches"]))
+    if op == "race":
+        return await race(job, action["branches"])
+    if op == "attempt":
+        return job.attempt
+    if op == "log":
+        return job.log.info(name)
+    if op == "report":
+        return job.report(1, 2, name)
+    return fail_at_first(job)
+
+
+async def follow(job: Job, plan: list) -> list:
+    """Return the value of each action of a plan of durable steps."""
+    values = []
+    for action in plan:
+        try:
+            values.append(await act(job, action))
+        except (StepFailedError, BpmnError) as error:
+            if not action.get("caught"):
+                raise
+            values.append(error.code if isinstance(error, BpmnError) else str(error))
+    return values
+
+
 async def work(job: Job) -> object:
     wish = job.variables["do"]
     if wish == "fail":
@@ -80,6 +143,8 @@ async def work(job: Job) -> object:
         return await obey(job.variables.get("fail", False))
     if wish == "checkpoint":
         return checkpoint(job)
+    if wish == "plan":
+        return {"value": await follow(job, job.variables["plan"])}
     if wish == "compute":
         time.sleep(job.variables["ms"] / 1_000)
     return {"done": True}

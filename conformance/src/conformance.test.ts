@@ -12,7 +12,7 @@ const here = fileURLToPath(new URL('../clients/', import.meta.url));
 const program = (name: string) => `${process.execPath} ${here}${name}`;
 const isLong = process.env['MILLRACE_TEST_LONG'] === '1';
 const short =
-  /^(outcome-|long-numbers|broken-json|canceled|attempt-|capacity|completion-gone|each-once|idle-types$|bad-text|handler-|decimal-|token-slow|end-idle)/;
+  /^(outcome-|long-numbers|broken-json|canceled|attempt-|steps-|job-attempt|job-progress|capacity|completion-gone|each-once|idle-types$|bad-text|handler-|decimal-|token-slow|end-idle)/;
 const chosen = scenarios.filter(({ name }) => isLong || short.test(name));
 
 test('names are unique, and there are at least 25', () => {
@@ -50,6 +50,44 @@ test('a worker that completes every job alike fails the scenarios about odd hand
   const rows = await runScenarios(odd, { client, parallel: 2 });
   expect(rows.map(({ verdict, figures }) => [verdict, figures === 'did not run'])).toEqual(Array(4).fill(['fail', false]));
 }, 60_000);
+
+/** For each scenario about jobs and steps: what a faulty worker changes in the `job` or the context `own` of a handler. */
+const PLANTED: readonly (readonly [scenario: string, bug: string, fault: RegExp])[] = [
+  ['job-attempt', 'job = { ...job, attempt: 4 - job.retries }', /as the values/],
+  ['job-progress', 'own.log = { info: (line) => ctx.log.warn(line) }', /as the log/],
+  ['steps-once', 'own.step = (name, code) => ctx.step(name + process.pid, code)', /as the runs of the steps/],
+  ['steps-parking', 'own.sleep = () => Promise.reject(new Error())', /to be parked/],
+  ['steps-errors', 'own.step = (name, code, options) => ctx.step(name, code, { ...options, attempts: 1 })', /to be parked with 1/],
+  ['steps-names', 'let count = 0; own.step = (name, code) => ctx.step(name + ++count, code)', /as the end of two steps/],
+  ['steps-parallel', 'own.sleep = (name) => ctx.sleep(name, 0)', /to be parked/],
+  ['steps-race', "own.sleep = (name, ms) => ctx.sleep('race#1/' + name, ms)", /as its journal/],
+  ['steps-duplicate', "own.step = (name, code) => code({ id: '' }).then(() => ctx.step(name, code))", /as the runs of the steps/],
+  ['steps-drain', "own.step = (name, code) => code({ id: '' })", /as the runs of the steps/],
+  ['steps-no-journal', "own.step = (name, code) => code({ id: '' })", /as the end of the first job/],
+];
+
+test('each scenario about jobs and steps has a planted bug', () => {
+  const names = scenarios.map(({ name }) => name).filter((name) => /^(steps-|job-attempt|job-progress)/.test(name));
+  expect(PLANTED.map(([name]) => name)).toEqual(names);
+});
+
+test.concurrent.for(PLANTED)('%s finds its planted bug', { timeout: 120_000 }, async ([name, bug, fault], context) => {
+  const code = `import { drainOnSignal, worker } from '@millrace/worker';
+    import { follow } from './millrace-plan.mjs';
+    const handle = async (job, ctx) => {
+      const { step, sleep, waitFor, call, log } = ctx;
+      const own = { step, sleep, waitFor, call, log, report: (progress) => ctx.report(progress) };
+      ${bug};
+      return { value: await follow(job.variables.plan, job, own) };
+    };
+    drainOnSignal(worker().task('work', handle).run());`;
+  const client = { command: `${process.execPath} --input-type=module -e "${code}"`, directory: here };
+  const [row] = await runScenarios(
+    scenarios.filter((scenario) => scenario.name === name),
+    { client, jobStream: true },
+  );
+  context.expect(row?.faults).toContainEqual(expect.stringMatching(fault));
+});
 
 test('a program that ends at once, and one that never asks for jobs, are told apart from good ones', async () => {
   const [row] = await runScenarios(

@@ -82,13 +82,15 @@ export class Harness {
   /** The token endpoint, in scenarios that have one. */
   readonly tokens: TokenEndpoint | undefined;
   readonly settings: FilledSettings;
-  readonly #program: ChildProcess;
-  readonly #exitCode: Promise<number>;
+  readonly #client: ClientProgram;
+  readonly #env: NodeJS.ProcessEnv;
+  #program: ChildProcess;
+  #exitCode: Promise<number>;
   /**
-   * A folder for tokens. A token of an earlier scenario in the cache of a client would be unknown
+   * For the files of a scenario, and for tokens. A token of an earlier scenario in the cache of a client would be unknown
    * to this endpoint.
    */
-  readonly #tokenCache: string | undefined;
+  readonly #folder = mkdtempSync(join(tmpdir(), 'millrace-conformance-'));
   readonly #words = new Map<string, number>();
   #output = '';
 
@@ -102,17 +104,21 @@ export class Harness {
     this.gateway = gateway;
     this.tokens = tokens;
     this.settings = settings;
-    this.#tokenCache = tokens && mkdtempSync(join(tmpdir(), 'millrace-conformance-'));
+    this.#client = client;
+    this.#env = { ...process.env, ...environment(scenario, gateway.address, settings), ...tokenEnvironment(tokens, this.#folder) };
+    [this.#program, this.#exitCode] = this.#start();
+  }
+
+  #start(): [program: ChildProcess, exitCode: Promise<number>] {
     // The shell ignores the signal that ends the program, and exits with the program's code.
-    const program = spawn(`trap : TERM\n${client.command}\nexit $?`, {
+    const program = spawn(`trap : TERM\n${this.#client.command}\nexit $?`, {
       shell: true,
       // In a process group of its own, so that everything the shell started ends with it.
       detached: true,
-      cwd: client.directory,
+      cwd: this.#client.directory,
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...environment(scenario, gateway.address, settings), ...tokenEnvironment(tokens, this.#tokenCache) },
+      env: this.#env,
     });
-    this.#program = program;
     for (const stream of [program.stdout, program.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => {
         this.#output = (this.#output + text).slice(-OUTPUT_MAX_CHARACTERS);
@@ -121,7 +127,12 @@ export class Harness {
         if (/^\w{1,32}$/.test(line) && this.#words.size < WORDS_MAX) this.#words.set(line, this.timesPrinted(line) + 1);
       });
     }
-    this.#exitCode = new Promise<number>((resolve) => program.on('exit', (code) => resolve(code ?? -1)));
+    return [program, new Promise<number>((resolve) => program.on('exit', (code) => resolve(code ?? -1)))];
+  }
+
+  /** The path of a file in a folder that is removed after the scenario. */
+  pathOf(name: string): string {
+    return join(this.#folder, name);
   }
 
   /** What the program printed last. */
@@ -169,6 +180,14 @@ export class Harness {
     return { code, tookMs: Math.round(performance.now() - beganMs) };
   }
 
+  /** Kills the program, and starts it anew when the gateway has seen its calls end. */
+  async restartProgram(): Promise<void> {
+    this.#signal('SIGKILL');
+    await this.#exitCode;
+    await this.waitUntil(() => this.calls(JOB_REQUEST_RPCS).every(({ end }) => end !== undefined), FIRST_REQUEST_MAX_MS);
+    [this.#program, this.#exitCode] = this.#start();
+  }
+
   /** Stops the program for this time, as a paused virtual machine is. */
   async freezeProgram(spanMs: number): Promise<void> {
     this.#signal('SIGSTOP');
@@ -180,7 +199,7 @@ export class Harness {
   async close(): Promise<void> {
     this.#signal('SIGKILL');
     this.tokens?.close();
-    if (this.#tokenCache) rmSync(this.#tokenCache, { recursive: true, force: true });
+    rmSync(this.#folder, { recursive: true, force: true });
     await this.gateway.close();
   }
 
@@ -222,8 +241,8 @@ function environment(scenario: string, address: string, settings: FilledSettings
 }
 
 /** Tells Zeebe's clients where the token endpoint is, and where they may keep its tokens. */
-function tokenEnvironment(endpoint: TokenEndpoint | undefined, cache: string | undefined): Record<string, string> {
-  if (!endpoint || !cache) return {};
+function tokenEnvironment(endpoint: TokenEndpoint | undefined, cache: string): Record<string, string> {
+  if (!endpoint) return {};
   return {
     MILLRACE_CONFORMANCE_TOKEN_URL: endpoint.url,
     CAMUNDA_AUTH_STRATEGY: 'OAUTH',

@@ -9,7 +9,7 @@ import { scenarios } from './scenarios.ts';
 const usage = `millrace-conformance list
 millrace-conformance run --client 'COMMAND' [--scenario NAME]... [--parallel N] [--job-stream] [--json]
 
-Starts a scripted gateway and COMMAND for each scenario. COMMAND finds in its environment
+Starts a scripted gateway and COMMAND for each scenario. A NAME that ends with * stands for all that begin so. COMMAND finds in its environment
   MILLRACE_CONFORMANCE_ADDRESS, ZEEBE_ADDRESS   host:port of the gateway, without TLS
   MILLRACE_CONFORMANCE_SCENARIO                 the scenario's name
   MILLRACE_CONFORMANCE_TYPE, _MAX, _LEASE_MS, _POLL_MS
@@ -23,6 +23,7 @@ It works on jobs of that type until SIGTERM, then drains and exits. What a handl
   {"do":"bad-result"}, {"do":"bad-error"}   complete, or fail, with a text that is no valid Unicode
   {"do":"obey","fail":B}   print obeying, wait until told to stop, print told, then return {"done":false} or fail
   {"do":"checkpoint"}      without the variable page, save {"page":1} and fail; with it, complete with {"value":page}
+  {"do":"plan","plan":[...]}  make the durable steps of the plan; see docs/conformance.md
   {"do":"crash"}     panic or exit          {"do":"future","ms":N,"fail":B}  return a future that completes or fails`;
 
 // Whoever reads our output may stop reading, as `head` does: that is no error.
@@ -42,13 +43,14 @@ async function main(argv: readonly string[]): Promise<number> {
     return 0;
   }
   const names = values.scenario ?? [];
-  const unknown = names.find((name) => !scenarios.some((scenario) => scenario.name === name));
+  const unknown = names.find((name) => !scenarios.some((scenario) => matches(scenario.name, name)));
   if (positionals[0] !== 'run' || values.client === undefined) return complain('Expected a command: list, or run with --client');
   if (unknown !== undefined) return complain(`Expected the name of a scenario, but '${unknown}' is none`);
   const parallel = Number(values.parallel ?? 1);
   if (!Number.isInteger(parallel) || parallel < 1)
     return complain(`Expected --parallel to be a whole number from 1, but it was '${values.parallel}'`);
-  const results = await runScenarios(names.length === 0 ? scenarios : scenarios.filter(({ name }) => names.includes(name)), {
+  const chosen = scenarios.filter(({ name }) => names.length === 0 || names.some((pattern) => matches(name, pattern)));
+  const results = await runScenarios(chosen, {
     client: { command: values.client },
     parallel,
     jobStream: values['job-stream'] ?? false,
@@ -57,6 +59,10 @@ async function main(argv: readonly string[]): Promise<number> {
   const failed = results.filter(({ verdict }) => verdict === 'fail').length;
   if (!values.json) say(`\n${results.length} scenarios, ${failed} failed`);
   return failed === 0 ? 0 : 1;
+}
+
+function matches(name: string, pattern: string): boolean {
+  return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
 }
 
 function read(argv: readonly string[]) {

@@ -6,6 +6,7 @@ import { isolationScenarios } from './isolation-scenarios.ts';
 import { jobScenarios } from './job-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { shutdownScenarios } from './shutdown-scenarios.ts';
+import { stepScenarios } from './step-scenarios.ts';
 import { tokenScenarios } from './token-scenarios.ts';
 
 /** All scenarios, in the order of the table of results. */
@@ -14,6 +15,7 @@ export const scenarios: readonly Scenario[] = [
   ...isolationScenarios,
   ...cancelScenarios,
   ...attemptScenarios,
+  ...stepScenarios,
   ...failureScenarios,
   ...tokenScenarios,
   ...shutdownScenarios,

@@ -27,6 +27,9 @@ QUICK = (
     "attempt-checkpoint",
     "attempt-tokens",
     "attempt-duplicate",
+    "job-attempt",
+    "job-progress",
+    "steps-*",
 )
 
 

@@ -15,7 +15,13 @@ import {
 import * as wire from '@millrace/proto/gateway';
 import { AttemptsClient, type SaveCheckpointRequest } from '@millrace/proto/v1/attempts';
 import { JobStreamClient } from '@millrace/proto/v1/job_stream';
-import { attemptRulesOf, behaviorNow, gatewayCalls, loggedToken } from '../../../workers/src/testing/fault-gateway/gateway-calls.ts';
+import {
+  attemptRulesOf,
+  behaviorNow,
+  gatewayCalls,
+  loggedFailure,
+  loggedToken,
+} from '../../../workers/src/testing/fault-gateway/gateway-calls.ts';
 import { jobStreamCalls } from '../../../workers/src/testing/fault-gateway/job-stream-calls.ts';
 import { type RecordedGateway, serveScript } from '../../../workers/src/testing/fault-gateway/recorded-gateway.ts';
 import type { Rpc, Script } from '../../../workers/src/testing/fault-gateway/script.ts';
@@ -99,7 +105,7 @@ function outcomeCalls({ store, log }: RelayState, gateway: wire.GatewayClient): 
     FailJob: relay<wire.FailJobRequest>(
       'FailJob',
       (request, answer) => gateway.failJob(request, answer),
-      ({ retries, errorMessage }) => ['returns', { retries, errorMessage }],
+      (request) => ['returns', loggedFailure(request)],
     ),
     ThrowError: relay<wire.ThrowErrorRequest>(
       'ThrowError',

@@ -18,6 +18,7 @@ export {
   type MessageLife,
   type Span,
 } from './deprecated.ts';
+export type { RecordedJournal } from './fault-gateway/journal-calls.ts';
 export { type RecordedGateway, recordedGateway } from './fault-gateway/recorded-gateway.ts';
 export type { Phase, Rpc, RpcBehavior, Script, ScriptJobs } from './fault-gateway/script.ts';
 export type { WireCall, WireLog } from './fault-gateway/wire-log.ts';

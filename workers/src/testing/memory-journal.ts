@@ -7,7 +7,7 @@ import {
   type WriteJournalRequest,
   type WrittenJournal,
 } from '@millrace/client';
-import { EntryKind, JournalState } from '@millrace/proto/v1/journal';
+import { EntryKind, JournalState, type JournalEntry as WireEntry } from '@millrace/proto/v1/journal';
 import { BpmnError } from '../errors.ts';
 import { GatewayError } from '../gateway.ts';
 import type { Variables } from '../job.ts';
@@ -20,6 +20,8 @@ const WIRE_KINDS: Readonly<Record<JournalEntry['kind'], EntryKind>> = {
   wait: EntryKind.ENTRY_KIND_WAIT,
   call: EntryKind.ENTRY_KIND_CALL,
 };
+
+export const entryToWire = (entry: JournalEntry): WireEntry => ({ ...entry, kind: WIRE_KINDS[entry.kind] });
 
 /** What a test says to the sleeps, waits and calls of a handler. Each function is called once for each of them, also after replays. */
 export interface StepAnswers {
@@ -72,6 +74,10 @@ export class MemoryJournal {
     return Number.isFinite(dueAtMs) ? Math.max(0, dueAtMs - this.#now()) : undefined;
   }
 
+  get settled(): readonly JournalEntry[] {
+    return this.#settled;
+  }
+
   get open(): readonly Key[] {
     return [...this.#open.keys()];
   }
@@ -79,12 +85,13 @@ export class MemoryJournal {
   /** The headers of a delivery. */
   headersJson(given: string): string {
     if (this.#ids.size === 0) return given;
-    const settled = this.#settled.map((entry) => ({ ...entry, kind: WIRE_KINDS[entry.kind] }));
+    const settled = this.#settled.map(entryToWire);
     const bytes = JournalState.encode({ settled, parkDelayMs: this.#parkDelayMs }).finish();
     return JSON.stringify({ ...JSON.parse(given || '{}'), [JOURNAL_HEADER]: Buffer.from(bytes).toString('base64') });
   }
 
-  write({ known = 0, entries = [], park = false, resumeWithParkDelayMs = 0 }: WriteJournalRequest): WrittenJournal {
+  write(request: Omit<WriteJournalRequest, 'jobKey'>): WrittenJournal {
+    const { known = 0, entries = [], park = false, resumeWithParkDelayMs = 0 } = request;
     const added = entries.filter((entry) => !this.#ids.has(idOf(entry)));
     const bytes = added.reduce(
       (sum, entry) => sum + Buffer.byteLength(entry.name + (entry.kind === 'step' ? entry.value : '')),

@@ -19,11 +19,12 @@ import (
 )
 
 type wish struct {
-	Do    string `json:"do"`
-	Ms    int    `json:"ms"`
-	Fail  bool   `json:"fail"`
-	Value any    `json:"value"`
-	Page  *int   `json:"page"`
+	Do    string   `json:"do"`
+	Ms    int      `json:"ms"`
+	Fail  bool     `json:"fail"`
+	Value any      `json:"value"`
+	Page  *int     `json:"page"`
+	Plan  []action `json:"plan"`
 }
 
 // badText ends inside a letter.
@@ -69,6 +70,9 @@ func handle(ctx context.Context, job *worker.Job, wish wish) (any, error) {
 			return map[string]any{"value": wish.Page}, nil
 		}
 		return nil, errors.Join(job.Progress(map[string]any{"page": 1}), errors.New("asked to"))
+	case "plan":
+		values, err := follow(ctx, job, wish.Plan)
+		return map[string]any{"value": values}, err
 	case "compute":
 		for endsAt := time.Now().Add(duration); time.Now().Before(endsAt); {
 		}

@@ -1,6 +1,8 @@
 //! The program for the conformance tests: `cargo build --example conformance`. With the argument `poll` it
 //! only polls.
 
+mod plan;
+
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
@@ -25,6 +27,7 @@ struct Wish {
     ms: u64,
     fail: bool,
     page: Option<u32>,
+    plan: Vec<plan::Action>,
     value: Option<Box<RawValue>>,
 }
 
@@ -71,6 +74,7 @@ async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
             job.progress(&json!({ "page": 1 })).await;
             return Err(std::io::Error::other("asked to").into());
         }
+        "plan" => return Ok(to_raw_value(&json!({ "value": plan::follow(&job, &wish.plan).await? }))?),
         "compute" => {
             let compute = move || {
                 let began_at = Instant::now();

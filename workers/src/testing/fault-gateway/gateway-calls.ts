@@ -63,12 +63,18 @@ export function attemptRulesOf(metadata: Metadata): { readonly lostLeasesMax?: n
 /** What the log notes of the lease token of a command. */
 export const loggedToken = (leaseToken: string | undefined): { readonly leaseToken?: string } => (leaseToken ? { leaseToken } : {});
 
+/** What the log notes of a failure. */
+export function loggedFailure({ retries, errorMessage, retryBackOff }: FailJobRequest): object {
+  return { retries, errorMessage, backoffMs: Number(retryBackOff) };
+}
+
 /** Only a gateway that offers the job stream knows the header. */
 const isFenced = ({ script }: GatewayState, metadata: Metadata): boolean =>
   script.jobStream === true && attemptRulesOf(metadata).lostLeasesMax !== undefined;
 
 /** A leased job as it goes over the wire. */
 export function jobToWire(job: StoredJob, worker: string): ActivatedJob {
+  const { headers = '{}' } = job;
   return ActivatedJob.fromPartial({
     key: job.key,
     type: job.type,
@@ -78,7 +84,7 @@ export function jobToWire(job: StoredJob, worker: string): ActivatedJob {
     processDefinitionKey: 2n,
     elementId: 'task',
     elementInstanceKey: elementKeyOf(job.key),
-    customHeaders: job.headers ?? '{}',
+    customHeaders: job.withJournal?.(headers) ?? headers,
     worker,
     retries: job.retries,
     deadline: BigInt(job.deadlineMs),
@@ -128,7 +134,7 @@ export function gatewayCalls(state: GatewayState): UntypedServiceImplementation 
     ),
     failJob: jobCall(
       'FailJob',
-      ({ jobKey, retries, errorMessage }: FailJobRequest) => ({ jobKey: String(jobKey), retries, errorMessage }),
+      (request: FailJobRequest) => ({ jobKey: String(request.jobKey), ...loggedFailure(request) }),
       ({ jobKey, retries, retryBackOff }) => store.putBack(jobKey, retries, Number(retryBackOff)),
       FailJobResponse.fromPartial({}),
     ),

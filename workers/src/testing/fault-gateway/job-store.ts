@@ -11,6 +11,8 @@ export interface StoredJob {
   deadlineMs: number;
   /** Names the present attempt, if its worker has asked for that. */
   leaseToken?: string | undefined;
+  /** Adds the job's journal to the headers of a delivery. */
+  withJournal?: (headers: string) => string;
 }
 
 /** How often it is checked which leases have ended, in milliseconds. */
@@ -96,6 +98,16 @@ export class JobStore {
   /** Whether a command with this token may act on a job: it has none, or that of the present attempt. */
   accepts(key: bigint, leaseToken: string | undefined): boolean {
     return !leaseToken || this.#leased.get(key)?.leaseToken === leaseToken;
+  }
+
+  leasedJob(key: bigint): StoredJob | undefined {
+    return this.#leased.get(key);
+  }
+
+  /** Ends the lease of a job. Returns how to offer it again. */
+  park(job: StoredJob): () => void {
+    this.#leased.delete(job.key);
+    return () => this.#makeAvailable(job);
   }
 
   /** Adds the members of a JSON object to the variables of a leased job. Returns false when there is none. */

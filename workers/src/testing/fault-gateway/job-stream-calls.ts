@@ -84,6 +84,7 @@ function work(state: GatewayState, call: ServerDuplexStream<WorkRequest, WorkRes
       settle(state, call, frame.outcomes);
     } else if (frame.unsubscribe) {
       subscribers.delete(frame.unsubscribe.subscription);
+      request['unsubscribed'] = true;
       call.write(WorkResponse.fromPartial({ subscribed: { subscription: frame.unsubscribe.subscription, active: false } }));
     }
     deliver();
@@ -136,7 +137,7 @@ export function scriptedRefusal(state: GatewayState, { complete, extendLease }: 
 export function callOf({ complete, fail, throwError, extendLease, leaseToken }: Outcome): readonly [rpc?: Rpc, request?: object] {
   const token = loggedToken(leaseToken);
   if (complete) return ['CompleteJob', { variables: complete.variables, ...token }];
-  if (fail) return ['FailJob', { retries: fail.retries, errorMessage: fail.message, ...token }];
+  if (fail) return ['FailJob', { retries: fail.retries, errorMessage: fail.message, backoffMs: Number(fail.backoffMs), ...token }];
   if (throwError) return ['ThrowError', { errorCode: throwError.code, ...token }];
   return extendLease ? ['UpdateJobTimeout', token] : [];
 }

@@ -3,10 +3,13 @@ import { type Metadata, Server, ServerCredentials, type UntypedServiceImplementa
 import { GatewayService } from '@millrace/proto/gateway';
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { JobStreamService } from '@millrace/proto/v1/job_stream';
+import { JournalService } from '@millrace/proto/v1/journal';
+import { ProgressService } from '@millrace/proto/v1/progress';
 import { attemptCalls } from './attempt-calls.ts';
 import { type GatewayState, gatewayCalls, refusal } from './gateway-calls.ts';
 import { JobStore } from './job-store.ts';
 import { jobStreamCalls } from './job-stream-calls.ts';
+import { journalCalls, type RecordedJournal } from './journal-calls.ts';
 import type { Rpc, Script } from './script.ts';
 import { createWireLog, type WireLog } from './wire-log.ts';
 
@@ -16,6 +19,8 @@ export interface RecordedGateway {
   readonly address: string;
   readonly log: WireLog;
   readonly jobs: JobStore;
+  /** The journal, progress and log of a job. They stay empty unless the script has `steps`. */
+  journalOf?(jobKey: bigint): RecordedJournal;
   /** Replaces the script; phases count from the gateway's start as before. */
   follow(script: Script): void;
   /** Breaks all connections and stops listening. */
@@ -29,7 +34,9 @@ export interface RecordedGateway {
 /** Starts a gateway on a free port of the loopback interface. */
 export async function recordedGateway(script: Script = {}): Promise<RecordedGateway> {
   const state: GatewayState = { script, store: new JobStore(), log: createWireLog() };
-  return await serveScript(state, { ...gatewayCalls(state), ...jobStreamCalls(state), ...attemptCalls(state) });
+  const { calls, journalOf } = journalCalls(state);
+  const gateway = await serveScript(state, { ...gatewayCalls(state), ...jobStreamCalls(state), ...attemptCalls(state), ...calls });
+  return { ...gateway, journalOf };
 }
 
 /** Adds the jobs of the script, and serves these handlers of the services that a worker calls. */
@@ -66,9 +73,8 @@ async function listen(
   port: number,
 ): Promise<{ readonly server: Server; readonly port: number }> {
   const server = new Server({ 'grpc.max_concurrent_streams': 10_000 });
-  server.addService(GatewayService, guarded(state, calls));
-  server.addService(JobStreamService, guarded(state, calls));
-  server.addService(AttemptsService, guarded(state, calls));
+  for (const service of [GatewayService, JobStreamService, AttemptsService, JournalService, ProgressService])
+    server.addService(service, guarded(state, calls));
   const bound = await new Promise<number>((resolve, reject) => {
     server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error, boundPort) =>
       error ? reject(error) : resolve(boundPort),

@@ -1,4 +1,5 @@
 /** What a scripted gateway is told to do: a behavior for each RPC, in phases. */
+import type { StepAnswers } from '../memory-journal.ts';
 
 /** RPCs a script can speak about. */
 export type Rpc =
@@ -73,6 +74,8 @@ export interface Script {
   readonly jobStream?: boolean;
   /** Serves Zeebe's job stream; default true. */
   readonly push?: boolean;
+  /** Keeps journals, progress and logs of jobs with lease tokens, and answers their waits and calls so. Default: UNIMPLEMENTED. */
+  readonly steps?: StepAnswers;
 }
 
 /** The behaviour of an RPC so many milliseconds after the start. */

@@ -60,6 +60,10 @@ public final class ConformanceWorker {
       case "checkpoint" -> {
         return resume(job);
       }
+      case "plan" -> {
+        ConformancePlan given = job.variables(ConformancePlan.class);
+        return Map.of("value", ConformancePlan.follow(job, given.plan()));
+      }
       case "compute" -> {
         var endsAt = System.nanoTime() + wish.ms * 1_000_000;
         while (System.nanoTime() < endsAt) {

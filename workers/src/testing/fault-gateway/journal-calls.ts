@@ -1,0 +1,106 @@
+/** The services for journals and progress as a scripted gateway serves them. */
+import type { ServerUnaryCall, sendUnaryData, UntypedServiceImplementation } from '@grpc/grpc-js';
+import type { JournalEntry, NewJournalEntry } from '@millrace/client';
+import type { NewEntry, WriteJournalRequest, WriteJournalResponse } from '@millrace/proto/v1/journal';
+import type { ReportProgressRequest } from '@millrace/proto/v1/progress';
+import { entryToWire, MemoryJournal } from '../memory-journal.ts';
+import { type GatewayState, refusal } from './gateway-calls.ts';
+import type { StoredJob } from './job-store.ts';
+
+/** What a scripted gateway keeps of one job's steps. Its clock stands still. */
+export interface RecordedJournal {
+  /** In the order in which they have settled. */
+  readonly settled: readonly JournalEntry[];
+  readonly isParked: boolean;
+  /** The texts of the job's log. */
+  readonly lines: readonly string[];
+  /** The latest progress. */
+  readonly progress: { readonly done: number; readonly total: number; readonly message: string } | undefined;
+  /** Moves the clock. Sleeps and time-outs that are due settle. */
+  advance(spanMs: number): void;
+}
+
+class JobJournal implements RecordedJournal {
+  readonly lines: string[] = [];
+  progress: RecordedJournal['progress'];
+  readonly #state: GatewayState;
+  readonly #memory: MemoryJournal;
+  #nowMs = Date.now();
+  /** The job as it was parked last. Its token is valid until the next activation. */
+  #parked: { readonly job: StoredJob; readonly leaseToken: string } | undefined;
+
+  constructor(state: GatewayState) {
+    this.#state = state;
+    this.#memory = new MemoryJournal(state.script.steps ?? {}, () => this.#nowMs);
+  }
+
+  get settled(): readonly JournalEntry[] {
+    return this.#memory.settled;
+  }
+
+  get isParked(): boolean {
+    return this.#memory.isParked;
+  }
+
+  advance(spanMs: number): void {
+    this.#nowMs += spanMs;
+    this.#memory.settleDue();
+  }
+
+  /** The job, if the token is that of its present attempt. */
+  jobOf(key: bigint, leaseToken: string): StoredJob | undefined {
+    const job = this.#state.store.leasedJob(key) ?? (this.#parked?.leaseToken === leaseToken ? this.#parked.job : undefined);
+    return job?.leaseToken === leaseToken ? job : undefined;
+  }
+
+  write(job: StoredJob, request: WriteJournalRequest): WriteJournalResponse {
+    job.withJournal = (headers) => this.#memory.headersJson(headers);
+    const { settled, parked, nextDueInMs } = this.#memory.write({ ...request, entries: request.entries.map(entryFromWire) });
+    if (parked && this.#state.store.leasedJob(job.key)) {
+      this.#parked = { job, leaseToken: request.leaseToken };
+      this.#memory.onWake = this.#state.store.park(job);
+      this.#memory.settleDue();
+    }
+    return { settled: settled.map(entryToWire), parked, nextDueInMs: nextDueInMs === undefined ? undefined : BigInt(nextDueInMs) };
+  }
+
+  report({ lines, progress }: ReportProgressRequest): object {
+    this.lines.push(...lines.map(({ message }) => message));
+    if (progress) this.progress = { done: Number(progress.done), total: Number(progress.total), message: progress.message };
+    return {};
+  }
+}
+
+/** The handlers of both services, and the journals that they write. Without `steps` in the script the gateway has neither service. */
+export function journalCalls(state: GatewayState): {
+  readonly calls: UntypedServiceImplementation;
+  readonly journalOf: (jobKey: bigint) => RecordedJournal;
+} {
+  const journals = new Map<bigint, JobJournal>();
+  const journalOf = (jobKey: bigint): JobJournal => {
+    const journal = journals.get(jobKey) ?? new JobJournal(state);
+    journals.set(jobKey, journal);
+    return journal;
+  };
+  const fenced =
+    <Request extends { jobKey: bigint; leaseToken: string }>(act: (journal: JobJournal, job: StoredJob, request: Request) => object) =>
+    ({ request }: ServerUnaryCall<Request, object>, reply: sendUnaryData<object>): void => {
+      if (!state.script.steps) return reply(refusal('UNIMPLEMENTED'));
+      const journal = journalOf(request.jobKey);
+      const job = journal.jobOf(request.jobKey, request.leaseToken);
+      reply(job ? null : refusal('NOT_FOUND'), job && act(journal, job, request));
+    };
+  const writeJournal = fenced<WriteJournalRequest>((journal, job, request) => journal.write(job, request));
+  const reportProgress = fenced<ReportProgressRequest>((journal, _job, request) => journal.report(request));
+  return { calls: { writeJournal, reportProgress }, journalOf };
+}
+
+function entryFromWire({ name, occurrence, step, sleep, wait, call }: NewEntry): NewJournalEntry {
+  const key = { name, occurrence };
+  if (sleep?.untilMs !== undefined) return { ...key, kind: 'sleep', untilMs: Number(sleep.untilMs) };
+  if (sleep) return { ...key, kind: 'sleep', durationMs: Number(sleep.durationMs) };
+  if (call) return { ...key, kind: 'call', jobType: call.jobType, processId: call.processId, variables: call.variables };
+  if (!wait) return { ...key, kind: 'step', value: step?.value ?? '', failure: step?.failure };
+  const timeoutMs = wait.timeoutMs === undefined ? undefined : Number(wait.timeoutMs);
+  return { ...key, kind: 'wait', messageName: wait.messageName || name, correlationKey: wait.correlationKey, timeoutMs };
+}
