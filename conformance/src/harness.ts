@@ -180,12 +180,14 @@ export class Harness {
     return { code, tookMs: Math.round(performance.now() - beganMs) };
   }
 
-  /** Kills the program, and starts it anew when the gateway has seen its calls end. */
+  /** Kills the program, and starts it anew when the gateway has seen its calls end. Resolves when it asks for jobs. */
   async restartProgram(): Promise<void> {
     this.#signal('SIGKILL');
     await this.#exitCode;
-    await this.waitUntil(() => this.calls(JOB_REQUEST_RPCS).every(({ end }) => end !== undefined), FIRST_REQUEST_MAX_MS);
+    const asks = (): boolean => this.calls(JOB_REQUEST_RPCS).some(({ end }) => end === undefined);
+    await this.waitUntil(() => !asks(), FIRST_REQUEST_MAX_MS);
     [this.#program, this.#exitCode] = this.#start();
+    await this.waitUntil(asks, FIRST_REQUEST_MAX_MS);
   }
 
   /** Stops the program for this time, as a paused virtual machine is. */

@@ -305,7 +305,7 @@ const noJournal: Scenario = {
   }),
 };
 
-/** The relay of `npm run try-proxy` has none. */
+/** A scenario cannot steer the journals of a real gateway, as behind the relay of `npm run try-proxy`. */
 function ifJournalsAreKept(scenario: Scenario): Scenario {
   const notAsked = { faults: [], figures: 'the gateway shows no journals', notApplicable: true };
   return { ...scenario, judge: async (harness) => (harness.gateway.journalOf ? scenario.judge(harness) : notAsked) };
@@ -313,6 +313,5 @@ function ifJournalsAreKept(scenario: Scenario): Scenario {
 
 export const stepScenarios: readonly Scenario[] = [
   attempt,
-  ...[progress, once, parking, errors, names, parallel, racing, duplicate, drain].map(ifJournalsAreKept),
-  noJournal,
+  ...[progress, once, parking, errors, names, parallel, racing, duplicate, drain, noJournal].map(ifJournalsAreKept),
 ];
