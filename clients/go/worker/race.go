@@ -13,6 +13,8 @@ type raceKey struct{}
 type raceBranch struct {
 	// races counts the inner ones that it waits for.
 	races int
+	// goroutine runs it, and is set before its code begins.
+	goroutine string
 }
 
 func branchOf(ctx context.Context) *raceBranch {
@@ -49,6 +51,7 @@ func Race(ctx context.Context, branches ...func(ctx context.Context) error) (win
 	for index, branch := range branches {
 		own := context.WithValue(ctx, raceKey{}, added[index])
 		go func() {
+			added[index].goroutine, _ = caller()
 			err := errors.New("a branch of a race called runtime.Goexit")
 			defer func() { endings <- ending{index, err} }()
 			_, err = guarded(func(ctx context.Context, _ *Job) (any, error) { return nil, branch(ctx) })(own, &Job{})

@@ -191,7 +191,8 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 	if _, isSettled := j.positions[u.key]; !isSettled {
 		var isHandler bool
 		u.goroutine, isHandler = caller()
-		r.hasGoroutines = r.hasGoroutines || !(isHandler || u.isInRace)
+		isBranch := u.isInRace && branchOf(ctx).goroutine == u.goroutine
+		r.hasGoroutines = r.hasGoroutines || !(isHandler || isBranch)
 	}
 	if err := r.misuse(u); err != nil {
 		return nil, r.end(Permanent(err))

@@ -26,6 +26,7 @@ var stepTests = map[string]func(*rig){
 	"caught-parking": testCaughtParking, "parked-early": testParkedEarly, "messages": testMessages, "calls": testCalls,
 	"caught-failure": testCaughtFailure, "uncaught-failure": testUncaughtFailure, "tries": testTries, "lost-answer": testLostAnswer,
 	"no-journal": testNoJournal, "drain": testDrainBetweenSteps, "race-with-goroutines": testRaceWithGoroutines,
+	"race-won-by-goroutines": testRaceWonByGoroutines,
 }
 
 func (r *rig) publish(name string) error {
@@ -107,17 +108,37 @@ func testRace(r *rig) {
 	r.equal(r.count("<0>"), 0)
 }
 
+// sleepingTwice is a branch with two goroutines.
+func sleepingTwice(duration time.Duration) func(context.Context) error {
+	return func(ctx context.Context) error {
+		other := make(chan error)
+		go func() { other <- worker.Sleep(ctx, "left", duration) }()
+		return errors.Join(worker.Sleep(ctx, "right", duration), <-other)
+	}
+}
+
+// sleepingLast is a branch that asks after the others.
+func sleepingLast(duration time.Duration) func(context.Context) error {
+	return func(ctx context.Context) error {
+		time.Sleep(100 * time.Millisecond)
+		return worker.Sleep(ctx, "last", duration)
+	}
+}
+
+// The goroutine that gets the first result makes no further use.
+func testRaceWonByGoroutines(r *rig) {
+	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		winner, err := worker.Race(ctx, sleepingTwice(time.Hour), sleepingLast(2*time.Hour))
+		return is(winner), err
+	})
+	r.wake(1, 2*time.Hour)
+	r.expectResult(key, "0")
+}
+
 // The two sleeps of one branch must not be taken for a sign that another branch waits.
 func testRaceWithGoroutines(r *rig) {
 	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
-		winner, err := worker.Race(ctx, sleeping("late", 2*time.Hour), func(ctx context.Context) error {
-			other := make(chan error)
-			go func() { other <- worker.Sleep(ctx, "left", 9*time.Hour) }()
-			return errors.Join(worker.Sleep(ctx, "right", 9*time.Hour), <-other)
-		}, func(ctx context.Context) error {
-			time.Sleep(100 * time.Millisecond)
-			return worker.Sleep(ctx, "soon", time.Hour)
-		})
+		winner, err := worker.Race(ctx, sleeping("late", 2*time.Hour), sleepingTwice(9*time.Hour), sleepingLast(time.Hour))
 		return is(winner), err
 	})
 	r.wake(1, 2*time.Hour)

@@ -40,22 +40,29 @@ record ConformancePlan(List<Action> plan) {
 
   private static Object act(Job job, Action action) throws Exception {
     var time = Duration.ofMillis(action.ms);
-    Object value = null;
-    switch (action.op) {
+    return switch (action.op) {
       case "step" -> {
         var options = StepOptions.attempts(Math.max(1, action.attempts));
-        value = job.step(action.name, String.class, options, step -> runStep(job, action, step));
+        yield job.step(action.name, String.class, options, step -> runStep(job, action, step));
       }
-      case "sleep" -> job.sleep(action.name, time);
-      case "wait" -> value = job.waitFor(action.name, "key", time, Map.class).orElse(null);
-      case "call" -> value = job.call(action.name, NewJob.of("other", Map.of("n", 1)));
-      case "all", "race" -> value = fork(job, action);
-      case "attempt" -> value = job.attempt();
+      case "wait" -> job.waitFor(action.name, "key", time, Map.class).orElse(null);
+      case "call" -> job.call(action.name, NewJob.of("other", Map.of("n", 1)));
+      case "all", "race" -> fork(job, action);
+      case "attempt" -> job.attempt();
+      default -> {
+        actWithoutValue(job, action);
+        yield null;
+      }
+    };
+  }
+
+  private static void actWithoutValue(Job job, Action action) throws InterruptedException {
+    switch (action.op) {
+      case "sleep" -> job.sleep(action.name, Duration.ofMillis(action.ms));
       case "log" -> job.log().info(action.name);
       case "report" -> job.report(1, 2, action.name);
       default -> failAtFirst(job);
     }
-    return value;
   }
 
   private static Object fork(Job job, Action action) throws Exception {
