@@ -40,16 +40,16 @@ final class Checkpoints {
    *
    * @param isLatest whether no other attempt has begun since that of the caller
    */
-  boolean write(Object variables, BooleanSupplier isLatest) {
+  boolean write(Json json, Object variables, BooleanSupplier isLatest) {
     lock.lock();
     try {
-      var text = session.client.json.write(variables);
+      var text = json.encode(variables);
       if (!send(text, isLatest)) {
         return failed("expected to have the job, but it has ended or is lost");
       }
       remember(text);
       return true;
-    } catch (MillraceException | IllegalArgumentException e) {
+    } catch (MillraceException | IllegalArgumentException | CodecException e) {
       return failed(e.getMessage());
     } finally {
       lock.unlock();

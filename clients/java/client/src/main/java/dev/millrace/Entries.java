@@ -76,7 +76,7 @@ final class Entries {
         .setCall(
             CallEntry.newBuilder()
                 .setJobType(wire.getType())
-                .setVariables(json.write(job.input))
+                .setVariables(json.encode(job.input))
                 .setAttempts(options.getAttempts())
                 .setBackoffFromMs(options.getBackoffFromMs())
                 .setBackoffToMs(options.getBackoffToMs())
@@ -86,15 +86,11 @@ final class Entries {
   static NewEntry.Builder callProcess(Json json, String processId, Object variables) {
     return NewEntry.newBuilder()
         .setCall(
-            CallEntry.newBuilder().setProcessId(processId).setVariables(json.write(variables)));
+            CallEntry.newBuilder().setProcessId(processId).setVariables(json.encode(variables)));
   }
 
   static StepEntry.Builder result(Json json, Object value) {
-    var text =
-        value == null
-            ? ""
-            : JsonMembers.of(json.write(Map.of("result", value))).getOrDefault("result", "");
-    return StepEntry.newBuilder().setValue(text);
+    return StepEntry.newBuilder().setValue(json.encodeResult(value));
   }
 
   static StepEntry.Builder failure(Json json, Exception thrown) {
@@ -108,8 +104,9 @@ final class Entries {
           .setType(BPMN_ERROR)
           .setCode(error.getCode())
           .setMessage(Outcomes.shortened(error.getText()));
-      step.setValue(json.write(error.getVariables()));
-    } else if (thrown instanceof JobFailure known && known.retries != null) {
+      step.setValue(json.encodeAsResult(error.getVariables()));
+    } else if (thrown instanceof JobFailure known && known.retries != null
+        || thrown instanceof CodecException coded && coded.isFinal()) {
       failure.setType(NON_RETRYABLE);
     } else if (thrown instanceof MillraceException refusal) {
       failure.setCode(refusal.code().name());
@@ -129,14 +126,14 @@ final class Entries {
   /** The value of an entry; null if it has none. */
   static <T> T valueOf(Json json, JournalEntry entry, Type type) {
     var isNothing = entry.getValue().isEmpty() && entry.getKind() != EntryKind.ENTRY_KIND_CALL;
-    return isNothing || Void.class.equals(type) ? null : json.read(entry.getValue(), type);
+    return isNothing || Void.class.equals(type) ? null : json.decode(entry.getValue(), type);
   }
 
   /** What the handler gets for a failure. Without a cause, the failure is from the journal. */
   static RuntimeException errorOf(
       Json json, String name, EntryFailure failure, String value, Exception cause) {
     if (BPMN_ERROR.equals(failure.getType())) {
-      Object variables = value.isEmpty() ? null : json.read(value, Map.class);
+      Object variables = value.isEmpty() ? null : json.decode(value, Map.class);
       return new BpmnError(failure.getCode(), failure.getMessage(), variables);
     }
     return new StepFailed(name, failure, cause, cause == null);

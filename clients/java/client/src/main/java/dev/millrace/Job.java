@@ -63,7 +63,7 @@ public final class Job {
   /** The job for one call of the handler. What that does to it, the next one does not see. */
   Job forAttempt(Run owner, Run.Attempt call, String variables) {
     var own =
-        variables.equals(variables()) ? wire : wire.toBuilder().setVariables(variables).build();
+        variables.equals(wireVariables()) ? wire : wire.toBuilder().setVariables(variables).build();
     var copy = headers == null || headers.isEmpty() ? headers : new LinkedHashMap<>(headers);
     return new Job(own, json, copy, owner, call);
   }
@@ -118,18 +118,27 @@ public final class Job {
     return wire.getRetries();
   }
 
-  /** The variables that the element sees, as the text of a JSON object. */
+  /**
+   * The variables that the element sees, as the text of a JSON object. A {@link VariableCodec}
+   * opens and loads all of them, and writes binary values as Base64.
+   */
   public String variables() {
+    return json.plainText(wireVariables());
+  }
+
+  /** The variables as the broker has them. */
+  String wireVariables() {
     return wire.getVariables().isEmpty() ? "{}" : wire.getVariables();
   }
 
   /**
    * The variables as this type. Those of another type will not fit the next time either, so the
-   * error is a permanent {@link JobFailure}.
+   * error is a permanent {@link JobFailure}. A {@link VariableCodec} opens and loads those that the
+   * type has, with each call.
    */
   public <T> T variables(Type type) {
     try {
-      return json.read(wire.getVariables(), type);
+      return json.decode(wire.getVariables(), type, true);
     } catch (IllegalArgumentException e) {
       throw JobFailure.permanent(e);
     }

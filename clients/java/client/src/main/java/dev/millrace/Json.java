@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
@@ -9,6 +10,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -19,8 +21,118 @@ final class Json {
 
   private final ObjectMapper mapper;
 
+  /** Null without a codec. */
+  private final Coding coding;
+
   Json(ObjectMapper mapper) {
+    this(mapper, (Coding) null);
+  }
+
+  Json(ObjectMapper mapper, VariableCodec codec) {
+    this(mapper, codec == null ? null : new Coding(codec, mapper));
+  }
+
+  private Json(ObjectMapper mapper, Coding coding) {
     this.mapper = mapper;
+    this.coding = coding;
+  }
+
+  boolean hasCodec() {
+    return coding != null;
+  }
+
+  /** For the values of a job that came with these variables, and whose task names those. */
+  Json forJob(String variables, List<String> declared) {
+    return coding == null ? this : new Json(mapper, coding.forJob(variables, declared));
+  }
+
+  /** The variables to fetch for a task that names these. */
+  List<String> fetched(List<String> declared) {
+    return coding == null ? declared : coding.fetched(declared);
+  }
+
+  /** Writes variables for the broker, through the codec if there is one. */
+  String encode(Object variables) {
+    if (coding == null || variables == null) {
+      return write(variables);
+    }
+    var binaries = new Binaries();
+    return coding.encode(write(variables, binaries), binaries);
+  }
+
+  /** Writes any value for the journal. Null becomes an empty text. */
+  String encodeResult(Object value) {
+    if (value == null) {
+      return "";
+    }
+    var named = Map.of("result", value);
+    if (coding == null) {
+      return JsonMembers.of(write(named)).getOrDefault("result", "");
+    }
+    var binaries = new Binaries();
+    return coding.encodeResult(
+        ((Map<?, ?>) Tree.of(write(named, binaries), binaries)).get("result"));
+  }
+
+  /** Writes the variables of a BPMN error for the journal. */
+  String encodeAsResult(Object variables) {
+    if (coding == null || variables == null) {
+      return write(variables);
+    }
+    var binaries = new Binaries();
+    return coding.encodeResult(Tree.of(write(variables, binaries), binaries));
+  }
+
+  /** Reads a value of the broker, through the codec if there is one. */
+  <T> T decode(String text, Type type) {
+    return decode(text, type, false);
+  }
+
+  <T> T decode(String text, Type type, boolean isOfJob) {
+    if (coding == null) {
+      return read(text, type);
+    }
+    var binaries = new Binaries();
+    var plain = coding.decode(text, type, isOfJob, binaries);
+    try {
+      return read(plain, type, binaries);
+    } catch (IllegalArgumentException e) {
+      if (!text.contains(Envelope.MEMBER)) {
+        throw e;
+      }
+      // Jackson's message may quote a sealed value, and would reach the broker.
+      var place = e.getCause() instanceof JsonMappingException mapping ? pathOf(mapping) : "";
+      throw new IllegalArgumentException( // NOPMD - The cause has that message.
+          "expected JSON that fits " + type.getTypeName() + ", but '" + place + "' does not");
+    }
+  }
+
+  /** Writes with the errors of the client. */
+  String writeForCall(Object variables, boolean isCoded) {
+    try {
+      return isCoded ? encode(variables) : write(variables);
+    } catch (IllegalArgumentException e) {
+      throw new MillraceException(ErrorCode.INVALID_ARGUMENT, "", e.getMessage(), e);
+    } catch (CodecException e) {
+      throw MillraceException.unsent(e.code(), "", e.getMessage(), e);
+    }
+  }
+
+  /** Reads with the errors of the client. */
+  <T> T readAnswer(String text, Type type, String method, boolean isCoded) {
+    try {
+      return isCoded ? decode(text, type) : read(text, type);
+    } catch (IllegalArgumentException e) {
+      throw new MillraceException(ErrorCode.MALFORMED_ANSWER, method, e.getMessage(), e);
+    } catch (CodecException e) {
+      // The command has taken effect, so it must not be sent again.
+      throw new MillraceException(e.code(), method, e.getMessage(), e).limited(false, true);
+    }
+  }
+
+  /** The variables of a job as plain JSON. */
+  String plainText(String variables) {
+    return coding == null ? variables : coding.decode(variables, Object.class, true, null);
   }
 
   /**
@@ -45,6 +157,10 @@ final class Json {
    * @throws IllegalArgumentException if it is no JSON object
    */
   String write(Object variables) {
+    return write(variables, null);
+  }
+
+  private String write(Object variables, Binaries binaries) {
     if (variables == null) {
       return "";
     }
@@ -53,7 +169,9 @@ final class Json {
     }
     try {
       var written = new StringWriter();
-      try (var generator = new WholeValues(mapper.createGenerator(written), mapper)) {
+      try (var plain = mapper.createGenerator(written);
+          var generator =
+              new WholeValues(binaries == null ? plain : binaries.around(plain), mapper)) {
         mapper.writeValue(generator, variables);
       }
       var text = written.toString();
@@ -77,6 +195,10 @@ final class Json {
     if (!(failure instanceof JsonMappingException mapping) || mapping.getPath().isEmpty()) {
       return String.valueOf(text);
     }
+    return "at " + pathOf(mapping) + ": " + text;
+  }
+
+  private static String pathOf(JsonMappingException mapping) {
     var path =
         mapping.getPath().stream()
             .limit(PATH_STEPS_MAX)
@@ -86,11 +208,11 @@ final class Json {
                         ? "[" + step.getIndex() + "]"
                         : "." + step.getFieldName())
             .collect(Collectors.joining());
-    return "at " + path.replaceFirst("^\\.", "") + ": " + text;
+    return path.replaceFirst("^\\.", "");
   }
 
   /** Half of a character has no UTF-8 and would be sent as "?", but JSON can escape it. */
-  private static String escapeLoneSurrogates(String text) {
+  static String escapeLoneSurrogates(String text) {
     if (text.codePoints().noneMatch(Json::isSurrogate)) {
       return text;
     }
@@ -110,7 +232,20 @@ final class Json {
    * @throws IllegalArgumentException if it does not fit the type
    */
   <T> T read(String text, Type type) {
-    try (var parser = new ExactNumbers(mapper.createParser(text.isBlank() ? "{}" : text))) {
+    return read(text.isBlank() ? "{}" : text, type, null);
+  }
+
+  private JsonParser parserOf(String text, Binaries binaries) throws IOException {
+    if (binaries == null) {
+      return mapper.createParser(text);
+    }
+    var parser = Tree.FACTORY.createParser(text);
+    parser.setCodec(mapper);
+    return binaries.around(parser);
+  }
+
+  private <T> T read(String text, Type type, Binaries binaries) {
+    try (var parser = new ExactNumbers(parserOf(text, binaries))) {
       return mapper.readValue(parser, mapper.constructType(type));
     } catch (IOException e) {
       throw new IllegalArgumentException(

@@ -65,7 +65,7 @@ public final class MillraceClient implements AutoCloseable {
     timeout = builder.timeout == null ? environment.timeout() : builder.timeout;
     tenantId = builder.tenantId == null ? environment.tenantId() : builder.tenantId;
     workerTenantIds = environment.workerTenantIds(tenantId);
-    json = new Json(builder.mapper == null ? Json.defaultMapper() : builder.mapper);
+    json = new Json(builder.mapper == null ? Json.defaultMapper() : builder.mapper, builder.codec);
     commands =
         Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
     streams = Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
@@ -90,6 +90,7 @@ public final class MillraceClient implements AutoCloseable {
     private String tenantId;
     private Duration timeout;
     private ObjectMapper mapper;
+    private VariableCodec codec;
 
     private Builder() {}
 
@@ -130,6 +131,12 @@ public final class MillraceClient implements AutoCloseable {
     /** Reads and writes variables. Default: one that ignores unknown properties. */
     public Builder objectMapper(ObjectMapper mapper) {
       this.mapper = mapper;
+      return this;
+    }
+
+    /** Seals and stores variables, also for the workers of this client. Default: none. */
+    public Builder codec(VariableCodec codec) {
+      this.codec = codec;
       return this;
     }
 
@@ -394,7 +401,7 @@ public final class MillraceClient implements AutoCloseable {
     var request =
         EvaluateDecisionRequest.newBuilder()
             .setDecisionId(decisionId)
-            .setVariables(write(variables))
+            .setVariables(json.writeForCall(variables, false))
             .setTenantId(tenant(null))
             .build();
     var answer = call(GatewayGrpc.getEvaluateDecisionMethod(), request);
@@ -408,7 +415,7 @@ public final class MillraceClient implements AutoCloseable {
               + answer.getFailureMessage(),
           null);
     }
-    return read(answer.getDecisionOutput(), resultType, "EvaluateDecision");
+    return json.readAnswer(answer.getDecisionOutput(), resultType, "EvaluateDecision", false);
   }
 
   /** Enqueues a job, which needs no deployment. Retries of the call start no second one. */
@@ -457,19 +464,11 @@ public final class MillraceClient implements AutoCloseable {
   }
 
   String write(Object variables) {
-    try {
-      return json.write(variables);
-    } catch (IllegalArgumentException e) {
-      throw new MillraceException(ErrorCode.INVALID_ARGUMENT, "", e.getMessage(), e);
-    }
+    return json.writeForCall(variables, true);
   }
 
   <T> T read(String text, Type type, String method) {
-    try {
-      return json.read(text, type);
-    } catch (IllegalArgumentException e) {
-      throw new MillraceException(ErrorCode.MALFORMED_ANSWER, method, e.getMessage(), e);
-    }
+    return json.readAnswer(text, type, method, true);
   }
 
   String tenant(String wanted) {

@@ -152,7 +152,7 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
             .setType(task.type())
             .setWorker(session.options.name)
             .addAllTenantIds(session.options.tenants)
-            .addAllFetchVariables(task.options().variables)
+            .addAllFetchVariables(session.client.json.fetched(task.options().variables))
             .setLeaseMs(task.lease().toMillis());
     subscribe.getAttemptsBuilder().setLostLeasesMax(task.maxLostLeases());
     var isLimited = session.credits.isLimited(share.task);

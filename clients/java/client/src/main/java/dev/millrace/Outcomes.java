@@ -35,7 +35,7 @@ final class Outcomes {
 
   static Verdict completed(Json json, Object result) {
     try {
-      var complete = CompleteOutcome.newBuilder().setVariables(json.write(result));
+      var complete = CompleteOutcome.newBuilder().setVariables(json.encode(result));
       return new Verdict(Outcome.newBuilder().setComplete(complete), null);
     } catch (IllegalArgumentException e) {
       return permanent(e);
@@ -48,7 +48,7 @@ final class Outcomes {
           ThrowErrorOutcome.newBuilder()
               .setCode(error.getCode())
               .setMessage(shortened(error.getText()))
-              .setVariables(json.write(error.getVariables()));
+              .setVariables(json.encode(error.getVariables()));
       return new Verdict(Outcome.newBuilder().setThrowError(fields), null);
     } catch (IllegalArgumentException e) {
       return permanent(e);
@@ -64,7 +64,7 @@ final class Outcomes {
     var failure = cause instanceof JobFailure known ? known : null;
     var retries =
         failure == null || failure.retries == null ? job.getRetries() - 1 : failure.retries;
-    if (retries <= 0) {
+    if (retries <= 0 || cause instanceof CodecException coded && coded.isFinal()) {
       return failure(cause, 0, 0);
     }
     if (!options.hasOwnBackoff

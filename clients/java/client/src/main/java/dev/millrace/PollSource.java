@@ -167,7 +167,7 @@ final class PollSource {
               .setWorker(session.options.name)
               .setTimeout(settings.lease().toMillis())
               .setMaxJobsToActivate(jobs)
-              .addAllFetchVariable(settings.options().variables)
+              .addAllFetchVariable(session.client.json.fetched(settings.options().variables))
               .setRequestTimeout(waitMs)
               .addAllTenantIds(session.options.tenants)
               .build();

@@ -189,7 +189,7 @@ final class PushSource {
               .setType(settings.type())
               .setWorker(session.options.name)
               .setTimeout(settings.lease().toMillis())
-              .addAllFetchVariable(settings.options().variables)
+              .addAllFetchVariable(session.client.json.fetched(settings.options().variables))
               .addAllTenantIds(session.options.tenants)
               .build();
       try {

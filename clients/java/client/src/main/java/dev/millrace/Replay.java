@@ -68,6 +68,10 @@ final class Replay {
   private final Set<Thread> told = new HashSet<>();
 
   private String refusal;
+
+  /** Set if the refusal may pass, so that the job keeps its retries. */
+  private CodecException outage;
+
   private boolean hasGoneOn;
 
   Replay(Journal journal, Thread handler, Runnable beforePark) {
@@ -229,6 +233,14 @@ final class Replay {
     return ended();
   }
 
+  /** Ends the run with a failure that the handler cannot take for that of a step. */
+  RunEnded fail(CodecException failure) {
+    if (end == null || end == End.THREW) {
+      outage = failure;
+    }
+    return refuse(failure.getMessage());
+  }
+
   /** A thread has gone on although the job is parked. */
   private void goOn() {
     if (hasGoneOn) {
@@ -272,7 +284,7 @@ final class Replay {
     if (end == End.PARKED || end == End.GIVEN_BACK) {
       journal.session.locked(() -> journal.job.abort(Lost.CLOSING));
     } else if (end == End.REFUSED) {
-      throw JobFailure.permanent(refusal);
+      throw outage == null ? JobFailure.permanent(refusal) : outage;
     } else if (thrown instanceof StepFailed failed) {
       throw failed.isFinal
           ? JobFailure.permanent(

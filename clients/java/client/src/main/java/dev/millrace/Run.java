@@ -40,6 +40,9 @@ final class Run {
   private final long beganAt = System.nanoTime();
   private volatile Attempt latest;
 
+  /** Knows the subjects of the job. It is set before any code of the user runs. */
+  private volatile Json json;
+
   /** The time-out that came before the stop of the worker, and so decides. */
   private IllegalStateException earlierTimeout;
 
@@ -92,6 +95,8 @@ final class Run {
   private Verdict verdictSafely() {
     try {
       return verdict();
+    } catch (CodecException e) {
+      return Outcomes.failed(job.wire, task.options(), e);
     } catch (RuntimeException | Error e) {
       return Outcomes.unreportable(e);
     }
@@ -99,14 +104,15 @@ final class Run {
 
   /** Returns null if the handler was told to stop, because it then decides nothing. */
   private Verdict verdict() {
-    var json = session.client.json;
     Job delivered;
     try {
-      delivered = new Job(job.wire, json, this);
-      if (!delivered.variables().strip().startsWith("{")) {
+      var variables = job.wire.getVariables();
+      if (!variables.isEmpty() && !variables.strip().startsWith("{")) {
         throw new IllegalArgumentException("expected variables that are a JSON object");
       }
-    } catch (IllegalArgumentException e) {
+      json = session.client.json.forJob(variables, task.options().variables);
+      delivered = new Job(job.wire, json, this);
+    } catch (IllegalArgumentException | CodecException e) {
       session.locked(
           () -> {
             task.counts().unreadable++;
@@ -139,7 +145,7 @@ final class Run {
     Object result = null;
     Throwable thrown = null;
     try {
-      var fresh = given.forAttempt(this, attempt, checkpoints.addTo(given.variables()));
+      var fresh = given.forAttempt(this, attempt, checkpoints.addTo(given.wireVariables()));
       var timeout = task.options().timeout;
       if (timeout != null) {
         limit =
@@ -203,7 +209,8 @@ final class Run {
         journal = new Journal(session, job);
       }
       if (attempt.steps == null) {
-        attempt.steps = new Steps(new Replay(journal, attempt.thread, this::flushReports), id);
+        attempt.steps =
+            new Steps(new Replay(journal, attempt.thread, this::flushReports), json, id);
       }
       return attempt.steps;
     } finally {
@@ -467,6 +474,6 @@ final class Run {
 
   /** Saves a checkpoint, unless a later attempt has begun. */
   boolean progress(Attempt attempt, Object variables) {
-    return checkpoints.write(variables, () -> attempt == null || attempt.equals(latest));
+    return checkpoints.write(json, variables, () -> attempt == null || attempt.equals(latest));
   }
 }

@@ -37,10 +37,10 @@ final class Steps {
     }
   }
 
-  Steps(Replay replay, String jobId) {
+  Steps(Replay replay, Json json, String jobId) {
     this.replay = replay;
     this.journal = replay.journal;
-    this.json = journal.session.client.json;
+    this.json = json;
     this.jobId = jobId;
   }
 
@@ -86,14 +86,16 @@ final class Steps {
   /** A sleep, a wait or a call. */
   <T> T await(EntryKind kind, String name, Type type, Supplier<NewEntry.Builder> make)
       throws InterruptedException {
-    var wanted = orRefuse(name, make);
+    // A replay must not store the variables of a call again.
+    var isCoded = kind == EntryKind.ENTRY_KIND_CALL && json.hasCodec();
+    var wanted = isCoded ? null : orRefuse(name, make);
     JournalEntry entry;
     journal.lock.lock();
     try {
       var use = replay.open(kind, name);
       try {
         if (journal.get(use.id) == null) {
-          replay.writer.add(use.id.named(wanted));
+          replay.writer.add(use.id.named(isCoded ? coded(use, make) : wanted));
         }
         entry = replay.handOver(use);
       } finally {
@@ -146,7 +148,7 @@ final class Steps {
       tries.thrown = thrown;
       outcome = () -> Entries.failure(json, thrown);
     }
-    return orRefuse(use.id.name(), outcome)
+    return coded(use, outcome)
         .setDurationMs(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganAt))
         .build();
   }
@@ -162,9 +164,12 @@ final class Steps {
       writer.add(entry);
       return;
     }
+    var error =
+        coded(
+            use,
+            () -> Entries.errorOf(json, name, step.getFailure(), step.getValue(), tries.thrown));
     replay.await(
         () -> replay.isIdle() && writer.confirmed == writer.added && replay.firstSettled() == null);
-    var error = Entries.errorOf(json, name, step.getFailure(), step.getValue(), tries.thrown);
     var seen = journal.size() + writer.failures.size();
     writer.failures.add(new JournalWriter.Failure(use.id, entry, error, seen));
     throw error;
@@ -195,9 +200,25 @@ final class Steps {
 
   private <T> T valueOf(String name, JournalEntry entry, Type type) {
     if (entry.hasFailure()) {
-      throw Entries.errorOf(json, name, entry.getFailure(), entry.getValue(), null);
+      throw orRefuse(
+          name, () -> Entries.errorOf(json, name, entry.getFailure(), entry.getValue(), null));
     }
     return orRefuse(name, () -> Entries.<T>valueOf(json, entry, type));
+  }
+
+  /** The stores of a codec may be slow, so they are asked without the lock, as part of the use. */
+  private <T> T coded(Replay.Use use, Supplier<T> make) {
+    if (!json.hasCodec()) {
+      return orRefuse(use.id.name(), make);
+    }
+    use.isRunning = true;
+    journal.lock.unlock();
+    try {
+      return orRefuse(use.id.name(), make);
+    } finally {
+      journal.lock.lock();
+      use.isRunning = false;
+    }
   }
 
   /** Bad arguments and values are no failure that a handler could catch. */
@@ -207,6 +228,13 @@ final class Steps {
     } catch (RuntimeException e) {
       journal.lock.lock();
       try {
+        if (e instanceof CodecException failure && !failure.isFinal()) {
+          // A branch that has lost a race was interrupted, and decides nothing.
+          if (!Branch.isLive(Branch.CURRENT.get())) {
+            throw failure; // NOPMD - It is the same exception.
+          }
+          throw replay.fail(failure); // NOPMD - The end of the run throws it.
+        }
         var reason = "'" + name + "': " + JobFailure.textOf(e);
         throw replay.refuse(reason); // NOPMD - The reason says all.
       } finally {

@@ -123,7 +123,9 @@ public final class Tracing {
   }
 
   private static Map<?, ?> carrierOf(Job job) {
-    return members(job.variables()).get(VARIABLE) instanceof Map<?, ?> carrier ? carrier : Map.of();
+    return members(job.wireVariables()).get(VARIABLE) instanceof Map<?, ?> carrier
+        ? carrier
+        : Map.of();
   }
 
   /** Text that is no JSON object has none: the gateway or the handler says what is wrong. */

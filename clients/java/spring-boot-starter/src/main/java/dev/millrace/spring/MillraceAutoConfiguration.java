@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.millrace.Authentication;
 import dev.millrace.Interceptor;
 import dev.millrace.MillraceClient;
+import dev.millrace.VariableCodec;
 import dev.millrace.VariablesModule;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -29,6 +30,7 @@ public class MillraceAutoConfiguration {
   MillraceClient millraceClient(
       MillraceProperties properties,
       ObjectProvider<Authentication> authentication,
+      ObjectProvider<VariableCodec> codec,
       ObjectProvider<ObjectMapper> mapper) {
     var builder = MillraceClient.builder();
     properties.address().forEach(builder::address);
@@ -39,6 +41,7 @@ public class MillraceAutoConfiguration {
       builder.timeout(properties.timeout());
     }
     authentication.ifAvailable(builder::authentication);
+    codec.ifAvailable(builder::codec);
     mapper.ifUnique(own -> builder.objectMapper(forVariables(own)));
     return builder.build();
   }

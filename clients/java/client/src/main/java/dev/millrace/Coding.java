@@ -1,0 +1,111 @@
+package dev.millrace;
+
+import com.fasterxml.jackson.annotation.JsonAnySetter;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.deser.BeanDeserializer;
+import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Puts a codec between a mapper and the broker, for a client or for one job. */
+final class Coding {
+  private final VariableCodec codec;
+  private final ObjectMapper mapper;
+
+  /** Null outside of a job, where each call has its own. */
+  private final Subjects ofJob;
+
+  /** The subject variable was fetched only for the codec. */
+  private final boolean hidesSubject;
+
+  Coding(VariableCodec codec, ObjectMapper mapper) {
+    this(codec, mapper, null, false);
+  }
+
+  private Coding(VariableCodec codec, ObjectMapper mapper, Subjects ofJob, boolean hidesSubject) {
+    this.codec = codec;
+    this.mapper = mapper;
+    this.ofJob = ofJob;
+    this.hidesSubject = hidesSubject;
+  }
+
+  /** It asks no store. */
+  Coding forJob(String variables, List<String> declared) {
+    var subjects = new Subjects(codec, (Map<?, ?>) treeOf(variables));
+    return new Coding(codec, mapper, subjects, fetched(declared).size() > declared.size());
+  }
+
+  List<String> fetched(List<String> declared) {
+    var isComplete =
+        declared.isEmpty() || codec.subjectName == null || declared.contains(codec.subjectName);
+    return isComplete
+        ? declared
+        : Stream.concat(declared.stream(), Stream.of(codec.subjectName)).toList();
+  }
+
+  String encode(String variables, Binaries binaries) {
+    return Tree.text(
+        new CodecWriter(subjects()).variables((Map<?, ?>) Tree.of(variables, binaries)));
+  }
+
+  String encodeResult(Object tree) {
+    return Tree.text(new CodecWriter(subjects()).stepResult(tree));
+  }
+
+  /**
+   * The plain text of what this type reads.
+   *
+   * @param binaries null for Base64
+   */
+  String decode(String text, Type type, boolean isOfJob, Binaries binaries) {
+    var tree = treeOf(text);
+    if (isOfJob && hidesSubject) {
+      ((Map<?, ?>) tree).remove(codec.subjectName);
+    }
+    var isWanted = namesOf(text.contains(Envelope.MEMBER) ? type : Object.class);
+    return Tree.text(new CodecReader(subjects()).variables(tree, isWanted), binaries);
+  }
+
+  private static Object treeOf(String text) {
+    return Tree.of(text.isBlank() ? "{}" : text);
+  }
+
+  private Subjects subjects() {
+    return ofJob == null ? new Subjects(codec, Map.of()) : ofJob;
+  }
+
+  /** The properties of a plain record or bean. Any other type may read all names. */
+  private Predicate<String> namesOf(Type type) {
+    var config = mapper.getDeserializationConfig();
+    var javaType = mapper.constructType(type);
+    var context =
+        ((DefaultDeserializationContext) mapper.getDeserializationContext())
+            .createDummyInstance(config);
+    try {
+      if (context.findRootValueDeserializer(javaType) instanceof BeanDeserializer bean
+          && !bean.getValueInstantiator().canCreateUsingDelegate()) {
+        var description = config.introspect(javaType);
+        if (description.findAnySetterAccessor() == null
+            && description.findProperties().stream().noneMatch(Coding::readsOtherNames)) {
+          return name -> bean.findProperty(name) != null;
+        }
+      }
+      return name -> true;
+    } catch (JsonMappingException e) {
+      throw new IllegalArgumentException(
+          "expected a type that can be read, but " + e.getOriginalMessage(), e);
+    }
+  }
+
+  private static boolean readsOtherNames(BeanPropertyDefinition property) {
+    var member = property.getPrimaryMember();
+    return member != null
+        && (member.hasAnnotation(JsonUnwrapped.class) || member.hasAnnotation(JsonAnySetter.class));
+  }
+}

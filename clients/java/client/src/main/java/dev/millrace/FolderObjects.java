@@ -1,0 +1,27 @@
+package dev.millrace;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** An object store in a folder. */
+record FolderObjects(Path folder) implements ObjectStore {
+  @Override
+  public void put(String id, byte[] content) throws IOException {
+    // Nobody knows the id before this returns, so nobody sees a part of the file.
+    StoreFiles.write(fileOf(id), content);
+    StoreFiles.syncFolder(folder);
+  }
+
+  @Override
+  public Optional<byte[]> get(String id) throws IOException {
+    return StoreFiles.read(fileOf(id));
+  }
+
+  private Path fileOf(String id) throws IOException {
+    if (!Envelope.OBJECT_ID.matcher(id).matches()) {
+      throw CodecException.malformed("its object has no valid id");
+    }
+    return StoreFiles.existing(folder).resolve(id);
+  }
+}

@@ -1,0 +1,97 @@
+package dev.millrace;
+
+import dev.millrace.CodecException.Failure;
+import dev.millrace.Tree.Literal;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Which names are sealed, and for whom; see "The subject" in the format of the codec. It remembers
+ * what one job came with.
+ */
+final class Subjects {
+  final VariableCodec codec;
+
+  private final Map<String, Set<String>> arrived = new LinkedHashMap<>();
+  private final Set<String> all = new LinkedHashSet<>();
+
+  /** The subject variable of the job as the broker has it, or null. */
+  private final Object ofJob;
+
+  /** Takes the variables of a job as the broker has them; outside of a job, none. */
+  Subjects(VariableCodec codec, Map<?, ?> variables) {
+    this.codec = codec;
+    ofJob = codec.subjectName == null ? null : variables.get(codec.subjectName);
+    notice("", variables);
+  }
+
+  /** A sealed value counts even if the handler never opens it. */
+  private void notice(String name, Object value) {
+    if (value instanceof List<?> items) {
+      items.forEach(item -> notice(name, item));
+    } else if (value instanceof Map<?, ?> members) {
+      if (!(members.get(Envelope.MEMBER) instanceof Map<?, ?> fields)) {
+        members.forEach((member, part) -> notice(Envelope.unescaped((String) member), part));
+      } else if (fields.get("subject") instanceof String subject && Envelope.isSubject(subject)) {
+        arrived(name, subject);
+      }
+    }
+  }
+
+  /** A value without a name is the result of a step. */
+  synchronized void arrived(String name, String subject) {
+    arrived.computeIfAbsent(name, unused -> new LinkedHashSet<>()).add(subject);
+    all.add(subject);
+  }
+
+  synchronized boolean isSealed(String name) {
+    return codec.sealedNames.contains(name)
+        || !name.isEmpty() && !name.equals(codec.subjectName) && arrived.containsKey(name);
+  }
+
+  /** The subject of a sealed name; {@code nearest} is the subject variable beside or around it. */
+  synchronized String of(String name, Object nearest) {
+    if (nearest != null) {
+      return textOf(nearest);
+    }
+    var ofName = arrived.getOrDefault(name, Set.of());
+    if (ofName.size() == 1) {
+      return ofName.iterator().next();
+    }
+    if (ofJob == null && all.size() != 1) {
+      throw new CodecException(
+          Failure.NO_SUBJECT,
+          "expected a subject whose key seals '"
+              + name
+              + "', but there is none. Add the variable '"
+              + codec.subjectName
+              + "'");
+    }
+    return ofSteps();
+  }
+
+  /** The subject of the results of steps, or null. Of several, any is better than none. */
+  synchronized String ofSteps() {
+    return ofJob == null
+        ? all.stream().findFirst().orElse(null)
+        : textOf(new CodecReader(this).value(ofJob));
+  }
+
+  private String textOf(Object value) {
+    var text = value instanceof String given ? given : "";
+    if (value instanceof Literal number && number.text().matches("-?[0-9]+(\\.0+)?")) {
+      text = number.text().replaceFirst("\\.0+", "");
+    }
+    if (!Envelope.isSubject(text)) {
+      throw new CodecException(
+          Failure.NO_SUBJECT,
+          "expected the subject '"
+              + codec.subjectName
+              + "' to be a whole number or a text of 1 to 256 bytes");
+    }
+    return text;
+  }
+}

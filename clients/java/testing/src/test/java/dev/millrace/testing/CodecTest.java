@@ -1,0 +1,147 @@
+package dev.millrace.testing;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.millrace.Job;
+import dev.millrace.MillraceClient;
+import dev.millrace.NewJob;
+import dev.millrace.NoResult;
+import dev.millrace.ObjectStore;
+import dev.millrace.SubjectKeyStore;
+import dev.millrace.VariableCodec;
+import dev.millrace.Worker;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall;
+import io.grpc.MethodDescriptor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Sealed and stored values on their way through a broker. */
+@Timeout(120)
+class CodecTest {
+  @RegisterExtension static final MillraceBroker BROKER = MillraceBroker.start();
+
+  private static final Duration WAIT = Duration.ofSeconds(50);
+  private static final Duration MOMENT = Duration.ofMillis(1);
+  private static final String IBAN = "DE02120300000000202051";
+
+  private final List<String> sent = new CopyOnWriteArrayList<>();
+  private final List<String> steps = new CopyOnWriteArrayList<>();
+  private final AtomicBoolean isDown = new AtomicBoolean();
+
+  record Claim(String iban, byte[] scan) {}
+
+  private final class Recorder implements ClientInterceptor {
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+      return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, options)) {
+        @Override
+        public void sendMessage(Q message) {
+          sent.add(message.toString());
+          super.sendMessage(message);
+        }
+      };
+    }
+  }
+
+  private record FailingOnce(ObjectStore store, AtomicBoolean isDown) implements ObjectStore {
+    @Override
+    public void put(String id, byte[] content) throws IOException {
+      if (isDown.getAndSet(false)) {
+        throw new IOException("the store is down");
+      }
+      store.put(id, content);
+    }
+
+    @Override
+    public Optional<byte[]> get(String id) throws IOException {
+      return store.get(id);
+    }
+  }
+
+  private Object pay(Job job) throws InterruptedException {
+    Claim claim = job.variables(Claim.class);
+    assertTrue(job.progress(Map.of("iban", claim.iban())));
+    var account =
+        job.step(
+            "look",
+            String.class,
+            step -> {
+              steps.add("look");
+              return claim.iban();
+            });
+    var scan =
+        job.step(
+            "copy",
+            byte[].class,
+            step -> {
+              steps.add("copy");
+              isDown.set(job.attempt() == 1);
+              return claim.scan();
+            });
+    return job.call(
+        "echo", NewJob.of("echo", Map.of("customerId", 17, "iban", account, "scan", scan)));
+  }
+
+  @Test
+  void noPlainValueReachesTheBroker(@TempDir Path keyFolder, @TempDir Path objects)
+      throws IOException {
+    var keys = SubjectKeyStore.folder(keyFolder);
+    var codec =
+        VariableCodec.create()
+            .offload(new FailingOnce(ObjectStore.folder(objects), isDown))
+            .encrypt(keys, "customerId", "iban");
+    var scan = new byte[300_000];
+    scan[7] = -1;
+    try (var client =
+        MillraceClient.builder()
+            .address("grpc://" + BROKER.address())
+            .codec(codec)
+            .intercept(new Recorder())
+            .build()) {
+      var erased = client.enqueue(NewJob.of("pay", Map.of("customerId", 18, "iban", IBAN)));
+      keys.delete("18");
+      var input = Map.of("customerId", 17, "iban", IBAN, "scan", scan);
+      var run = client.enqueue(NewJob.of("pay", input).backoff(MOMENT, MOMENT));
+      try (var ignored =
+          Worker.builder(client)
+              .handle("pay", this::pay)
+              .handle(
+                  "echo",
+                  job -> job.variables(Map.class),
+                  options -> options.variables("iban", "scan"))
+              .start()) {
+        var result = client.result(run.key(), Claim.class, WAIT);
+        assertEquals(IBAN, result.iban());
+        assertArrayEquals(scan, result.scan());
+        assertEquals(
+            2, client.result(run.key(), Map.class, WAIT).size(), "the subject stays hidden");
+        var incident = assertThrows(NoResult.class, () -> client.result(erased, WAIT));
+        assertTrue(incident.getMessage().contains("variable 'iban': the keys of the subject '18'"));
+      }
+    }
+    assertEquals(List.of("look", "copy", "copy"), steps);
+    var all = String.join("\n", sent);
+    assertTrue(all.contains("the store is down"));
+    assertFalse(all.contains(IBAN));
+    assertTrue(all.length() < scan.length);
+  }
+}
