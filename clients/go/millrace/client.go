@@ -33,6 +33,8 @@ type Options struct {
 	Retry Retry
 	// DialOptions are for gRPC: interceptors, a stats handler for OpenTelemetry, a proxy.
 	DialOptions []grpc.DialOption
+	// Codec seals variables and stores large ones, also for the workers of this client. Default: none.
+	Codec Codec
 }
 
 // A Client sends commands. It connects with the first call, and is safe for many goroutines.

@@ -13,7 +13,6 @@ import (
 	statuspb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
-	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -71,7 +70,7 @@ type EnqueueResult struct {
 // Enqueue starts a job. Its own retries never start a second one. It needs Millrace at feature level
 // 3, and fails with InvalidArgument for a type, variables or options that are not valid.
 func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, error) {
-	wire, err := c.enqueueRequest(&request)
+	wire, err := c.enqueueRequest(ctx, &request)
 	if err != nil {
 		return Run{}, err
 	}
@@ -85,7 +84,7 @@ func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]E
 	items := make([]*millracepb.EnqueueJobRequest, len(requests))
 	for index := range requests {
 		var err error
-		if items[index], err = c.enqueueRequest(&requests[index]); err != nil {
+		if items[index], err = c.enqueueRequest(ctx, &requests[index]); err != nil {
 			return nil, fmt.Errorf("job %d: %w", index, err)
 		}
 	}
@@ -101,10 +100,10 @@ func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]E
 	return results, nil
 }
 
-func (c *Client) enqueueRequest(request *EnqueueRequest) (*millracepb.EnqueueJobRequest, error) {
-	text, err := variables.Encode(request.Variables)
+func (c *Client) enqueueRequest(ctx context.Context, request *EnqueueRequest) (*millracepb.EnqueueJobRequest, error) {
+	text, err := c.encode(ctx, request.Variables)
 	if err != nil {
-		return nil, invalid("%v", err)
+		return nil, err
 	}
 	wire := &millracepb.EnqueueJobRequest{
 		Type: request.Type, Variables: text, TenantId: c.tenant(request.TenantID), Id: request.ID,

@@ -39,10 +39,10 @@ type Instance struct {
 	Repeated bool
 }
 
-func (c *Client) createRequest(request *CreateInstanceRequest) (*gatewaypb.CreateProcessInstanceRequest, error) {
-	text, err := variables.Encode(request.Variables)
+func (c *Client) createRequest(ctx context.Context, request *CreateInstanceRequest) (*gatewaypb.CreateProcessInstanceRequest, error) {
+	text, err := c.encode(ctx, request.Variables)
 	if err != nil {
-		return nil, invalid("%v", err)
+		return nil, err
 	}
 	wire := &gatewaypb.CreateProcessInstanceRequest{
 		BpmnProcessId:        request.ProcessID,
@@ -63,7 +63,7 @@ func (c *Client) createRequest(request *CreateInstanceRequest) (*gatewaypb.Creat
 
 // CreateInstance starts an instance of a process. It returns when the instance has started.
 func (c *Client) CreateInstance(ctx context.Context, request CreateInstanceRequest) (*Instance, error) {
-	wire, err := c.createRequest(&request)
+	wire, err := c.createRequest(ctx, &request)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (c *Client) CreateInstance(ctx context.Context, request CreateInstanceReque
 // wait; without a deadline it is 10 s. An instance that takes longer continues, and the error is
 // DeadlineExceeded.
 func (c *Client) RunInstance(ctx context.Context, request CreateInstanceRequest, result any) (*Instance, error) {
-	wire, err := c.createRequest(&request)
+	wire, err := c.createRequest(ctx, &request)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,11 @@ func (c *Client) RunInstance(ctx context.Context, request CreateInstanceRequest,
 	if result == nil {
 		return instance, nil
 	}
-	if err := variables.Decode(answer.GetVariables(), result); err != nil {
+	text, err := c.opened(ctx, answer.GetVariables())
+	if err != nil {
+		return instance, err
+	}
+	if err := variables.Decode(text, result); err != nil {
 		return instance, &Error{Code: MalformedAnswer, Method: "RunInstance", Reason: "expected variables that fit the result, but " + err.Error(), cause: err}
 	}
 	return instance, nil
@@ -160,9 +164,9 @@ func (c *Client) SetLocalVariables(ctx context.Context, scopeKey int64, values a
 }
 
 func (c *Client) setVariables(ctx context.Context, scopeKey int64, values any, isLocal bool) error {
-	text, err := variables.Encode(values)
+	text, err := c.encode(ctx, values)
 	if err != nil {
-		return invalid("%v", err)
+		return err
 	}
 	_, err = c.gateway.SetVariables(ctx, &gatewaypb.SetVariablesRequest{ElementInstanceKey: scopeKey, Variables: text, Local: isLocal})
 	return err

@@ -5,15 +5,14 @@ import (
 	"time"
 
 	"millrace.dev/clients/go/gatewaypb"
-	"millrace.dev/clients/go/internal/variables"
 )
 
 // CompleteJob completes a job, for example one that a person or another system has worked on. Jobs
 // of a worker are completed when their handler returns.
 func (c *Client) CompleteJob(ctx context.Context, jobKey int64, result any) error {
-	text, err := variables.Encode(result)
+	text, err := c.encode(ctx, result)
 	if err != nil {
-		return invalid("%v", err)
+		return err
 	}
 	_, err = c.gateway.CompleteJob(ctx, &gatewaypb.CompleteJobRequest{JobKey: jobKey, Variables: text})
 	return err
@@ -34,9 +33,9 @@ type FailJobRequest struct {
 
 // FailJob reports that an attempt failed.
 func (c *Client) FailJob(ctx context.Context, request FailJobRequest) error {
-	text, err := variables.Encode(request.Variables)
+	text, err := c.encode(ctx, request.Variables)
 	if err != nil {
-		return invalid("%v", err)
+		return err
 	}
 	_, err = c.gateway.FailJob(ctx, &gatewaypb.FailJobRequest{
 		JobKey: request.JobKey, Retries: request.Retries, ErrorMessage: request.Message, RetryBackOff: request.Backoff.Milliseconds(), Variables: text,
@@ -46,9 +45,9 @@ func (c *Client) FailJob(ctx context.Context, request FailJobRequest) error {
 
 // ThrowError throws a BPMN error at the element of a job. An error event in the diagram catches it.
 func (c *Client) ThrowError(ctx context.Context, jobKey int64, code, message string, values any) error {
-	text, err := variables.Encode(values)
+	text, err := c.encode(ctx, values)
 	if err != nil {
-		return invalid("%v", err)
+		return err
 	}
 	_, err = c.gateway.ThrowError(ctx, &gatewaypb.ThrowErrorRequest{JobKey: jobKey, ErrorCode: code, ErrorMessage: message, Variables: text})
 	return err

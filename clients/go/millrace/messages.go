@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"millrace.dev/clients/go/gatewaypb"
-	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -30,9 +29,9 @@ type PublishMessageRequest struct {
 
 // PublishMessage publishes a message and returns its key.
 func (c *Client) PublishMessage(ctx context.Context, request PublishMessageRequest) (key int64, err error) {
-	text, err := variables.Encode(request.Variables)
+	text, err := c.encode(ctx, request.Variables)
 	if err != nil {
-		return 0, invalid("%v", err)
+		return 0, err
 	}
 	wire := &gatewaypb.PublishMessageRequest{
 		Name:           request.Name,
@@ -52,9 +51,9 @@ func (c *Client) PublishMessage(ctx context.Context, request PublishMessageReque
 
 // BroadcastSignal sends a signal to all elements that wait for it, and returns its key.
 func (c *Client) BroadcastSignal(ctx context.Context, name string, values any) (key int64, err error) {
-	text, err := variables.Encode(values)
+	text, err := c.encode(ctx, values)
 	if err != nil {
-		return 0, invalid("%v", err)
+		return 0, err
 	}
 	answer, err := c.gateway.BroadcastSignal(ctx, &gatewaypb.BroadcastSignalRequest{SignalName: name, Variables: text, TenantId: c.tenant("")})
 	return answer.GetKey(), err

@@ -55,7 +55,7 @@ func (c *Client) Result(ctx context.Context, key int64, result any) error {
 		switch answer.State {
 		case millracepb.ResultState_RESULT_STATE_RUNNING:
 		case millracepb.ResultState_RESULT_STATE_COMPLETED:
-			return decodeResult(answer.Result, result)
+			return c.decodeResult(ctx, answer.Result, result)
 		case millracepb.ResultState_RESULT_STATE_CANCELED:
 			return &ResultError{Key: key}
 		case millracepb.ResultState_RESULT_STATE_INCIDENT:
@@ -70,9 +70,13 @@ func (c *Client) Result(ctx context.Context, key int64, result any) error {
 	}
 }
 
-func decodeResult(text string, result any) error {
+func (c *Client) decodeResult(ctx context.Context, text string, result any) error {
 	if result == nil {
 		return nil
+	}
+	text, err := c.opened(ctx, text)
+	if err != nil {
+		return err
 	}
 	if err := variables.Decode(text, result); err != nil {
 		return &Error{Code: MalformedAnswer, Method: "GetResult", Reason: fmt.Sprintf("expected a result that fits %T, but %v", result, err), cause: err}

@@ -1,11 +1,11 @@
 package millrace
 
 import (
+	"context"
 	"encoding/json"
 	"strings"
 	"time"
 
-	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -98,10 +98,10 @@ const (
 	missedPrefix  = "SCHEDULE_MISSED_"
 )
 
-func (s *ScheduleSettings) wire() (*millracepb.ScheduleSettings, error) {
-	text, err := variables.Encode(s.Variables)
+func (s *ScheduleSettings) wire(ctx context.Context, c *Client) (*millracepb.ScheduleSettings, error) {
+	text, err := c.encode(ctx, s.Variables)
 	if err != nil {
-		return nil, invalid("%v", err)
+		return nil, err
 	}
 	overlap := millracepb.ScheduleOverlap_value[overlapPrefix+strings.ToUpper(string(s.Overlap))]
 	if overlap == 0 && s.Overlap != "" {

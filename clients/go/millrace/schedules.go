@@ -15,6 +15,7 @@ const schedulesPerPage = 500
 // Schedules sets and controls the schedules of a tenant. It needs Millrace at feature level 3. All
 // methods but Set, Remove and List fail with NotFound if there is no such schedule.
 type Schedules struct {
+	client   *Client
 	wire     millracepb.SchedulesClient
 	tenantID string
 }
@@ -37,7 +38,7 @@ type ScheduleFilter struct {
 
 // Schedules returns the schedules of the client's tenant.
 func (c *Client) Schedules() Schedules {
-	return Schedules{wire: millracepb.NewSchedulesClient(c.connection), tenantID: c.tenant("")}
+	return Schedules{client: c, wire: millracepb.NewSchedulesClient(c.connection), tenantID: c.tenant("")}
 }
 
 // OfTenant returns the schedules of another tenant.
@@ -49,18 +50,32 @@ func (s Schedules) OfTenant(tenantID string) Schedules {
 // Set creates a schedule, or replaces its settings. The id has 1 to 200 characters. The same settings
 // change nothing, so a service may set them at each start. A paused schedule stays paused.
 func (s Schedules) Set(ctx context.Context, id string, settings ScheduleSettings) (schedule Schedule, changed bool, err error) {
-	wire, err := settings.wire()
+	wire, err := settings.wire(ctx, s.client)
 	if err != nil {
 		return Schedule{}, false, err
 	}
 	answer, err := s.wire.SetSchedule(ctx, &millracepb.SetScheduleRequest{Id: id, TenantId: s.tenantID, Settings: wire})
-	return scheduleFrom(answer.GetSchedule()), answer.GetChanged(), err
+	if err == nil {
+		schedule, err = s.opened(ctx, answer.GetSchedule())
+	}
+	return schedule, answer.GetChanged(), err
 }
 
 // Get returns a schedule.
 func (s Schedules) Get(ctx context.Context, id string) (Schedule, error) {
 	answer, err := s.wire.GetSchedule(ctx, &millracepb.GetScheduleRequest{Id: id, TenantId: s.tenantID})
-	return scheduleFrom(answer.GetSchedule()), err
+	if err != nil {
+		return Schedule{}, err
+	}
+	return s.opened(ctx, answer.GetSchedule())
+}
+
+// opened returns a schedule whose variables cannot be opened without them, and the error.
+func (s Schedules) opened(ctx context.Context, wire *millracepb.Schedule) (schedule Schedule, err error) {
+	if settings := wire.GetSettings(); settings != nil {
+		settings.Variables, err = s.client.opened(ctx, settings.Variables)
+	}
+	return scheduleFrom(wire), err
 }
 
 // List returns the schedules that the caller may read. Without a tenant, those are of all tenants.

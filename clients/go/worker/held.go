@@ -59,6 +59,8 @@ type heldJob struct {
 	// journal and reporter are nil until the handler uses them. They need no lock.
 	journal  atomic.Pointer[journal]
 	reporter atomic.Pointer[reporter]
+	// codec is nil without one. It is set before the handler runs, and needs no lock.
+	codec *jobCodec
 	// panicStack is that of a handler in a goroutine of its own. It needs no lock.
 	panicStack atomic.Pointer[[]byte]
 	// cancel aborts the handler; nil before it has begun.

@@ -84,9 +84,14 @@ func (j *Job) ID() string {
 
 // Decode stores the variables in target, a pointer for encoding/json. Numbers without a Go type keep
 // all their digits: they are a json.Number. A handler can return the error: variables of another type
-// will not fit the next time either, so the broker raises an incident.
+// will not fit the next time either, so the broker raises an incident. With a codec, it loads the stored
+// variables that target has a field for; in Variables they are references.
 func (j *Job) Decode(target any) error {
-	if err := variables.Decode(j.Variables, target); err != nil {
+	text, err := j.loaded(target)
+	if err != nil {
+		return valueFailure(err)
+	}
+	if err := variables.Decode(text, target); err != nil {
 		return Permanent(fmt.Errorf("expected variables that fit %T, but %w", target, err))
 	}
 	return nil

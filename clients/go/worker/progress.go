@@ -51,6 +51,11 @@ func (j *Job) saveProgress(values any) error {
 	s := h.session
 	ctx, cancel := context.WithTimeout(s.commands, progressTimeout)
 	defer cancel()
+	if h.codec != nil {
+		if text, err = h.codec.Encode(ctx, values); err != nil {
+			return err
+		}
+	}
 	if h.delivery().GetJobLeaseToken() != "" {
 		err = h.fenced(func(delivery *gatewaypb.ActivatedJob) error {
 			request := &millracepb.SaveCheckpointRequest{JobKey: delivery.Key, LeaseToken: delivery.GetJobLeaseToken(), Variables: text}

@@ -43,13 +43,16 @@ type StepError struct {
 func (e *StepError) Error() string { return fmt.Sprintf("step %q failed: %s", e.Step, e.Message) }
 
 // stepEntryOf converts what the code of a step has returned. It fails if JSON cannot hold that.
-func stepEntryOf(result any, err error) (*millracepb.StepEntry, error) {
+func (r *stepRun) stepEntryOf(result any, err error) (*millracepb.StepEntry, error) {
 	if err == nil {
-		text, err := variables.EncodeValue(result)
+		text, err := r.encodeResult(result)
 		return &millracepb.StepEntry{Value: text}, err
 	}
 	if bpmn := (*BPMNError)(nil); errors.As(err, &bpmn) {
 		text, err := variables.Encode(bpmn.Variables)
+		if err == nil && r.journal.held.codec != nil {
+			text, err = r.encodeResult(bpmn.Variables)
+		}
 		failure := &millracepb.EntryFailure{Type: bpmnType, Message: shortened(bpmn.Message), Code: validText(bpmn.Code)}
 		return &millracepb.StepEntry{Value: text, Failure: failure}, err
 	}
@@ -103,6 +106,10 @@ func (r *stepRun) decode(u *use, target any) error {
 		return r.refuse(fmt.Errorf("%s: %s", u.key, failure.Message))
 	default:
 		return &StepError{Step: u.key.name, Type: failure.Type, Message: failure.Message, Code: failure.Code, Cause: u.cause, key: u.key}
+	}
+	text, err := r.opened(text)
+	if err != nil {
+		return r.refuse(fmt.Errorf("the result of %s cannot be read: %w", u.key, err))
 	}
 	if text != "" {
 		if err := variables.Decode(text, target); err != nil {

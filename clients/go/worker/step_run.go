@@ -139,11 +139,11 @@ func refuseIn(ctx context.Context, problem error) error {
 	return r.refuse(problem)
 }
 
-// refuse ends the run with an incident, whatever the handler returns.
+// refuse ends the run with an incident, whatever the handler returns. A store that has failed costs only a retry.
 func (r *stepRun) refuse(problem error) error {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	return r.end(Permanent(problem))
+	return r.end(valueFailure(problem))
 }
 
 // end stops the run, and returns the first reason for that.
@@ -278,7 +278,7 @@ func (r *stepRun) runCode(u *use, hasTries bool, code func(context.Context) (any
 			return
 		}
 		if refusal != nil {
-			_ = r.end(Permanent(fmt.Errorf("the result of %s cannot be stored: %w", u.key, refusal)))
+			_ = r.end(valueFailure(fmt.Errorf("the result of %s cannot be stored: %w", u.key, refusal)))
 			return
 		}
 		u.entry = &millracepb.NewEntry{Name: u.key.name, Occurrence: u.key.occurrence, Kind: &millracepb.NewEntry_Step{Step: entry}}
@@ -293,7 +293,7 @@ func (r *stepRun) runCode(u *use, hasTries bool, code func(context.Context) (any
 	beganAt := time.Now()
 	result, err := code(ctx)
 	cause = explainNil(err)
-	entry, refusal = stepEntryOf(result, cause)
+	entry, refusal = r.stepEntryOf(result, cause)
 	entry.DurationMs = time.Since(beganAt).Milliseconds()
 }
 

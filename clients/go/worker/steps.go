@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -139,8 +138,12 @@ func CallProcess[Out any](ctx context.Context, name, processID string, input any
 }
 
 func callEntry[Out any](ctx context.Context, name string, input any, entry *millracepb.CallEntry) (result Out, err error) {
-	if entry.Variables, err = variables.Encode(input); err != nil {
-		return result, refuseIn(ctx, fmt.Errorf("call %q: %w", name, err))
+	r, err := runOf(ctx)
+	if err != nil {
+		return result, err
+	}
+	if entry.Variables, err = r.encodeCall(name, input); err != nil {
+		return result, r.refuse(fmt.Errorf("call %q: %w", name, err))
 	}
 	result, _, err = awaitEntry[Out](ctx, callKind, &millracepb.NewEntry{Name: name, Kind: &millracepb.NewEntry_Call{Call: entry}})
 	return result, err

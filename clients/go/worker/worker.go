@@ -185,6 +185,9 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 	for _, interceptor := range slices.Backward(slices.Concat(w.options.Interceptors, t.interceptors)) {
 		t.handler, t.hasInterceptors = interceptor(afresh(t.handler)), true
 	}
+	if w.client != nil && w.client.Codec() != nil {
+		t.handler, t.fetch = withCodec(w.client.Codec(), t.fetch, t.handler), w.client.Codec().Fetched(t.fetch)
+	}
 	t.handler = guarded(t.handler)
 	w.tasks = append(w.tasks, t)
 }

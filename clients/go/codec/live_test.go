@@ -1,0 +1,116 @@
+package codec
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracetest"
+	"millrace.dev/clients/go/worker"
+)
+
+type claim struct {
+	CustomerID int    `json:"customerId,omitzero"`
+	IBAN       string `json:"iban,omitzero"`
+	Scan       []byte `json:"scan,omitzero"`
+	Note       string `json:"note,omitzero"`
+	Saved      *claim `json:"saved,omitzero"`
+	Failed     *claim `json:"failed,omitzero"`
+}
+
+type findings struct {
+	Input, Called claim
+	Found, Why    string
+}
+
+type verdict struct {
+	Sealed findings `json:"iban"`
+}
+
+var innerJob = millrace.JobDefinition[claim, claim]{Type: "inner"}
+
+func handleClaim(ctx context.Context, job *worker.Job, input claim, runs *atomic.Int32) (result verdict, err error) {
+	seen := &result.Sealed
+	seen.Input = input
+	if seen.Found, err = worker.Step(ctx, "look-up", func(context.Context, string) (string, error) { runs.Add(1); return iban, nil }); err != nil {
+		return result, err
+	}
+	_, err = worker.Step(ctx, "refuse", func(context.Context, string) (any, error) {
+		return nil, &worker.BPMNError{Code: "NO", Variables: map[string]string{"why": iban}}
+	})
+	var refusal *worker.BPMNError
+	if !errors.As(err, &refusal) {
+		return result, err
+	}
+	seen.Why = refusal.Variables.(map[string]any)["why"].(string)
+	if seen.Called, err = worker.Call(ctx, "call", innerJob, claim{CustomerID: 17, IBAN: iban}); err != nil || input.Saved != nil {
+		return result, err
+	}
+	if err := job.Progress(claim{Saved: &claim{IBAN: iban}}); err != nil {
+		return result, err
+	}
+	return result, &worker.Failure{Err: errors.New("again"), Backoff: time.Nanosecond, Variables: claim{Failed: &claim{IBAN: iban}}}
+}
+
+func TestAJobWithStepsShowsTheBrokerNoSealedValue(t *testing.T) {
+	c, _ := withVectors(t)
+	broker := millracetest.Start(t)
+	client := must(millrace.New(millrace.Options{Addresses: []string{"grpc://" + broker.Address}, Auth: millrace.NoAuth(), Codec: c}))
+	defer client.Close()
+	var runs atomic.Int32
+	w := worker.New(client, worker.Options{})
+	worker.HandleJob(w, innerJob, func(_ context.Context, _ *worker.Job, input claim) (claim, error) { return input, nil }, worker.WithVariables("iban"))
+	w.Handle("outer", worker.Typed(func(ctx context.Context, job *worker.Job, input claim) (verdict, error) {
+		return handleClaim(ctx, job, input, &runs)
+	}))
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ended := make(chan error)
+	go func() { ended <- w.Run(ctx) }()
+	defer func() { cancel(); <-ended }()
+
+	input := claim{CustomerID: 17, IBAN: iban, Scan: scan, Note: "readable-note"}
+	options := millrace.JobOptions{Backoff: millrace.Backoff{From: time.Millisecond, To: time.Millisecond}}
+	run := must(client.Enqueue(ctx, millrace.EnqueueRequest{Type: "outer", Variables: input, Options: options}))
+	var got verdict
+	check(client.Result(ctx, run.Key, &got))
+	want := findings{Input: input, Called: claim{IBAN: iban}, Found: iban, Why: iban}
+	want.Input.Saved, want.Input.Failed = &claim{IBAN: iban}, &claim{IBAN: iban}
+	if !reflect.DeepEqual(got.Sealed, want) || runs.Load() != 1 {
+		t.Errorf("got %+v after %d runs of the step", got, runs.Load())
+	}
+
+	must(client.PublishMessage(ctx, millrace.PublishMessageRequest{Name: "m", CorrelationKey: "k", Variables: input, TimeToLive: time.Minute}))
+	schedule, _, err := client.Schedules().Set(ctx, "s", millrace.ScheduleSettings{JobType: "none", Every: 24 * time.Hour, Variables: input})
+	if err != nil || !bytes.Contains(must(textOf(schedule.Settings.Variables)), []byte(iban)) {
+		t.Errorf("got %s, %v", schedule.Settings.Variables, err)
+	}
+	sealed := must(treeOf(must(c.Encode(ctx, claim{CustomerID: 18, IBAN: iban}))))
+	must(c.encrypt.Keys.(FolderKeys).Delete(ctx, "18"))
+	run = must(broker.Client().Enqueue(ctx, millrace.EnqueueRequest{Type: "inner", Variables: sealed}))
+	if err := client.Result(ctx, run.Key, nil); err == nil || !strings.Contains(err.Error(), `variable "iban": key-deleted`) {
+		t.Errorf("got %v", err)
+	}
+
+	// The folders of the broker and of the stores are beside this one.
+	if written := filesBelow(filepath.Dir(t.TempDir())); !bytes.Contains(written, []byte(input.Note)) || bytes.Contains(written, []byte(iban)) {
+		t.Error("expected the files to have the note, but not the sealed value")
+	}
+}
+
+func filesBelow(folder string) (contents []byte) {
+	check(filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error {
+		content, _ := os.ReadFile(path) // A folder has none, and the broker may remove a file.
+		contents = append(contents, content...)
+		return nil
+	}))
+	return contents
+}

@@ -1,0 +1,155 @@
+// Reads and writes the values of one job, or of one call of the client.
+
+package codec
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"millrace.dev/clients/go/internal/variables"
+)
+
+// A session remembers what its job came with.
+type session struct {
+	codec *Codec
+
+	mu sync.Mutex
+	// ofJob is the value of the job's subject variable.
+	ofJob any
+	// arrived has the subjects of the sealed values, by their names.
+	arrived         map[string]map[string]bool
+	firstSubject    string
+	hasMoreSubjects bool
+	// left are the references that were not loaded.
+	left map[envelope]bool
+}
+
+// note remembers an envelope that has arrived.
+func (s *session) note(name string, e envelope, isLeft bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.arrived == nil {
+		s.arrived, s.left = map[string]map[string]bool{}, map[envelope]bool{}
+	}
+	if isLeft && e.object != "" {
+		s.left[e] = true
+	}
+	if e.subject == "" {
+		return
+	}
+	if s.arrived[name] == nil {
+		s.arrived[name] = map[string]bool{}
+	}
+	s.arrived[name][e.subject] = true
+	s.firstSubject = cmp.Or(s.firstSubject, e.subject)
+	s.hasMoreSubjects = s.hasMoreSubjects || e.subject != s.firstSubject
+}
+
+// leftReference tells a reference of this job from data of the user that only looks like one.
+func (s *session) leftReference(tree any) (envelope, bool) {
+	members, _ := tree.(map[string]any)
+	if members[member] == nil {
+		return envelope{}, false
+	}
+	e, err := envelopeOf(members)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return e, err == nil && s.left[e]
+}
+
+// convert changes the tree of a JSON text.
+func convert(text string, change func(tree any) (any, error)) (string, error) {
+	tree, err := treeOf(text)
+	if err != nil {
+		return "", fail(Malformed, "expected JSON, but %w", err)
+	}
+	if tree, err = change(tree); err != nil {
+		return "", err
+	}
+	changed, err := textOf(tree)
+	return string(changed), err
+}
+
+func (s *session) Encode(ctx context.Context, value any) (string, error) {
+	text, err := variables.Encode(value)
+	if err != nil || text == "" {
+		return "", err
+	}
+	p := s.begin(ctx)
+	return convert(text, func(tree any) (any, error) {
+		packed, err := mapVariables(variables.WithBytes(value, tree), p.pack)
+		if err != nil {
+			return nil, err
+		}
+		return p.writeVariables(renamed(packed, escaped))
+	})
+}
+
+func (s *session) EncodeResult(ctx context.Context, value any) (string, error) {
+	text, err := variables.EncodeValue(value)
+	if err != nil || text == "" {
+		return "", err
+	}
+	// A result has no name that could say whether it is secret.
+	subject, err := s.subjectOfSteps()
+	if err != nil {
+		return "", err
+	}
+	p := s.begin(ctx)
+	return convert(text, func(tree any) (any, error) {
+		packed, err := p.pack("", variables.WithBytes(value, tree))
+		if err != nil {
+			return nil, err
+		}
+		return p.write(packed, subject, nil)
+	})
+}
+
+func (s *session) Decode(ctx context.Context, text string) (string, error) {
+	if !strings.Contains(text, member) {
+		return text, nil
+	}
+	return convert(text, func(tree any) (any, error) { return s.begin(ctx).readVariables(tree, load) })
+}
+
+func (s *session) DecodeResult(ctx context.Context, text string) (string, error) {
+	if !strings.Contains(text, member) {
+		return text, nil
+	}
+	return convert(text, func(tree any) (any, error) { return s.begin(ctx).read("", tree, load) })
+}
+
+func (s *session) DecodeJob(ctx context.Context, text string, declared []string) (string, error) {
+	references := load
+	if len(declared) == 0 {
+		references = leave
+	}
+	return convert(text, func(tree any) (any, error) {
+		read, err := s.begin(ctx).readVariables(tree, references)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.ofJob = s.subjectIn(read, nil)
+		if members, _ := read.(map[string]any); references == load && !slices.Contains(declared, s.codec.encrypt.Subject) {
+			delete(members, s.codec.encrypt.Subject)
+		}
+		return read, err
+	})
+}
+
+func (s *session) Load(ctx context.Context, text string, target any) (string, error) {
+	if !strings.Contains(text, member) {
+		return text, nil
+	}
+	p := s.begin(ctx)
+	return convert(text, func(tree any) (any, error) {
+		return mapVariables(tree, func(name string, part any) (any, error) {
+			if !variables.Reads(target, name) {
+				return part, nil
+			}
+			return p.loadLeft(name, part)
+		})
+	})
+}

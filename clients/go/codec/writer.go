@@ -1,0 +1,104 @@
+// Seals and stores values. See "Writing" in docs/reference/codec-format.md. nearest is the value of the
+// subject variable beside or around a value.
+
+package codec
+
+import "bytes"
+
+// pack escapes names, and finds the references that a handler passes on.
+func (p *pass) pack(name string, tree any) (any, error) {
+	if e, isLeft := p.leftReference(tree); isLeft {
+		return e, nil
+	}
+	packed, err := mapParts(tree, name, p.pack)
+	return renamed(packed, escaped), err
+}
+
+func (p *pass) writeVariables(packed any) (any, error) {
+	nearest := p.subjectIn(packed, nil)
+	return mapVariables(packed, func(name string, part any) (any, error) {
+		if part == nil || (name != "" && name == p.codec.encrypt.Subject) {
+			return part, nil
+		}
+		subject, err := p.subjectOf(name, part, nearest)
+		if err != nil {
+			return nil, err
+		}
+		return p.write(part, subject, nearest)
+	})
+}
+
+// write writes a whole variable. With a subject it is sealed.
+func (p *pass) write(packed any, subject string, nearest any) (any, error) {
+	if e, isReference := packed.(envelope); isReference && (subject == "" || e.subject != "") {
+		return e, nil
+	}
+	if _, isBinary := packed.([]byte); subject == "" && !isBinary {
+		sealed, err := p.sealMembers(packed, nearest)
+		if err != nil || p.codec.store == nil {
+			return sealed, err
+		}
+		payload, err := textOf(sealed)
+		if err != nil || len(payload) <= p.codec.inlineBytesMax {
+			return sealed, err
+		}
+		if !bytes.Contains(payload, []byte(`"sha256":`)) {
+			return p.wrap(jsonType, payload, "", true)
+		}
+	}
+	return p.enclose(packed, subject, nearest, true)
+}
+
+// enclose puts a value into an envelope.
+func (p *pass) enclose(packed any, subject string, nearest any, mayStore bool) (any, error) {
+	whole, err := p.withoutReferences("", packed)
+	if err != nil {
+		return nil, err
+	}
+	kind := bytesType
+	payload, isBinary := whole.([]byte)
+	if !isBinary {
+		sealed, err := p.sealMembers(whole, nearest)
+		if err != nil {
+			return nil, err
+		}
+		if payload, err = textOf(sealed); err != nil {
+			return nil, err
+		}
+		kind = jsonType
+	}
+	return p.wrap(kind, payload, subject, mayStore && len(payload) > p.codec.inlineBytesMax)
+}
+
+// withoutReferences loads them, since millrace sweep could not see them in a payload.
+func (p *pass) withoutReferences(name string, packed any) (any, error) {
+	e, isEnvelope := packed.(envelope)
+	if !isEnvelope || e.object == "" {
+		return mapParts(packed, name, p.withoutReferences)
+	}
+	loaded, err := p.open("", e)
+	if err == nil {
+		loaded, err = p.pack("", loaded)
+	}
+	if err != nil || e.subject == "" {
+		return loaded, err
+	}
+	return p.enclose(loaded, e.subject, e.subject, false)
+}
+
+func (p *pass) sealMembers(packed, around any) (any, error) {
+	if data, isBinary := packed.([]byte); isBinary {
+		return p.wrap(bytesType, data, "", false)
+	}
+	nearest := p.subjectIn(packed, around)
+	return mapParts(packed, "", func(name string, part any) (any, error) {
+		subject, err := p.subjectOf(name, part, nearest)
+		switch {
+		case err != nil:
+			return nil, err
+		case subject == "":
+			return p.sealMembers(part, nearest)
+		}
+		return p.enclose(part, subject, nearest, false)
+	})
+}

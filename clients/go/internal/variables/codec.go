@@ -1,0 +1,114 @@
+// What the client and the worker ask of package codec, which they do not import.
+
+package variables
+
+import (
+	"context"
+	"encoding"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A Codec seals and stores values.
+type Codec interface {
+	// Open begins one job, or one call of the client.
+	Open() Session
+	// Fetched returns the variables to fetch for a task that names these.
+	Fetched(declared []string) []string
+}
+
+// A Session is safe for many goroutines. In the texts that it has opened, binary values are Base64.
+type Session interface {
+	// Encode writes variables, and Decode opens them.
+	Encode(ctx context.Context, value any) (string, error)
+	Decode(ctx context.Context, text string) (string, error)
+	// EncodeResult and DecodeResult do the same for the value of a journal entry.
+	EncodeResult(ctx context.Context, value any) (string, error)
+	DecodeResult(ctx context.Context, text string) (string, error)
+	// DecodeJob opens the variables of the job. Without declared ones, references stay until Load.
+	DecodeJob(ctx context.Context, text string, declared []string) (string, error)
+	// Load replaces the references in the variables that target reads.
+	Load(ctx context.Context, text string, target any) (string, error)
+}
+
+// MayPass reports whether an error is that of a store which may answer the next time.
+func MayPass(err error) bool {
+	var failure interface{ Retryable() bool }
+	return errors.As(err, &failure) && failure.Retryable()
+}
+
+// Reads reports whether encoding/json would store the member of this name in target.
+func Reads(target any, name string) bool {
+	value := reflect.ValueOf(target)
+	if !value.IsValid() {
+		return false
+	}
+	t := value.Type()
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) || t.Kind() != reflect.Struct {
+		return true
+	}
+	return slices.ContainsFunc(fieldsOf(t).written, func(field structField) bool { return strings.EqualFold(field.name, name) })
+}
+
+// WithBytes puts the byte slices of a value into its decoded JSON, in place of their Base64.
+func WithBytes(value, decoded any) any { return withBytes(reflect.ValueOf(value), decoded) }
+
+func withBytes(value reflect.Value, decoded any) any {
+	if decoded == nil || !value.IsValid() || writesItself(value.Type()) || (value.CanAddr() && writesItself(reflect.PointerTo(value.Type()))) {
+		return decoded
+	}
+	members, _ := decoded.(map[string]any)
+	replace := func(name string, member reflect.Value) {
+		if part, isWritten := members[name]; isWritten {
+			members[name] = withBytes(member, part)
+		}
+	}
+	switch value.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		return withBytes(value.Elem(), decoded)
+	case reflect.Slice, reflect.Array:
+		if _, isText := decoded.(string); isText {
+			return value.Bytes()
+		}
+		items, _ := decoded.([]any)
+		for index := range min(len(items), value.Len()) {
+			items[index] = withBytes(value.Index(index), items[index])
+		}
+	case reflect.Map:
+		for key, member := range value.Seq2() {
+			replace(nameOf(key), member)
+		}
+	case reflect.Struct:
+		for _, field := range fieldsOf(value.Type()).written {
+			if member, err := value.FieldByIndexErr(field.index); err == nil {
+				replace(field.name, member)
+			}
+		}
+	}
+	return decoded
+}
+
+// nameOf returns the name that encoding/json gives the key of a map.
+func nameOf(key reflect.Value) string {
+	if key.Kind() == reflect.String {
+		return key.String()
+	}
+	if own, hasText := reflect.TypeAssert[encoding.TextMarshaler](key); hasText {
+		if key.Kind() == reflect.Pointer && key.IsNil() {
+			return ""
+		}
+		text, _ := own.MarshalText() // It has been written once.
+		return string(text)
+	}
+	if key.CanInt() {
+		return strconv.FormatInt(key.Int(), 10)
+	}
+	return strconv.FormatUint(key.Uint(), 10)
+}

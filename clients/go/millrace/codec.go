@@ -1,0 +1,49 @@
+// Variables on their way to the broker and back, with the codec of the client if it has one.
+
+package millrace
+
+import (
+	"context"
+
+	"millrace.dev/clients/go/internal/variables"
+)
+
+// A Codec seals variables and stores large ones. Package codec makes one.
+type Codec interface{ variables.Codec }
+
+// Codec returns that of the options, or nil.
+func (c *Client) Codec() Codec { return c.connection.options.Codec }
+
+func (c *Client) encode(ctx context.Context, values any) (text string, err error) {
+	if c.Codec() == nil {
+		text, err = variables.Encode(values)
+	} else {
+		text, err = c.Codec().Open().Encode(ctx, values)
+	}
+	if err != nil {
+		return "", valueError(InvalidArgument, err)
+	}
+	return text, nil
+}
+
+// opened returns the variables of an answer without envelopes.
+func (c *Client) opened(ctx context.Context, text string) (string, error) {
+	if c.Codec() == nil {
+		return text, nil
+	}
+	text, err := c.Codec().Open().Decode(ctx, text)
+	if err != nil {
+		failure := valueError(FailedPrecondition, err)
+		// The command has taken effect, so it must not be repeated blindly.
+		failure.Retryable = false
+		return "", failure
+	}
+	return text, nil
+}
+
+func valueError(code Code, err error) *Error {
+	if variables.MayPass(err) {
+		code = Unavailable
+	}
+	return &Error{Code: code, Retryable: code == Unavailable, Reason: err.Error(), cause: err}
+}

@@ -1,0 +1,118 @@
+// Where the values of a job pass the codec of the client, if it has one.
+
+package worker
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"millrace.dev/clients/go/internal/variables"
+	"millrace.dev/clients/go/millrace"
+)
+
+// A jobCodec serves one delivery of a job. ctx ends when the job is lost.
+type jobCodec struct {
+	variables.Session
+	ctx context.Context
+}
+
+// valueFailure raises an incident, unless a store has failed that may answer the next time.
+func valueFailure(err error) error {
+	if variables.MayPass(err) {
+		return err
+	}
+	return Permanent(err)
+}
+
+// withCodec goes around all interceptors: they see plain values, and no outcome leaves in the clear.
+func withCodec(codec millrace.Codec, declared []string, next Handler) Handler {
+	return func(ctx context.Context, job *Job) (result any, err error) {
+		h := job.held
+		h.codec = &jobCodec{Session: codec.Open(), ctx: ctx}
+		if job.Variables, err = h.codec.DecodeJob(ctx, job.Variables, declared); err != nil {
+			return nil, valueFailure(err)
+		}
+		result, err = next(ctx, job)
+		return h.encodeOutcome(result, explainNil(err))
+	}
+}
+
+func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
+	encoded := func(values any) (any, error) {
+		// A result may still count when the context of its handler has ended.
+		text, err := h.encode(h.session.commands, values)
+		if err != nil {
+			return nil, valueFailure(err)
+		}
+		if text == "" {
+			return nil, nil
+		}
+		return json.RawMessage(text), nil
+	}
+	var bpmn *BPMNError
+	var failure *Failure
+	switch {
+	case err == nil:
+		return encoded(result)
+	case errors.As(err, &bpmn):
+		values, refusal := encoded(bpmn.Variables)
+		if refusal != nil {
+			return nil, refusal
+		}
+		return nil, &BPMNError{Code: bpmn.Code, Message: bpmn.Message, Variables: values}
+	case errors.As(err, &failure) && failure.Variables != nil:
+		values, refusal := encoded(failure.Variables)
+		if refusal != nil {
+			err = fmt.Errorf("%s. This failure has none of its variables: %w", refusal.Error(), err)
+		}
+		return nil, &Failure{Err: err, Retries: failure.Retries, Backoff: failure.Backoff, Variables: values}
+	}
+	return nil, err
+}
+
+func (h *heldJob) encode(ctx context.Context, values any) (string, error) {
+	if h.codec == nil {
+		return variables.Encode(values)
+	}
+	return h.codec.Encode(ctx, values)
+}
+
+// encodeResult writes the value of a step, or the variables of its BPMN error.
+func (r *stepRun) encodeResult(value any) (string, error) {
+	if codec := r.journal.held.codec; codec != nil {
+		return codec.EncodeResult(r.ctx, value)
+	}
+	return variables.EncodeValue(value)
+}
+
+// encodeCall writes the input of a call. That of a settled one is not sent, so a replay does not store it again.
+func (r *stepRun) encodeCall(name string, input any) (string, error) {
+	j := r.journal
+	j.mu.Lock()
+	_ = j.readHeader() // begin refuses a journal that cannot be read.
+	_, isSettled := j.positions[entryKey{callKind, name, r.counts[entryKey{kind: callKind, name: name}] + 1}]
+	j.mu.Unlock()
+	if isSettled && j.held.codec != nil {
+		return "", nil
+	}
+	return j.held.encode(r.ctx, input)
+}
+
+// opened returns the value of an entry that is handed over. Its branch of a race is at work meanwhile, so
+// no later entry overtakes it.
+func (r *stepRun) opened(text string) (string, error) {
+	if codec := r.journal.held.codec; codec != nil {
+		return codec.DecodeResult(r.ctx, text)
+	}
+	return text, nil
+}
+
+// loaded returns the variables of a job with the stored ones that target reads.
+func (j *Job) loaded(target any) (string, error) {
+	if j.held == nil || j.held.codec == nil {
+		return j.Variables, nil
+	}
+	return j.held.codec.Load(j.held.codec.ctx, j.Variables, target)
+}
