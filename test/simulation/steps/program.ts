@@ -72,7 +72,9 @@ export function drawProgram(random: Random): Part {
 export const mix = (...values: readonly unknown[]): number => crc32(values.join());
 
 /** By the path of each race, and of each failed `all`: the branch that decided it. */
-export type Winners = Record<string, number>;
+type Winners = Record<string, number>;
+
+export type Outcome = { readonly value: number; readonly winners: Winners };
 
 export interface Runtime {
   /** `name` repeats in a loop where it may; `path` never does. Rejects with an error whose message is the same in each run. */
@@ -89,7 +91,7 @@ function hasBranches(part: Part): boolean {
 }
 
 /** Each part gets the value of the part before it, so one wrong result or winner changes the end. */
-export async function interpret(program: Part, runtime: Runtime): Promise<{ value: number; winners: Winners }> {
+export async function interpret(program: Part, runtime: Runtime): Promise<Outcome> {
   const winners: Winners = {};
   const branches = async (kind: Parallel, parts: readonly Part[], path: string, begin: (part: Part) => Promise<number>) => {
     const forced = parts[runtime.forced?.[path] ?? -1];
@@ -135,10 +137,17 @@ export async function interpret(program: Part, runtime: Runtime): Promise<{ valu
 }
 
 /** What each leaf gives in ordinary code. */
-export async function ordinaryLeaf(leaf: Leaf, _name: string, path: string, value: number): Promise<number> {
+async function ordinaryLeaf(leaf: Leaf, _name: string, path: string, value: number): Promise<number> {
   if (leaf.kind === 'never') throw new Error(`${path} has won a race`);
   if (leaf.kind === 'step' ? leaf.mode === 'fails' || leaf.mode === 'BPMN error' : leaf.kind === 'call' && leaf.fails)
     throw new Error(leaf.kind === 'call' ? 'refused' : `${path} refuses ${value}`);
   if (leaf.kind === 'wait') return mix(value, leaf.mode === 'times out' ? undefined : path);
   return leaf.kind === 'sleep' ? value : mix(value, leaf.kind === 'step' ? path : 'child');
+}
+
+/** Says how the outcome of a durable run differs from that of ordinary code with the same winners. Undefined if it does not. */
+export async function differenceFromOrdinary(program: Part, outcome: Outcome): Promise<string | undefined> {
+  const ordinary = await interpret(program, { leaf: ordinaryLeaf, forced: outcome.winners }).catch(String);
+  if (typeof ordinary !== 'string' && ordinary.value === outcome.value) return undefined;
+  return `the result is ${JSON.stringify(outcome)}, but that of ordinary code ${JSON.stringify(ordinary)}`;
 }

@@ -10,7 +10,7 @@ import type { Clock } from '../workers/clock.ts';
 /** Time between two looks at what is due, ms. */
 const TICK_MS = 100;
 
-const model = (id: string): string => file(between(id, serviceTask(id))).replace('id="process"', `id="${id}-process"`);
+export const model = (id: string): string => file(between(id, serviceTask(id))).replace('id="process"', `id="${id}-process"`);
 
 export class SimFleet extends MovingFleet {
   readonly #clock: Clock;

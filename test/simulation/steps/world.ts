@@ -1,22 +1,20 @@
 /** One seed: two workers run a random handler on real engines, while workers and leaders are killed and the instance moves. */
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
-import { BpmnError } from '../../../workers/src/errors.ts';
 import { retry } from '../../../workers/src/interceptors/retry.ts';
 import { silentLogger } from '../../../workers/src/log.ts';
 import type { RunningWorker } from '../../../workers/src/running-worker.ts';
-import type { StepContext } from '../../../workers/src/steps/steps.ts';
 import { pause, type Timing } from '../../../workers/src/timing.ts';
 import { worker } from '../../../workers/src/worker.ts';
 import { Clock } from '../workers/clock.ts';
 import { pick } from '../workers/plan.ts';
-import { drawProgram, interpret, type Leaf, mix, ordinaryLeaf, type Part, type Winners } from './program.ts';
+import { type ChildInput, childResult, DurableLeaves } from './durable-leaves.ts';
+import { differenceFromOrdinary, drawProgram, interpret, type Outcome, type Part } from './program.ts';
 import { SimFleet } from './sim-fleet.ts';
 import { SimGateway } from './sim-gateway.ts';
 
 /** A handler that has not ended by then hangs, ms. */
 const END_MS = 600_000;
-const DAY_MS = 86_400_000;
 const FAULTS_MAX = 8;
 const FAULTS = ['worker killed', 'worker killed', 'leaders killed', 'leaders killed', 'moved', 'moved', 'drained'] as const;
 const PLACES = [
@@ -43,15 +41,15 @@ class World {
   readonly #fleet: SimFleet;
   readonly #program: Part;
   readonly #processes: Process[];
-  /** How often the code of each step has begun, by its path. */
-  readonly #runs = new Map<string, number>();
-  /** By the name and the occurrence of a first try. */
-  readonly #keys = new Map<string, string>();
-  /** The steps whose last try the journal has. */
-  readonly #confirmed = new Set<string>();
-  readonly #published = new Set<string>();
+  readonly #leaves = new DurableLeaves('', {
+    fail: (problem) => this.#fail(problem),
+    publish: (message, delayMs) => {
+      const value = { ...message, variables: JSON.stringify(message.variables) };
+      this.#clock.after(delayMs, () => this.#fleet.at(() => this.#fleet.submit(0, 'MESSAGE', 'PUBLISH', value)));
+    },
+  });
   #faultsLeft: number;
-  #result: { readonly value: number; readonly winners: Winners } | undefined;
+  #result: Outcome | undefined;
   readonly counts: Record<string, number> = {};
   failure = '';
 
@@ -74,9 +72,8 @@ class World {
     await this.#clock.runUntil(END_MS, () => this.failure !== '' || this.#result !== undefined);
     for (const process of this.#processes) process.kill();
     if (this.#result === undefined) return this.#fail('the handler never ends');
-    const ordinary = await interpret(this.#program, { leaf: ordinaryLeaf, forced: this.#result.winners }).catch(String);
-    if (typeof ordinary === 'string' || ordinary.value !== this.#result.value)
-      this.#fail(`the result is ${JSON.stringify(this.#result)}, but that of ordinary code ${JSON.stringify(ordinary)}`);
+    const difference = await differenceFromOrdinary(this.#program, this.#result);
+    if (difference !== undefined) this.#fail(difference);
   }
 
   #fail(problem: string): void {
@@ -95,7 +92,7 @@ class World {
     if (event.valueType !== 'JOURNAL_ENTRY' || event.intent !== 'SETTLED') return;
     const { kind, value, isFailed, failureCode } = event.value;
     this.#count(isFailed ? 'journalled failures' : `${kind.toLowerCase()}s`);
-    if (kind === 'STEP') this.#confirmed.add(isFailed ? failureCode : (JSON.parse(value) as { path: string }).path);
+    if (kind === 'STEP') this.#leaves.confirm(isFailed ? failureCode : (JSON.parse(value) as { path: string }).path);
   }
 
   #start(index: number): Process {
@@ -113,62 +110,15 @@ class World {
     const running = worker({ ...options, gateway, timing, use, name: `worker-${index}` })
       .task('main', (_job, ctx) => {
         this.#count('runs');
-        return interpret(this.#program, { leaf: (...given) => this.#leaf({ ctx, timing, index }, ...given) });
+        const run = { ctx, timing, onStep: () => this.#maybeFault(index) };
+        return interpret(this.#program, { leaf: (...given) => this.#leaves.run(run, ...given) });
       })
-      .task<{ given: number; fails: boolean }>('child', async ({ variables }) => {
+      .task<ChildInput>('child', async ({ variables }) => {
         await pause(timing, pick(this.#random, [0, 300]));
-        if (variables.fails) throw new BpmnError('REFUSED', 'refused');
-        return { value: mix(variables.given, 'child') };
+        return childResult(variables);
       })
       .run();
     return { running, kill: () => void (isAlive = false) };
-  }
-
-  async #leaf(
-    run: { ctx: StepContext; timing: Timing; index: number },
-    leaf: Leaf,
-    name: string,
-    path: string,
-    given: number,
-  ): Promise<number> {
-    const { ctx, timing, index } = run;
-    if (leaf.kind === 'sleep') return ctx.sleep(name, leaf.ms).then(() => given);
-    if (leaf.kind === 'never') return ctx.waitFor(name, { correlationKey: path }).then(() => given);
-    if (leaf.kind === 'call')
-      return (await ctx.call<{ value: number }>(name, { process: 'child-process' }, { given, fails: leaf.fails })).value;
-    if (leaf.kind === 'wait') {
-      if (leaf.mode !== 'times out') this.#publish(path, leaf.mode === 'comes late' ? leaf.ms + 50 : 0);
-      const timeout = leaf.mode === 'times out' ? leaf.ms : DAY_MS;
-      return mix(given, (await ctx.waitFor<{ path: string }>(name, { message: 'news', correlationKey: path, timeout }))?.path);
-    }
-    const code = async ({ id }: { readonly id: string }) => {
-      const runs = this.#stepBegins(path, id);
-      this.#maybeFault(index);
-      if (leaf.ms > 0) await pause(timing, leaf.ms);
-      const message = `${path} refuses ${given}`;
-      if (leaf.mode === 'BPMN error') throw new BpmnError(path, message);
-      if (leaf.mode === 'fails') throw Object.assign(new Error(message), { code: path });
-      if (runs <= { works: 0, flaky: 1, tried: 2 }[leaf.mode]) throw new Error('not yet');
-      return { path, value: mix(given, path) };
-    };
-    return (await ctx.step(name, code, leaf.mode === 'tried' ? { attempts: 3, backoff: { from: 100 } } : {})).value;
-  }
-
-  /** Returns how often it has begun. */
-  #stepBegins(path: string, key: string): number {
-    if (this.#confirmed.has(path)) this.#fail(`the confirmed step ${path} runs again`);
-    if ((this.#keys.get(path) ?? key) !== key) this.#fail(`the step ${path} has the keys ${this.#keys.get(path)} and ${key}`);
-    this.#keys.set(path, key);
-    const runs = (this.#runs.get(path) ?? 0) + 1;
-    this.#runs.set(path, runs);
-    return runs;
-  }
-
-  #publish(path: string, delayMs: number): void {
-    if (this.#published.has(path)) return;
-    this.#published.add(path);
-    const message = { name: 'news', correlationKey: path, timeToLive: DAY_MS, variables: JSON.stringify({ path }) };
-    this.#clock.after(delayMs, () => this.#fleet.at(() => this.#fleet.submit(0, 'MESSAGE', 'PUBLISH', message)));
   }
 
   /** Faults come right at a step or a write, where they do the most harm, or some time after. */
