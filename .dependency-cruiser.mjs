@@ -43,10 +43,11 @@ const layers = {
 
   'downstream/exporters': ['partition', 'cluster'],
   'downstream/read-model': ['partition', 'cluster/peers', 'downstream'],
+  'downstream/alerts': ['downstream/exporters', 'downstream/read-model'],
   'downstream/archive': ['partition', 'cluster', 'downstream'],
   'downstream/restore': ['partition', 'cluster', 'downstream'],
   'downstream/standby': ['partition/replica', 'cluster/replicas', 'downstream/read-model', 'downstream/archive', 'downstream/restore'],
-  'downstream/*': ['partition/replica', 'cluster', 'downstream/exporters', 'downstream/read-model'],
+  'downstream/*': ['partition/replica', 'cluster', 'downstream/exporters', 'downstream/read-model', 'downstream/alerts'],
 
   'gateway/service': ['partition/replica', 'cluster', 'downstream/exporters', 'downstream/read-model', 'downstream/archive'],
   'gateway/fleet': ['gateway/service'],
@@ -141,7 +142,7 @@ export default {
       comment: 'the broker starts without these packages; a command loads the one that it needs',
       severity: 'error',
       from: { path: '^broker/' },
-      to: { path: '^(agent|codec|mcp|http-tasks)/', dynamic: false },
+      to: { path: '^(agent|codec|outbox|webhook|mcp|http-tasks)/', dynamic: false },
     },
     border('broker-knows-no-worker', 'the broker does not know who works for it', ['^broker/'], ['^(workers|test)/']),
     border(

@@ -8,6 +8,7 @@ import { systemPlatform } from '../shell/platform/platform.ts';
 import { Assembly, type Part } from './assembly.ts';
 import type { Config } from './config/config.ts';
 import { completeParts, type OwnParts, type PublicPartition, publicPartition } from './deprecated.ts';
+import { workerAlerts } from './parts/alerts.ts';
 import { archive, lastLogChunks } from './parts/archive.ts';
 import { batchOperations, dataFolder, leaderHandOver, replicas, singleUpgrade, storage } from './parts/data.ts';
 import { exporters, readModel } from './parts/exporters.ts';
@@ -69,6 +70,7 @@ const BROKER: readonly Part[] = [
   readModel,
   clientPorts,
   batchOperations,
+  workerAlerts,
   partitionRemoval,
   securityFiles,
   leaderHandOver,

@@ -46,12 +46,12 @@ export function oneOf<const W extends readonly string[]>(words: W): Pick<ConfigO
   };
 }
 
-/** The password in an address, or in an option of an exporter. */
+/** The password in an address, or in an option of an exporter. The whole address of a chat is one. */
 const PASSWORDS = /(:\/\/[^:/@]*:)[^@]*(?=@)|([?&]password=)[^&]*/g;
 
 /** Returns a value as messages may show it. */
 export function withoutPasswords(value: string): string {
-  return value.replace(PASSWORDS, '$1$2***');
+  return value.replace(PASSWORDS, '$1$2***').replace(/(webhook\W.*?)https?(:|%3A).*/is, '$1***');
 }
 
 /** Any text that is not empty. */

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
 import { systemPlatform } from '../platform/platform.ts';
 import { trustedNowMs } from '../platform/trusted-time.ts';
+import type { AlertExporter } from './alerts/alert-exporter.ts';
 import type { Exporter, ExporterModule } from './exporters/exporter.ts';
 import { BUILT_IN_OPTIONS } from './exporters/exporter-spec.ts';
 import { batchSizeOf, PartitionExport } from './exporters/partition-export.ts';
@@ -20,6 +21,7 @@ const builtIns: Readonly<Record<string, () => Promise<ExporterModule>>> = {
   opensearch: () => import('./exporters/targets/opensearch.ts'),
   elasticsearch: () => import('./exporters/targets/opensearch.ts'),
   kafka: () => import('./exporters/targets/kafka.ts'),
+  webhook: () => import('./alerts/alert-exporter.ts'),
 } satisfies Record<keyof typeof BUILT_IN_OPTIONS | 'read-model', unknown>;
 
 const port = parentPort;
@@ -77,6 +79,7 @@ const exporter = await load();
 cancelLimit();
 port.on('message', (message: ToThread) => {
   if (message.kind === 'close') return void close(exporter);
+  if (message.kind === 'unserved') return (exporter as AlertExporter).unserved(message.types);
   if (message.kind === 'open') {
     const { partition, feedId } = message;
     const tell = (news: FromExport): void => send({ ...news, feedId });

@@ -17,11 +17,15 @@ export const BUILT_IN_OPTIONS = {
   opensearch: SEARCH_OPTIONS,
   elasticsearch: SEARCH_OPTIONS,
   kafka: ['brokers', 'topic', 'user', 'password', 'tls', 'mechanism', 'compression', 'ca', 'cert', 'key'],
+  webhook: ['url', 'on', 'every', 'noWorkerAfter'],
 } as const;
 const COMMON_OPTIONS = ['values', 'types', 'start', 'hold', 'callTimeout'];
 
 /** Name of the exporter that writes the read model. */
 export const READ_MODEL = 'read-model';
+
+/** The built-in exporter that posts alerts. */
+export const ALERTS = 'webhook';
 
 /** Log that an exporter can hold, in bytes, if it does not say otherwise. */
 export const HOLD_BYTES_DEFAULT = 2 * 1024 ** 3;
@@ -65,10 +69,10 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
   const [module = '', query = ''] = splitOnce(text.slice(colon + 1), '?');
   const name = text.slice(0, colon);
   const {
-    start = 'log',
+    start = module === ALERTS ? 'now' : 'log',
     hold,
     callTimeout,
-    values = '',
+    values = module === ALERTS ? 'INCIDENT,SCHEDULE' : '',
     types = 'event',
     ...options
   } = Object.fromEntries(new URLSearchParams(query.replaceAll('+', '%2B')));
@@ -104,7 +108,7 @@ export function readExporterSpec(text: string): ExporterSpec | Problem {
 
 /**
  * A URL has escapes of its own, and users paste it as it is: the `%2F` in a password must reach the client that way. The
- * parameters of an address of PostgreSQL, which an `&` has made options, go back into it.
+ * parameters of an address of PostgreSQL or of a chat, which an `&` has made options, go back into it.
  */
 function withUrlAsWritten(module: string, options: Readonly<Record<string, string>>, query: string): Readonly<Record<string, string>> {
   const { url } = options;
@@ -112,7 +116,10 @@ function withUrlAsWritten(module: string, options: Readonly<Record<string, strin
   const [, head, tail = ''] = /(?:^|&)url=(\w+:\/\/[^/&]*)([^&]*)/.exec(query) ?? [];
   // A head with %252F was encoded once more for the sake of this option.
   const written = head === undefined || /%25[0-9a-f]{2}/i.test(head) ? url : head + percentDecoded(tail);
-  const isParameter = (option: string): boolean => module === 'postgres' && written.includes('://') && Object.hasOwn(KEYWORDS, option);
+  const isParameter = (option: string): boolean =>
+    module === ALERTS
+      ? written.includes('?') && !isOneOf(BUILT_IN_OPTIONS.webhook, option)
+      : module === 'postgres' && written.includes('://') && Object.hasOwn(KEYWORDS, option);
   const entries = Object.entries(options);
   const parameters = entries.filter(([option]) => isParameter(option)).map(([option, value]) => `${option}=${encodeURIComponent(value)}`);
   const whole = parameters.length === 0 ? written : `${written}${written.includes('?') ? '&' : '?'}${parameters.join('&')}`;

@@ -12,7 +12,7 @@ import type { BatchSize, ExportedPartition, ReplicaFate } from './exporter.ts';
 import { READ_MODEL } from './exporter-spec.ts';
 import { type FeedStatus, PartitionFeed, type Recalled } from './partition-feed.ts';
 import { StoredPositions } from './stored-positions.ts';
-import type { FromExport, FromThread, ThreadSettings, ToThread } from './thread-messages.ts';
+import type { FromExport, FromThread, ThreadSettings, ToThread, UnservedJobs } from './thread-messages.ts';
 
 /** A quarter of V8's default, which would save the history less than a tenth of its time. */
 const HISTORY_LIMITS = { maxYoungGenerationSizeMb: 12 };
@@ -218,6 +218,11 @@ export class ExporterThread {
   /** Gives up the record at which the exporter is failing, in each partition that has one. */
   skip(): void {
     for (const partitionId of this.#feeds.keys()) this.#send({ kind: 'skip', partitionId });
+  }
+
+  /** Only for an exporter of alerts. */
+  tellUnserved(types: readonly UnservedJobs[]): void {
+    if (!this.#isPaused) this.#send({ kind: 'unserved', types });
   }
 
   status(): ExporterStatus {

@@ -283,7 +283,7 @@ test('json-lines writes the records as Zeebe does', async () => {
 
 test('a wrong exporter stops the start with a reason', async () => {
   await expect(start('wrong', 'a:./no-such-module.mjs')).rejects.toThrow(StartError);
-  await expect(start('wrong', 'a:jsonl')).rejects.toThrow('use json-lines, postgres, opensearch, elasticsearch, kafka, or a path');
+  await expect(start('wrong', 'a:jsonl')).rejects.toThrow('use json-lines, postgres, opensearch, elasticsearch, kafka, webhook, or a path');
   await expect(start('wrong', 'a:kafka?brokers=a:1&tls=yes')).rejects.toThrow("option 'tls' is 'yes': use true or false");
   const problems = [
     ['a:json-lines?dir=/x', "has no option 'dir': use folder, size, values, types, start, hold"],

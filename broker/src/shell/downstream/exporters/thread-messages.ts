@@ -14,7 +14,16 @@ export interface ThreadSettings {
   readonly trustedTime: SharedArrayBuffer | undefined;
 }
 
+/** A job type whose jobs wait, and that no worker serves. */
+export interface UnservedJobs {
+  readonly type: string;
+  readonly tenantId: string;
+  readonly waiting: number;
+}
+
 export type ToThread =
+  /** Only for an exporter of alerts. */
+  | { readonly kind: 'unserved'; readonly types: readonly UnservedJobs[] }
   /** Open a partition, and answer with its position. `feedId`: see {@link FromThread}. */
   | { readonly kind: 'open'; readonly partition: ExportedPartition; readonly feedId: number }
   /** See `PartitionExport.skip`. */

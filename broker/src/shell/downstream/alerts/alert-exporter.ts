@@ -1,0 +1,91 @@
+/** The exporter `webhook`. It confirms records at once and posts later, so a dead URL never holds the log. */
+import { parseDurationMs } from '../../platform/duration.ts';
+import { type Platform, systemPlatform } from '../../platform/platform.ts';
+import type { ExportedRecord, Exporter, ExporterContext } from '../exporters/exporter.ts';
+import type { UnservedJobs } from '../exporters/thread-messages.ts';
+import { AlertPoster } from './alert-poster.ts';
+import { AlertQueue } from './alert-queue.ts';
+
+const KINDS = ['incident', 'no-worker', 'schedule'];
+/** Schedules whose last failure is remembered. Beyond it, one may be reported twice. */
+const SCHEDULES_MAX = 10_000;
+const TIME_MS = { min: 1_000, max: 24 * 3_600_000 };
+
+export interface AlertExporter extends Exporter {
+  /** Gets all job types that have waiting jobs and no worker, every few seconds. */
+  unserved(types: readonly UnservedJobs[]): void;
+}
+
+type IncidentValue = Readonly<Record<'bpmnProcessId' | 'elementId' | 'errorType' | 'errorMessage' | 'tenantId', string>>;
+interface ScheduleValue {
+  readonly scheduleId: string;
+  readonly tenantId: string;
+  readonly progress: { readonly lastRun: { readonly timeMs: number; readonly state: string; readonly error: string } };
+}
+
+export function createExporter(
+  { options, log }: ExporterContext,
+  platform: Pick<Platform, 'clock' | 'timers'> = systemPlatform,
+): AlertExporter {
+  const kinds = options['on']?.split(',').map((kind) => kind.trim()) ?? KINDS;
+  if (!kinds.every((kind) => KINDS.includes(kind))) throw new Error(`the option on must be a list of ${KINDS.join(', ')}`);
+  const afterMs = timeOf('noWorkerAfter', options['noWorkerAfter']);
+  const queue = new AlertQueue();
+  const poster = new AlertPoster({ url: urlOf(options['url']), everyMs: timeOf('every', options['every']), queue, log, platform });
+  const failedRuns = new Map<string, number>();
+  let unserved = new Map<string, { readonly sinceMs: number; readonly isReported: boolean }>();
+  return {
+    async export(batch) {
+      for (const record of batch.records()) {
+        if (record.recordType !== 'EVENT') continue;
+        if (record.valueType === 'INCIDENT' && kinds.includes('incident')) noteIncident(queue, record);
+        if (record.valueType === 'SCHEDULE' && kinds.includes('schedule')) noteSchedule(queue, record, failedRuns);
+      }
+      poster.wake();
+    },
+    unserved(types) {
+      if (!kinds.includes('no-worker')) return;
+      const [before, nowMs] = [unserved, platform.clock.monotonicMs()];
+      unserved = new Map();
+      for (const { type, tenantId, waiting } of types) {
+        const key = `${tenantId} ${type}`;
+        const { sinceMs = nowMs, isReported = false } = before.get(key) ?? {};
+        const isDue = nowMs - sinceMs >= afterMs;
+        if (isDue && !isReported) queue.add({ kind: 'no-worker', name: type, tenantId, count: waiting });
+        unserved.set(key, { sinceMs, isReported: isDue });
+      }
+      poster.wake();
+    },
+    close: () => poster.close(),
+  };
+}
+
+function noteIncident(queue: AlertQueue, { intent, json }: ExportedRecord): void {
+  if (intent !== 'CREATED') return;
+  const { bpmnProcessId: name, elementId, errorType, errorMessage, tenantId } = (JSON.parse(json) as { value: IncidentValue }).value;
+  queue.add({ kind: 'incident', name, tenantId, elementId, error: errorMessage || errorType, count: 1 }, errorType);
+}
+
+/** Each record of a schedule repeats its last run. */
+function noteSchedule(queue: AlertQueue, { json }: ExportedRecord, failedRuns: Map<string, number>): void {
+  const { scheduleId: name, tenantId, progress } = (JSON.parse(json) as { value: ScheduleValue }).value;
+  const [{ state, timeMs, error }, key] = [progress.lastRun, `${tenantId} ${name}`];
+  const reportedMs = failedRuns.get(key);
+  failedRuns.delete(key);
+  if (state !== 'NOT_STARTED') return;
+  if (failedRuns.size >= SCHEDULES_MAX) failedRuns.delete(failedRuns.keys().next().value ?? '');
+  failedRuns.set(key, timeMs);
+  if (reportedMs !== timeMs) queue.add({ kind: 'schedule', name, tenantId, error, count: 1 });
+}
+
+function urlOf(text = ''): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url !== undefined && /^https?:$/.test(url.protocol) && url.username + url.password === '') return url.href;
+  throw new Error('the option url must be an address that begins with https:// or http://, without a user and a password');
+}
+
+function timeOf(option: string, text = '1m'): number {
+  const ms = parseDurationMs(text) ?? 0;
+  if (ms >= TIME_MS.min && ms <= TIME_MS.max) return ms;
+  throw new Error(`the option ${option} must be a time from 1s to 1d, such as 30s or 5m`);
+}

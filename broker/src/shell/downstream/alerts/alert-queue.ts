@@ -1,0 +1,44 @@
+/** Groups the alerts that wait for the next post. */
+import { errorPattern } from '../read-model/error-pattern.ts';
+import { type Alert, alertText } from './alert-text.ts';
+
+/** Groups that wait. Further ones are only counted. */
+const GROUPS_MAX = 200;
+/** Characters of an error that decide about its group. */
+const ERROR_LENGTH_MAX = 1_000;
+
+export class AlertQueue {
+  readonly #groups = new Map<string, Alert>();
+  #uncounted = 0;
+
+  get isEmpty(): boolean {
+    return this.#groups.size === 0 && this.#uncounted === 0;
+  }
+
+  /** Incidents are grouped as on the page: by process, element, type and the pattern of the error. */
+  add(alert: Alert, errorType = ''): void {
+    const error = (alert.error ?? '').slice(0, ERROR_LENGTH_MAX);
+    const pattern = errorPattern(error);
+    const key = JSON.stringify([alert.kind, alert.tenantId, alert.name, alert.elementId, errorType, pattern]);
+    const known = this.#groups.get(key);
+    if (known === undefined && this.#groups.size >= GROUPS_MAX) this.#uncounted++;
+    else if (known === undefined || alert.kind === 'no-worker') this.#groups.set(key, { ...alert, error });
+    else this.#groups.set(key, { ...known, count: known.count + alert.count, error: known.error === error ? error : pattern });
+  }
+
+  /** Returns the text of all that waits. `sent` removes it, and leaves what has been added since. */
+  peek(): { readonly text: string; sent(): void } {
+    const [groups, uncounted] = [[...this.#groups], this.#uncounted];
+    return {
+      text: alertText([...this.#groups.values()], uncounted),
+      sent: () => {
+        this.#uncounted -= uncounted;
+        for (const [key, { count }] of groups) {
+          const present = this.#groups.get(key);
+          if (present === undefined || present.kind === 'no-worker' || present.count <= count) this.#groups.delete(key);
+          else this.#groups.set(key, { ...present, count: present.count - count });
+        }
+      },
+    };
+  }
+}

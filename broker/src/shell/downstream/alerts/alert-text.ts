@@ -1,0 +1,57 @@
+/** Writes alerts as one chat message. */
+
+/** Slack advises at most 4,000 characters, and Discord takes 2,000. */
+const TEXT_LENGTH_MAX = 1_900;
+const NAME_LENGTH_MAX = 60;
+const ERROR_LENGTH_MAX = 200;
+const ZERO_WIDTH_SPACE = '\u200b';
+const LOOKALIKES: Readonly<Record<string, string>> = { '<': '‹', '>': '›', '&': '＆', '`': "'", '\\': '∖' };
+
+/** Things of one kind that have gone wrong in the same way. */
+export interface Alert {
+  readonly kind: 'incident' | 'no-worker' | 'schedule';
+  /** The process, the job type or the schedule. */
+  readonly name: string;
+  readonly tenantId: string;
+  readonly elementId?: string;
+  readonly error?: string;
+  /** Incidents, waiting jobs, or runs that did not start. */
+  readonly count: number;
+}
+
+/** `uncounted`: alerts for which the queue had no room. */
+export function alertText(alerts: readonly Alert[], uncounted: number): string {
+  // Incidents come last: there may be many groups of them.
+  const sorted = alerts.toSorted((a, b) => Number(a.kind === 'incident') - Number(b.kind === 'incident') || b.count - a.count);
+  let text = 'Millrace';
+  let left = uncounted + alerts.length;
+  for (const alert of sorted) {
+    const line = `\n• ${lineOf(alert)}`;
+    if (text.length + line.length > TEXT_LENGTH_MAX) break;
+    text += line;
+    left--;
+  }
+  return left === 0 ? text : `${text}\n… and ${left} more`;
+}
+
+function lineOf({ kind, name, tenantId, elementId = '', error = '', count }: Alert): string {
+  const subject = quoted(name, NAME_LENGTH_MAX) + (tenantId === '<default>' ? '' : ` of tenant ${quoted(tenantId, NAME_LENGTH_MAX)}`);
+  const counted = (noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+  if (kind === 'no-worker') return `No worker for ${subject}: ${counted('job')} waiting`;
+  const cause = quoted(error, ERROR_LENGTH_MAX);
+  if (kind === 'schedule') return `${counted('run')} of the schedule ${subject} did not start: ${cause}`;
+  return `${counted('incident')} in ${subject} at ${quoted(elementId, NAME_LENGTH_MAX)}: ${cause}`;
+}
+
+/**
+ * Chats differ in their escapes, so control characters become lookalikes. Some find mentions and links even in code, so an invisible
+ * character splits those.
+ */
+function quoted(text: string, lengthMax: number): string {
+  const cut = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;
+  const inert = cut
+    .replace(/[\p{Cc}\p{Cf}\p{Cs}\s]+/gu, ' ')
+    .replace(/[<>&`\\]/g, (character) => LOOKALIKES[character] ?? '')
+    .replace(/[@#.:\]](?=\S)/g, `$&${ZERO_WIDTH_SPACE}`);
+  return `\`${inert.trim() || '-'}\``;
+}
