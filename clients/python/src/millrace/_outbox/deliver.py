@@ -1,0 +1,133 @@
+"""Sends one row, so that it takes effect once however often it was tried before."""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+from typing import TYPE_CHECKING, Any, TypedDict
+
+from millrace._contract.gateway import gateway_pb2 as pb
+from millrace._contract.millrace.v1 import commands_pb2 as own
+from millrace._contract.millrace.v1 import jobs_pb2 as jobs
+from millrace._outbox.history import MARGIN_MS, InDoubtError, is_in_history
+from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options
+from millrace.client import _CREATE_ONCE, _PUBLISH
+from millrace.errors import MillraceError
+from millrace.jobs import _ONE as _ENQUEUE
+
+if TYPE_CHECKING:
+    from millrace._connection import Connection, Method
+    from millrace._outbox.table import Row
+
+_REQUEST_ID_TRUSTED_MS = 300_000
+"""Half of the time for which the broker remembers a request id. Then the history is asked too."""
+_WAIT_MS_FIRST = 250
+_WAIT_MS_MAX = 60_000
+_ERROR_LENGTH_MAX = 2_000
+_FINAL = frozenset({"INVALID_ARGUMENT", "ALREADY_EXISTS"})
+_REFUSALS = _FINAL | {"NOT_FOUND", "FAILED_PRECONDITION", "PERMISSION_DENIED"}
+_WITHOUT_EFFECT = _REFUSALS | {"UNAUTHENTICATED", "RESOURCE_EXHAUSTED", "UNIMPLEMENTED"}
+
+
+class Failure(TypedDict):
+    """How a try has failed."""
+
+    id: str
+    tries: int
+    error: str
+    is_final: bool
+    is_unwritten: bool
+    """No try so far has taken effect."""
+    is_own_fault: bool
+    """The broker has refused this row, and may well take the next ones."""
+    wait_ms: float
+
+
+async def deliver(connection: Connection, row: Row, until: float) -> Failure | None:
+    """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`."""
+    try:
+        method, request = await _command_of(connection, row, until)
+        if request is not None:
+            # The relay repeats by itself, so that an error tells about one attempt.
+            await connection.call(method, request, deadline=_time_left(until), is_repeated=False)
+    except MillraceError as error:
+        if error.code == "ALREADY_EXISTS" and row.kind == "message":
+            return None
+        return _failure_of(row, error)
+    except Exception as error:
+        return _failure_of(row, error)
+    return None
+
+
+async def _command_of(
+    connection: Connection, row: Row, until: float
+) -> tuple[Method[Any, Any], Any]:
+    """Return the method and its request; no request if the row has taken effect."""
+    options = checked_options(row.kind, json.loads(row.options))
+    tenant_id = options.get("tenantId", connection.settings.tenant_id)
+    id, keep_ms = options.get("id", row.id), options.get("keepMs", KEEP_MS_DEFAULT)
+    unsure_ms = row.unsure_ms or 0
+    if row.kind == "instance":
+        tag = f"outbox:{row.id}"
+        is_old = unsure_ms > _REQUEST_ID_TRUSTED_MS
+        if is_old and await is_in_history(connection, row, tag, _time_left(until)):
+            return _CREATE_ONCE, None
+        instance = pb.CreateProcessInstanceRequest(
+            bpmnProcessId=row.name,
+            version=options.get("version", -1),
+            variables=row.variables,
+            tenantId=tenant_id,
+            businessId=options.get("businessId"),
+            tags=[tag],
+        )
+        return _CREATE_ONCE, own.CreateProcessInstanceRequest(instance=instance, request_id=row.id)
+    if unsure_ms > keep_ms - MARGIN_MS:
+        raise InDoubtError("the broker may have forgotten its id")
+    if row.kind == "message":
+        return _PUBLISH, pb.PublishMessageRequest(
+            name=row.name,
+            correlationKey=options.get("correlationKey"),
+            timeToLive=keep_ms,
+            messageId=id,
+            variables=row.variables,
+            tenantId=tenant_id,
+        )
+    return _ENQUEUE, jobs.EnqueueJobRequest(
+        type=row.name,
+        variables=row.variables,
+        tenant_id=tenant_id,
+        id=id,
+        keep_id_ms=keep_ms,
+        delay_ms=max(0, options.get("delayMs", 0) - max(0, round(row.age_ms))),
+        options=jobs.JobOptions(
+            attempts=options.get("attempts"),
+            priority=options.get("priority"),
+            backoff_from_ms=options.get("backoffFromMs"),
+            backoff_to_ms=options.get("backoffToMs"),
+        ),
+    )
+
+
+def _time_left(until: float) -> float:
+    """Refuse after a standstill, in which another relay may have finished the row long ago."""
+    if (left := until - time.time()) > 0:
+        return left
+    reason = "The time for this try was over before it began"
+    raise MillraceError("DEADLINE_EXCEEDED", reason, not_written=True)
+
+
+def _failure_of(row: Row, error: Exception) -> Failure:
+    known = error if isinstance(error, MillraceError) else MillraceError("UNKNOWN", "")
+    had_no_effect = known.not_written or known.code in _WITHOUT_EFFECT
+    wait_ms = min(_WAIT_MS_MAX, _WAIT_MS_FIRST * 2 ** min(row.tries - 1, 10))
+    return Failure(
+        id=row.id,
+        tries=row.tries,
+        # PostgreSQL's texts have neither NUL nor half a surrogate pair.
+        error=re.sub(r"[\x00-\x1f\ud800-\udfff]", " ", str(error)[:_ERROR_LENGTH_MAX]),
+        is_final=known.code in _FINAL or known.is_too_large or isinstance(error, InDoubtError),
+        is_unwritten=had_no_effect and row.unsure_ms is None,
+        is_own_fault=known.code in _REFUSALS,
+        wait_ms=max(wait_ms, known.retry_after * 1_000),
+    )

@@ -1,0 +1,243 @@
+"""Enqueues, creates and publishes inside a PostgreSQL transaction of the application.
+
+    with connection.transaction():
+        connection.execute("INSERT INTO orders (id) VALUES (%s)", [7])
+        outbox(connection).create_instance("order", {"orderId": 7})
+
+`relay_outbox` sends what was committed. It works with psycopg, asyncpg, and DB-API drivers
+whose parameters are `%s`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import logging
+import time
+import uuid
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
+
+from millrace._json import dump_variables
+from millrace._outbox.deliver import deliver
+from millrace._outbox.drivers import OwnConnection, is_async, run, run_async
+from millrace._outbox.table import (
+    TABLE,
+    Row,
+    checked_options,
+    claim_sql,
+    insert_sql,
+    outbox_schema,
+    settle_sql,
+)
+from millrace._time import backoff_ms, checked_ms
+from millrace.errors import invalid_argument
+from millrace.jobs import JobOptions, definition_of, options_to_wire
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from millrace._time import Duration
+    from millrace._values import Record
+    from millrace.client import Client
+    from millrace.jobs import JobDefinition
+
+__all__ = ["Outbox", "async_outbox", "outbox", "outbox_schema", "relay_outbox"]
+
+R = TypeVar("R")
+
+_BATCH_SIZE_MAX = 1_000
+_LEASE_MS_MIN = 1_000
+_LEASE_MS_MAX = 60_000
+_ERROR_PAUSE = 2.0
+"""Pause after an error of the database, in seconds."""
+_log = logging.getLogger("millrace.outbox")
+
+
+class Outbox(Generic[R]):
+    """Commands that take effect if a transaction commits. `outbox` and `async_outbox` make it.
+
+    Each inserts a row and gives its id. It raises INVALID_ARGUMENT, or an error of the driver.
+    Without a `tenant_id`, the tenant is that of the relay's client.
+    """
+
+    def __init__(self, insert: Callable[[list[str]], R]) -> None:
+        self._insert = insert
+
+    def enqueue(
+        self,
+        job: str | JobDefinition[Any, Any],
+        variables: Record | None = None,
+        *,
+        id: str | None = None,
+        attempts: int | None = None,
+        backoff: tuple[Duration, Duration] | None = None,
+        priority: int | None = None,
+        delay: Duration | None = None,
+        keep_id: Duration | None = None,
+        tenant_id: str | None = None,
+    ) -> R:
+        """Enqueue a job, as `Client.enqueue` does.
+
+        `delay` counts from this call, `id` is by default that of the row, and `keep_id` is at
+        least 10 minutes.
+        """
+        own = JobOptions(
+            attempts=attempts,
+            backoff=backoff,
+            priority=priority,
+            delay=delay,
+            keep_id=keep_id,
+            tenant_id=tenant_id,
+        )
+        one = definition_of(job, own)
+        if one.debounce is not None:
+            raise invalid_argument("Expected a job without a debounce, because its id is not kept")
+        options_to_wire(one)  # Refuses wrong numbers while the caller can still roll back.
+        first, last = (None, None) if one.backoff is None else backoff_ms(one.backoff)
+        return self._write(
+            "job",
+            one.type,
+            variables,
+            id=id,
+            tenantId=one.tenant_id,
+            attempts=one.attempts,
+            priority=one.priority,
+            backoffFromMs=first,
+            backoffToMs=last,
+            delayMs=_ms("delay", one.delay),
+            keepMs=_ms("keep_id", one.keep_id),
+        )
+
+    def create_instance(
+        self,
+        process_id: str,
+        variables: Record | None = None,
+        *,
+        version: int | None = None,
+        business_id: str | None = None,
+        tenant_id: str | None = None,
+    ) -> R:
+        """Start a process instance, with the tag `outbox:<id of the row>`.
+
+        The row fails if another running instance has the `business_id`.
+        """
+        options = {"version": version, "businessId": business_id, "tenantId": tenant_id}
+        return self._write("instance", process_id, variables, **options)
+
+    def publish_message(
+        self,
+        name: str,
+        correlation_key: str = "",
+        variables: Record | None = None,
+        *,
+        time_to_live: Duration | None = None,
+        message_id: str | None = None,
+        tenant_id: str | None = None,
+    ) -> R:
+        """Publish a message. `time_to_live`: 24 hours by default, and at least 10 minutes."""
+        options = {"correlationKey": correlation_key, "id": message_id, "tenantId": tenant_id}
+        keep_ms = _ms("time_to_live", time_to_live)
+        return self._write("message", name, variables, keepMs=keep_ms, **options)
+
+    def _write(self, kind: str, name: str, variables: Record | None, **options: object) -> R:
+        if not isinstance(name, str) or name == "":
+            raise invalid_argument(f"Expected a name for the {kind}, but got {name!r}")
+        given = checked_options(kind, {key: one for key, one in options.items() if one is not None})
+        text = dump_variables(variables) or "{}"
+        return self._insert([str(uuid.uuid4()), kind, name, text, json.dumps(given)])
+
+
+def outbox(connection: Any, *, table: str = TABLE) -> Outbox[str]:
+    """Return the outbox of a DB-API connection, such as one of psycopg or Django.
+
+    Raises INVALID_ARGUMENT for a pool or an asynchronous connection.
+    """
+    if is_async(connection) or not hasattr(connection, "cursor"):
+        _refuse(connection, "a DB-API connection", "async_outbox")
+    sql = insert_sql(table)
+
+    def insert(values: list[str]) -> str:
+        run(connection, sql, values)
+        return values[0]
+
+    return Outbox(insert)
+
+
+def async_outbox(connection: Any, *, table: str = TABLE) -> Outbox[Awaitable[str]]:
+    """Return the outbox of a connection of asyncpg, or an `AsyncConnection` of psycopg.
+
+    Await its commands. Raises INVALID_ARGUMENT for a pool or a synchronous connection.
+    """
+    if not is_async(connection) or not hasattr(connection, "cursor"):
+        _refuse(connection, "an asynchronous connection", "outbox")
+    sql = insert_sql(table)
+
+    async def insert(values: list[str]) -> str:
+        await run_async(connection, sql, values)
+        return values[0]
+
+    return Outbox(insert)
+
+
+async def relay_outbox(
+    connect: Callable[[], Any],
+    client: Client,
+    *,
+    table: str = TABLE,
+    batch_size: int = 100,
+    poll_interval: Duration = 0.5,
+    lease: Duration = 20,
+) -> NoReturn:
+    """Send committed rows until the task is cancelled. Any number of relays may run.
+
+    `connect` opens a connection that the relay owns, such as `lambda: asyncpg.connect(url)`.
+    `batch_size` rows are sent at once, at most 1,000. After `lease`, from 1 to 60 seconds, another
+    relay takes the rows of one that has ended. Failures go to the logger `millrace.outbox`.
+    Raises INVALID_ARGUMENT for wrong options.
+    """
+    lease_ms, pause = checked_ms("lease", lease), checked_ms("poll_interval", poll_interval) / 1_000
+    if not callable(connect) or hasattr(connect, "cursor"):
+        raise invalid_argument("Expected a function that opens a connection")
+    if not isinstance(batch_size, int) or not 1 <= batch_size <= _BATCH_SIZE_MAX:
+        raise invalid_argument(f"Expected a batch_size from 1 to {_BATCH_SIZE_MAX}")
+    if not _LEASE_MS_MIN <= lease_ms <= _LEASE_MS_MAX or pause == 0:
+        raise invalid_argument("Expected a lease from 1 to 60 seconds, and a poll_interval above 0")
+    claim, settle = claim_sql(table, batch_size, lease_ms), settle_sql(table)
+    database = OwnConnection(connect)
+
+    async def relay_batch() -> bool:
+        until = time.time() + lease_ms / 2_000
+        rows = [Row(*values) for values in await database.run(claim)]
+        if not rows:
+            return False
+        outcomes = await asyncio.gather(*(deliver(client._connection, row, until) for row in rows))
+        done = [row.id for row, failure in zip(rows, outcomes, strict=True) if failure is None]
+        failures = [failure for failure in outcomes if failure is not None]
+        await database.run(settle, "{" + ",".join(done) + "}", json.dumps(failures))
+        if failures:
+            worst = max(failures, key=lambda failure: failure["is_final"])
+            facts = (len(failures), len(rows), table, worst["id"], worst["error"])
+            _log.error("%d of %d rows of %s failed. Row %s: %s", *facts)
+        return bool(done) or any(failure["is_own_fault"] for failure in failures)
+
+    try:
+        while True:
+            try:
+                await asyncio.sleep(0 if await relay_batch() else pause)
+            except Exception:
+                _log.exception("The table %s cannot be read or written", table)
+                await database.close()
+                await asyncio.sleep(_ERROR_PAUSE)
+    finally:
+        await database.close()
+
+
+def _ms(name: str, duration: Duration | None) -> int | None:
+    return None if duration is None else checked_ms(name, duration)
+
+
+def _refuse(connection: object, expected: str, other: str) -> NoReturn:
+    raise invalid_argument(
+        f"Expected {expected} on which your transaction has begun, but got "
+        f"{type(connection).__name__}. Take a connection out of a pool, or use {other}"
+    )
