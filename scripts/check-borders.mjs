@@ -13,6 +13,8 @@ const folders = [
   'workers/src',
   'agent/src',
   'codec/src',
+  'outbox/src',
+  'webhook/src',
   'conformance/src',
   'http-tasks/src',
   'mcp/src',

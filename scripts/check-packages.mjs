@@ -13,7 +13,16 @@ import { setUp } from './set-up.mjs';
  * Unpacked size each may have, in kilobytes. Comments are in it, source maps too: they are what
  * people read in an editor.
  */
-const kilobytesMax = { proto: 3_250, bpmn: 600, 'clients/typescript': 1_600, workers: 2_050, agent: 600, codec: 280 };
+const kilobytesMax = {
+  proto: 3_250,
+  bpmn: 600,
+  'clients/typescript': 1_600,
+  workers: 2_050,
+  agent: 600,
+  codec: 280,
+  outbox: 120,
+  webhook: 90,
+};
 /**
  * Everything an installation brings along, in kilobytes as npm leaves it on disk, and the files its
  * import loads. Time is told but not judged: it is the machine's.
@@ -57,6 +66,8 @@ async function checkCommonJs() {
     '@millrace/bpmn',
     '@millrace/client',
     '@millrace/codec',
+    '@millrace/outbox',
+    '@millrace/webhook',
     '@millrace/worker',
     '@millrace/worker/rx',
     '@millrace/worker/testing',

@@ -12,7 +12,20 @@ import { ship } from './shipped-files.mjs';
 const LOCK_WAIT_MAX_MS = 15 * 60_000;
 
 /** Folders whose TypeScript is compiled to their `dist`. The page is bundled instead; only `npm run check` looks at its types. */
-const compiledFolders = ['proto', 'bpmn', 'broker', 'clients/typescript', 'workers', 'agent', 'codec', 'conformance', 'http-tasks', 'mcp'];
+const compiledFolders = [
+  'proto',
+  'bpmn',
+  'broker',
+  'clients/typescript',
+  'workers',
+  'agent',
+  'codec',
+  'outbox',
+  'webhook',
+  'conformance',
+  'http-tasks',
+  'mcp',
+];
 
 /**
  * What brokers of a cluster must have in common: the engine, the forms of what they store and send, and the versions of the

@@ -18,6 +18,8 @@ export const publicPackages = [
   'workers',
   'agent',
   'codec',
+  'outbox',
+  'webhook',
   'broker',
   'conformance',
   'http-tasks',

@@ -12,6 +12,8 @@ const packages = [
   'workers/',
   'agent/',
   'codec/',
+  'outbox/',
+  'webhook/',
   'conformance/',
   'http-tasks/',
   'mcp/',

@@ -1,0 +1,118 @@
+/** Writes commands into the table, in the transaction of the application. */
+import { randomUUID } from 'node:crypto';
+import {
+  checkNames,
+  type Duration,
+  describeIssues,
+  type EnqueueOptions,
+  encodeVariables,
+  type JobDefinition,
+  parseDuration,
+  parseJson,
+} from '@millrace/client';
+import { checkedOptions, type RowOptions } from './row-options.ts';
+import { insertSql, invalid, type Queryable, type TableOptions, tableOf } from './table.ts';
+
+/** As for the client's `enqueue`. `delay` counts from this call, `id` is by default that of the row, and `keepId` at least '10m'. */
+export type OutboxJobOptions = Omit<EnqueueOptions, 'debounce'>;
+
+export interface OutboxInstance {
+  readonly processId: string;
+  /** Default: the latest when the row is sent. */
+  readonly version?: number | undefined;
+  readonly variables?: object | undefined;
+  /** If another running instance has it, the row fails. */
+  readonly businessId?: string | undefined;
+  /** Default: the tenant of the relay's client. */
+  readonly tenantId?: string | undefined;
+}
+
+export interface OutboxMessage {
+  readonly name: string;
+  /** Default: '', which can only start instances. */
+  readonly correlationKey?: string | undefined;
+  readonly variables?: object | undefined;
+  /** Default: the id of the row. */
+  readonly messageId?: string | undefined;
+  /** Default: '24h'; at least '10m'. */
+  readonly timeToLive?: Duration | undefined;
+  /** Default: the tenant of the relay's client. */
+  readonly tenantId?: string | undefined;
+}
+
+/** Each method inserts a row, and resolves with its id. It rejects with MillraceError INVALID_ARGUMENT, or an error of the database. */
+export interface Outbox {
+  enqueue<Given = object>(
+    job: string | JobDefinition<unknown, unknown, Given>,
+    variables?: NoInfer<Given>,
+    options?: OutboxJobOptions,
+  ): Promise<string>;
+  /** The instance gets the tag `outbox:<id of the row>`. */
+  createInstance(request: OutboxInstance): Promise<string>;
+  publishMessage(request: OutboxMessage): Promise<string>;
+}
+
+const JOB_NAMES = { id: true, attempts: true, backoff: true, priority: true, delay: true, keepId: true, tenantId: true };
+const INSTANCE_NAMES = { processId: true, version: true, variables: true, businessId: true, tenantId: true };
+const MESSAGE_NAMES = { name: true, correlationKey: true, variables: true, messageId: true, timeToLive: true, tenantId: true };
+
+/** Returns commands that take effect if `transaction` commits. Throws MillraceError INVALID_ARGUMENT for a pool. */
+export function outbox(transaction: Queryable, settings: TableOptions = {}): Outbox {
+  checkNames('options of outbox', settings, { table: true });
+  if (typeof transaction?.query !== 'function' || 'totalCount' in transaction)
+    throw invalid('Expected the client on which your transaction has begun. A pool would write outside of it: use pool.connect()');
+  const sql = insertSql(tableOf(settings));
+  async function insert(kind: string, name: string, variables: string, options: RowOptions): Promise<string> {
+    if (typeof name !== 'string' || name === '') throw invalid(`Expected the name of the ${kind} to be a text that is not empty`);
+    const id = randomUUID();
+    await transaction.query(sql, [id, kind, name, variables || '{}', JSON.stringify(checkedOptions(kind, options))]);
+    return id;
+  }
+  return {
+    async enqueue(job, variables, options = {}) {
+      checkNames('options of enqueue in an outbox', options, JOB_NAMES);
+      const {
+        type,
+        defaults = {},
+        input,
+      }: Partial<JobDefinition<unknown, unknown, unknown>> = typeof job === 'string' ? { type: job } : job;
+      const text = encodeVariables(variables as object | undefined);
+      // Without a schema nothing is awaited, so the row is written before a COMMIT that follows.
+      const issues = input && (await input['~standard'].validate(parseJson(text || '{}'))).issues;
+      if (issues) throw invalid(`Expected variables whose JSON fits the input schema of '${type}', but ${describeIssues(issues)}`);
+      return insert('job', type ?? '', text, jobOptionsOf(options, defaults));
+    },
+    async createInstance(request) {
+      checkNames('members of createInstance in an outbox', request, INSTANCE_NAMES);
+      const { processId, variables, ...options } = request;
+      return insert('instance', processId, encodeVariables(variables), options);
+    },
+    async publishMessage(request) {
+      checkNames('members of publishMessage in an outbox', request, MESSAGE_NAMES);
+      const { name, variables, messageId: id, timeToLive, ...options } = request;
+      return insert('message', name, encodeVariables(variables), { ...options, id, keepMs: msOf(timeToLive) });
+    },
+  };
+}
+
+function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptions {
+  if (defaults.debounce !== undefined) throw invalid('Expected a job without a debounce, because the broker does not keep its id');
+  if (typeof (own.backoff ?? {}) !== 'object') throw invalid("Expected a backoff such as { from: '1s', to: '1h' }");
+  checkNames('options of backoff', own.backoff ?? {}, { from: true, to: true });
+  return {
+    id: own.id,
+    tenantId: own.tenantId ?? defaults.tenantId,
+    attempts: own.attempts ?? defaults.attempts,
+    priority: own.priority ?? defaults.priority,
+    backoffFromMs: msOf(own.backoff?.from ?? defaults.backoff?.from),
+    backoffToMs: msOf(own.backoff?.to ?? defaults.backoff?.to),
+    delayMs: msOf(own.delay ?? defaults.delay),
+    keepMs: msOf(own.keepId ?? defaults.keepId),
+  };
+}
+
+function msOf(duration: Duration | undefined): number | undefined {
+  const ms = duration === undefined ? undefined : parseDuration(duration);
+  if (ms !== undefined && ms < 0) throw invalid(`Expected a duration that is not negative, but got ${duration}`);
+  return ms;
+}

@@ -1,0 +1,89 @@
+/** The loop that claims rows, sends them, and notes what became of them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { checkNames, type Duration, parseDuration } from '@millrace/client';
+import { type Commands, deliver } from './deliver.ts';
+import { claim, invalid, type Queryable, settle, type TableOptions, tableOf } from './table.ts';
+
+export interface RelayOptions extends TableOptions {
+  /** A pool, or anything else that commits each statement by itself. */
+  readonly pool: Queryable;
+  /** What `createClient` returns. */
+  readonly client: Commands;
+  /** Rows that are sent at once. Default: 100; at most 1,000. */
+  readonly batchSize?: number | undefined;
+  /** Pause while no row is due. Default: '500ms'. */
+  readonly pollInterval?: Duration | undefined;
+  /** After this time, another relay takes the rows of one that has died. A try has half of it. Default: '20s'; from '1s' to '1m'. */
+  readonly lease?: Duration | undefined;
+  /** Gets errors of the database, and one error for each batch in which rows have failed. Default: `console.error`. */
+  readonly onError?: ((error: unknown) => void) | undefined;
+}
+
+export interface Relay {
+  /** Resolves when the present batch is finished. It closes neither the pool nor the client. */
+  stop(): Promise<void>;
+}
+
+const NAMES = { pool: true, client: true, table: true, batchSize: true, pollInterval: true, lease: true, onError: true };
+const BATCH_SIZE_MAX = 1_000;
+const LEASE_MS = { min: 1_000, max: 60_000 };
+/** Pause after an error of the database. */
+const ERROR_PAUSE_MS = 2_000;
+
+/** Sends committed rows until it is stopped. Any number of relays may run. Throws MillraceError INVALID_ARGUMENT for wrong options. */
+export function relayOutbox(options: RelayOptions): Relay {
+  checkNames('options of relayOutbox', options, NAMES);
+  const { pool, client, batchSize = 100, onError = console.error } = options;
+  const [table, pollMs, leaseMs] = [
+    tableOf(options),
+    parseDuration(options.pollInterval ?? '500ms'),
+    parseDuration(options.lease ?? '20s'),
+  ];
+  if (typeof pool?.query !== 'function' || typeof client?.enqueue !== 'function') throw invalid('Expected the options pool and client');
+  if (!Number.isInteger(batchSize) || batchSize < 1 || batchSize > BATCH_SIZE_MAX)
+    throw invalid(`Expected a batchSize from 1 to ${BATCH_SIZE_MAX}, but got ${batchSize}`);
+  if (leaseMs < LEASE_MS.min || leaseMs > LEASE_MS.max) throw invalid(`Expected a lease from '1s' to '1m', but got ${leaseMs} ms`);
+  if (pollMs <= 0) throw invalid(`Expected a pollInterval above 0, but got ${pollMs} ms`);
+
+  /** Resolves with the pause before the next batch. */
+  async function relayBatch(): Promise<number> {
+    const untilMs = Date.now() + leaseMs / 2;
+    const rows = await claim(pool, table, batchSize, leaseMs);
+    if (rows.length === 0) return pollMs;
+    const outcomes = await Promise.all(rows.map((row) => deliver(client, row, untilMs)));
+    const done = rows.filter((_, index) => outcomes[index] === undefined).map(({ id }) => id);
+    const failures = outcomes.filter((failure) => failure !== undefined);
+    await settle(pool, table, done, failures);
+    const worst = failures.find((failure) => failure.is_final) ?? failures[0];
+    if (worst !== undefined)
+      report(new Error(`${failures.length} of ${rows.length} rows of ${table} failed. Row ${worst.id}: ${worst.error}`));
+    return done.length > 0 || failures.some((failure) => failure.is_own_fault) ? 0 : pollMs;
+  }
+
+  function report(error: unknown): void {
+    try {
+      onError(error);
+    } catch {
+      // A faulty logger must not end the relay.
+    }
+  }
+
+  const stopping = new AbortController();
+  async function run(): Promise<void> {
+    while (!stopping.signal.aborted) {
+      const pauseMs = await relayBatch().catch((error: unknown) => {
+        report(error);
+        return ERROR_PAUSE_MS;
+      });
+      await sleep(pauseMs, undefined, { signal: stopping.signal }).catch(() => undefined);
+    }
+  }
+
+  const running = run();
+  return {
+    stop() {
+      stopping.abort();
+      return running;
+    },
+  };
+}

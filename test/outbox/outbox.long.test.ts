@@ -1,0 +1,128 @@
+/** The outbox with a real PostgreSQL, and a broker whose clock the test moves. */
+import '@millrace/broker/in-process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createClient, defineJob } from '@millrace/client';
+import { outbox, outboxSchema, type Queryable, type RelayOptions, relayOutbox } from '@millrace/outbox';
+import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
+import Postgres from 'pg';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { straightProcess } from '../bench/load/straight-process.ts';
+import { freePort } from '../exporters/target.ts';
+import { type PostgresServer, postgresPrograms, startPostgres } from '../postgres-server.ts';
+import { deployProcesses, effects, WAIT, write } from './setting.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'millrace-outbox-'));
+let server: PostgresServer;
+let pool: Postgres.Pool;
+let broker: TestBroker;
+let before = 0;
+const direct: Queryable = { query: (text, values) => pool.query(text, values) };
+
+const rows = async () => (await pool.query('SELECT * FROM millrace_outbox ORDER BY created_at')).rows as Record<string, unknown>[];
+const newEffects = async () => (await effects(broker.client)).slice(before);
+
+/** A relay finishes the batch that it has begun. */
+async function relayOnce(more: Partial<RelayOptions> = {}): Promise<void> {
+  await pool.query('UPDATE millrace_outbox SET due_at = now()');
+  await relayOutbox({ pool, client: broker.client, lease: '1m', onError: () => undefined, ...more }).stop();
+}
+
+/** The relay loses the database after the answers of the broker. */
+const relayAndDie = () =>
+  relayOnce({ pool: { query: (text, values) => (values.length > 0 ? Promise.reject(new Error('gone')) : pool.query(text, values)) } });
+
+async function pass(hours: number): Promise<void> {
+  await broker.advance(`${hours}h`);
+  await pool.query(`UPDATE millrace_outbox SET unsure_since = unsure_since - interval '${hours} hours'`);
+}
+
+test('the guide has the table', () => {
+  expect(readFileSync(new URL('../../docs/guide/outbox.md', import.meta.url), 'utf8')).toContain(outboxSchema());
+});
+
+describe.skipIf(postgresPrograms === undefined)('with PostgreSQL', () => {
+  beforeAll(async () => {
+    [server, broker] = await Promise.all([startPostgres(folder, { fsync: 'off' }), createTestBroker({ history: true, timeout: '50s' })]);
+    pool = new Postgres.Pool({ connectionString: server.url });
+    await Promise.all([pool.query(outboxSchema()), deployProcesses(broker.client)]);
+  });
+  beforeEach(async () => {
+    await pool.query('DELETE FROM millrace_outbox');
+    before = (await effects(broker.client)).length;
+  });
+  afterAll(async () => {
+    await Promise.all([pool.end(), broker.close()]);
+    await server.stop();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test('a relay that comes hours after a dead one repeats nothing, although all has ended', async () => {
+    for (const n of [0, 1, 2]) await write(direct, n);
+    await relayAndDie();
+    for await (const { key } of broker.client.activateJobs({ type: 'mail', max: 1, lease: '1m' }))
+      await broker.client.completeJob({ jobKey: key });
+    // These were claimed, but never sent.
+    for (const n of [3, 4, 5]) await write(direct, n);
+    await pool.query('UPDATE millrace_outbox SET unsure_since = now()');
+    await pass(20);
+    expect([await newEffects(), (await rows()).length]).toEqual([[0, 1, 2], 6]);
+    await relayOnce();
+    expect([await newEffects(), await rows()]).toEqual([[0, 1, 2, 3, 4, 5], []]);
+  });
+
+  test('beyond the bound, a row is kept and not sent again', async () => {
+    for (const n of [10, 11]) await write(direct, n);
+    await relayAndDie();
+    await pass(25);
+    await write(direct, 12);
+    await pool.query(`UPDATE millrace_outbox SET unsure_since = now() - interval '2 hours' WHERE kind = 'instance'`);
+    const pages = async function* () {
+      yield { items: [], behindMs: 0, completeSince: new Date().toISOString() };
+    };
+    await relayOnce({ client: { ...broker.client, instances: { search: () => ({ pages }) } as never } });
+    const held = { error: expect.stringContaining('IN_DOUBT'), failed_at: expect.any(Date) };
+    expect([await newEffects(), await rows()]).toMatchObject([
+      [10, 11],
+      [held, held, held],
+    ]);
+  });
+
+  test('an outage of the broker causes no doubt, however long it is', async () => {
+    for (const n of [21, 22, 23]) await write(direct, n);
+    const away = createClient({ address: `127.0.0.1:${await freePort()}` });
+    await relayOnce({ client: away });
+    await away.close();
+    await pass(100);
+    await relayOnce();
+    expect([await newEffects(), await rows()]).toEqual([[21, 22, 23], []]);
+  });
+
+  test('refused rows keep their errors and block no other', async () => {
+    await outbox(direct).createInstance({ processId: 'later', variables: { n: 31 } });
+    await outbox(direct).enqueue('mail', { text: 'x'.repeat(5e6) });
+    await pool.query(
+      `INSERT INTO millrace_outbox (kind, name, variables, options) VALUES ('job', 'mail', '[]', '{}'), ('job', 'a', '{}', '{"\\u0000":1}')`,
+    );
+    await outbox(direct).enqueue('mail', { n: 30, text: '\0\ud800' });
+    await relayOnce();
+    const final = { error: expect.any(String), failed_at: expect.any(Date) };
+    expect(await rows()).toMatchObject([{ error: expect.stringContaining('NOT_FOUND'), failed_at: null }, final, final, final]);
+    await broker.client.deploy({ name: 'later.bpmn', content: straightProcess('later', []) });
+    await relayOnce();
+    await expect.poll(newEffects, WAIT).toEqual([30, 31]);
+  });
+
+  test('what cannot work is refused before a row is written', async () => {
+    const box = outbox(direct);
+    expect(() => outbox(pool)).toThrow('pool.connect()');
+    expect(() => outbox(direct, { table: 'a"; --' })).toThrow('Expected a table');
+    await expect(box.enqueue(defineJob('mail', { debounce: '1s' }))).rejects.toThrow('debounce');
+    await expect(box.enqueue(defineJob('mail', { input: z.object({ to: z.string() }) }), { to: 1 } as never)).rejects.toThrow('schema');
+    await expect(box.publishMessage({ name: 'go', timeToLive: 0 })).rejects.toThrow('at least 10 minutes');
+    await expect(box.createInstance({ processId: 'instant', variables: { set: new Set() } })).rejects.toThrow('JSON');
+    expect(await rows()).toEqual([]);
+  });
+});

@@ -1,0 +1,90 @@
+/** Webhooks with a broker: repeats, early arrivals, and the statuses. */
+// Compiling the broker takes long on a busy machine, and must not count as the test's time.
+import '@millrace/broker/in-process';
+import { createHmac } from 'node:crypto';
+import { createClient, defineJob } from '@millrace/client';
+import { hmac, type WebhookOptions, webhook } from '@millrace/webhook';
+import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { straightProcess } from '../bench/load/straight-process.ts';
+import { freePort } from '../exporters/target.ts';
+
+type Event = { id: string; key: string };
+
+let broker: TestBroker;
+beforeAll(async () => {
+  broker = await createTestBroker({ timeout: '50s', partitions: 2 });
+  await broker.client.deploy({ name: 'pay.bpmn', content: straightProcess('pay', [{ message: 'paid' }]) });
+});
+afterAll(() => broker.close());
+
+const errors: unknown[] = [];
+const common = { verify: hmac('secret', 'x-signature'), timeout: '50s', onError: (error: unknown) => void errors.push(error) } as const;
+const message = (event: Event) => ({ name: 'paid', correlationKey: event.key, messageId: event.id });
+
+async function post(
+  options: Partial<WebhookOptions<Event>>,
+  event: object | string,
+  headers = {},
+  client = broker.client,
+): Promise<number> {
+  const body = typeof event === 'string' ? event : JSON.stringify(event);
+  const signed = { 'x-signature': createHmac('sha256', 'secret').update(body).digest('hex'), ...headers };
+  const handle = webhook<Event>(client, { ...common, ...options });
+  return (await handle(new Request('http://localhost/hook', { method: 'POST', body, headers: signed }))).status;
+}
+
+async function count(valueType: string, intent: string): Promise<number> {
+  await broker.untilIdle();
+  return (await broker.records()).filter((record) => record.valueType === valueType && record.intent === intent).length;
+}
+
+test('an early message waits, and its repeat does nothing after an instance has taken it', async () => {
+  const [event, begin] = [{ id: 'e1', key: 'a' }, () => broker.client.createInstance({ processId: 'pay', variables: { at: 'a' } })];
+  expect((await Promise.all([post({ message }, event), post({ message }, event)])).sort((a, b) => a - b)).toEqual([200, 202]);
+  await broker.advance('1d');
+  await broker.expectInstance((await begin()).processInstanceKey).toHaveCompleted();
+  await begin();
+  await broker.advance('5d');
+  expect(await post({ message }, event)).toBe(200);
+  expect(await count('PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATED')).toBe(1);
+});
+
+test('a repeat does nothing after the job has ended, also if its definition has a debounce', async () => {
+  const mail = defineJob('mail', { debounce: '1s', keepId: 0 });
+  const job = (event: Event) => ({ job: mail, id: event.id });
+  expect(await post({ job }, { id: 'e2' })).toBe(202);
+  const running = broker
+    .worker()
+    .task('mail', () => ({}))
+    .run();
+  await expect.poll(() => count('JOB', 'COMPLETED'), { timeout: 50_000 }).toBe(1);
+  await running.drain();
+  await broker.advance('6d');
+  expect([await post({ job }, { id: 'e2' }), await count('JOB', 'CREATED')]).toEqual([200, 1]);
+});
+
+test('what would fail again is 4xx, and publishes nothing', async () => {
+  const [event, before] = [{ id: 'e3', key: 'b' }, await count('MESSAGE', 'PUBLISHED')];
+  expect(await post({ message }, event, { 'x-signature': 'ab' })).toBe(401);
+  expect(await post({ message, verify: () => 'no' as never }, event)).toBe(401);
+  expect(await post({ message }, '{"id":')).toBe(400);
+  expect(await post({ message, bodyBytesMax: 10 }, event, { 'content-length': '5' })).toBe(413);
+  expect(await post({ message: () => undefined }, event)).toBe(200);
+  expect(await post({ message: (one) => ({ ...message(one), variables: { text: 'x'.repeat(5e6) } }) }, event)).toBe(413);
+  expect((await webhook(broker.client, { ...common, message })(new Request('http://localhost/hook'))).status).toBe(405);
+  expect(await count('MESSAGE', 'PUBLISHED')).toBe(before);
+  expect(await post({ message }, 'id=e3&key=b', { 'content-type': 'application/x-www-form-urlencoded' })).toBe(202);
+});
+
+test('what a later try can cure is 408 or 5xx', async () => {
+  errors.length = 0;
+  expect([await post({ message }, { key: 'c' }), await post({ message }, { id: 'e4' })]).toEqual([500, 500]);
+  expect(errors.map(String)).toEqual([expect.stringContaining('messageId'), expect.stringContaining('correlationKey')]);
+  const away = createClient({ address: `127.0.0.1:${await freePort()}`, retry: false });
+  expect(await post({ message }, { id: 'e4', key: 'c' }, {}, away)).toBe(503);
+  await away.close();
+  const stalled = new Request('http://localhost/hook', { method: 'POST', body: new ReadableStream(), duplex: 'half' });
+  expect((await webhook(broker.client, { ...common, message, timeout: 10 })(stalled)).status).toBe(408);
+  expect(() => webhook(broker.client, { ...common, message, keep: 0 })).toThrow('at least');
+});

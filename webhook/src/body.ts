@@ -1,0 +1,44 @@
+/** Reads the body of a webhook. */
+import { parseJson } from '@millrace/client';
+
+/** A request that is answered with a status, and is no fault of the program. */
+export class Refusal extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** Counts while it reads, because `Content-Length` may be missing or wrong. */
+export async function readBody(request: Request, bytesMax: number, signal: AbortSignal): Promise<Uint8Array> {
+  if (request.bodyUsed) throw new Error('Expected the raw body, but it was read already: put no body parser before the webhook');
+  const tooLarge = (): Refusal => new Refusal(413, `The body has more than ${bytesMax} bytes`);
+  if (Number(request.headers.get('content-length')) > bytesMax) throw tooLarge();
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  const sink = new WritableStream<Uint8Array>({
+    write(chunk) {
+      bytes += chunk.length;
+      if (bytes > bytesMax) throw tooLarge();
+      chunks.push(chunk);
+    },
+  });
+  // Some servers close the connection when the body is cancelled, and the sender would get no status.
+  await request.body?.pipeTo(sink, { signal, preventCancel: true }).catch((error: unknown) => {
+    throw error instanceof Refusal ? error : new Refusal(408, 'The body did not arrive in full');
+  });
+  return Buffer.concat(chunks);
+}
+
+/** Reads JSON, or the fields of a form. curl calls everything a form, so a JSON object is never read as one. */
+export function parseBody(bytes: Uint8Array, headers: Headers): unknown {
+  try {
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    const isForm = /^application\/x-www-form-urlencoded/i.test(headers.get('content-type') ?? '') && !/^\s*[{[]/.test(text);
+    return isForm ? Object.fromEntries(new URLSearchParams(text)) : parseJson(text);
+  } catch {
+    throw new Refusal(400, 'The body is neither JSON nor a form in UTF-8');
+  }
+}
