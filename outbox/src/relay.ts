@@ -33,6 +33,7 @@ const ERROR_PAUSE_MS = 2_000;
 /** Sends committed rows until it is stopped. Any number of relays may run. Throws MillraceError INVALID_ARGUMENT for wrong options. */
 export function relayOutbox(options: RelayOptions): Relay {
   checkNames('options of relayOutbox', options, NAMES);
+  // oxlint-disable-next-line no-console -- Failures must not go unnoticed by default.
   const { pool, client, batchSize = 100, onError = console.error } = options;
   const [table, pollMs, leaseMs] = [
     tableOf(options),

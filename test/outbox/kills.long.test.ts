@@ -70,7 +70,8 @@ test.skipIf(postgresPrograms === undefined)('each commit takes effect once, and 
   const untilEmpty = () => expect.poll(async () => (await pool.query('SELECT error FROM millrace_outbox LIMIT 1')).rows, WAIT).toEqual([]);
   for (let round = 0; round < ROUNDS; round++) {
     await untilEmpty();
-    await Promise.all(relays.map((relay) => relay.send('doom') && said(relay)));
+    for (const relay of relays) relay.send('doom');
+    await Promise.all(relays.map(said));
     const answered = Promise.race(relays.map(said));
     const writing = transact(pool, all.slice((round * TRANSACTIONS) / ROUNDS, ((round + 1) * TRANSACTIONS) / ROUNDS));
     await answered;

@@ -31,6 +31,7 @@ export async function effects(client: Client): Promise<readonly number[]> {
   const found: number[] = [];
   const variables = client.variables.search({ filter: { name: 'n' }, pageSize: 1_000, after: positions });
   // A message leaves a second variable, in a scope that is no instance.
-  for await (const { value, scopeKey, processInstanceKey } of variables) if (String(scopeKey) === processInstanceKey) found.push(Number(value));
+  for await (const { value, scopeKey, processInstanceKey } of variables)
+    if (String(scopeKey) === processInstanceKey) found.push(Number(value));
   return found.sort((a, b) => a - b);
 }

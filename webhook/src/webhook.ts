@@ -66,6 +66,7 @@ const RETRY_AFTER_SECONDS = 5;
  */
 export function webhook<Body = Variables>(client: Commands, options: WebhookOptions<Body>): (request: Request) => Promise<Response> {
   checkNames('options of webhook', options, NAMES);
+  // oxlint-disable-next-line no-console -- Failures must not go unnoticed by default.
   const { verify, message, job, bodyBytesMax = 1024 * 1024, onError = console.error } = options;
   const [keepMs, timeoutMs] = [parseDuration(options.keep ?? '7d'), parseDuration(options.timeout ?? '8s')];
   if (typeof verify !== 'function') throw invalid('Expected the option verify, such as stripe(secret)');

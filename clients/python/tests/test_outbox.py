@@ -88,10 +88,12 @@ def url() -> Iterator[str]:
             shutil.chown(folder, **owner)
         flags = ["-D", folder, "-U", "test", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"]
         subprocess.run([initdb, *flags], check=True, capture_output=True, cwd="/", **owner)
-        command = [Path(initdb).with_name("postgres"), "-D", folder, "-k", folder, "-h", "", "-F"]
-        with subprocess.Popen(command, stderr=subprocess.PIPE, cwd="/", **owner) as server:
+        postgres = str(Path(initdb).with_name("postgres"))
+        command = [postgres, "-D", folder, "-k", folder, "-h", "", "-F"]
+        log = subprocess.PIPE
+        with subprocess.Popen(command, stderr=log, text=True, cwd="/", **owner) as server:
             try:
-                assert any(b"ready to accept" in line for line in server.stderr or [])
+                assert any("ready to accept" in line for line in server.stderr or [])
                 address = f"postgresql://test@/postgres?host={folder}"
                 for statement in outbox_schema().split(";")[:-1]:
                     run(Libpq(address), statement, [])

@@ -28,7 +28,7 @@ export function workerAlerts(assembly: Assembly): void {
 
   let cancel: (() => void) | undefined;
   async function look(): Promise<void> {
-    const types = await unservedTypes().catch((error: unknown) => void log.warn({ error }, 'the workers cannot be listed for alerts'));
+    const types = await unservedTypes().catch((error: unknown) => log.warn({ error }, 'the workers cannot be listed for alerts'));
     if (cancel === undefined) return;
     if (types !== undefined) for (const thread of threads) thread.tellUnserved(types);
     plan();

@@ -19,7 +19,7 @@ async function begin(options: Record<string, string> = {}) {
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/SECRET`;
   const note = (message: string): void => void chat.log.push(message);
   const schedule = (delayMs: number, run: () => void) => {
