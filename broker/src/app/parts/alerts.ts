@@ -3,10 +3,11 @@ import { isProblem } from '../../core/protocol/problem.ts';
 import { ALERTS } from '../../shell/downstream/exporters/exporter-spec.ts';
 import type { UnservedJobs } from '../../shell/downstream/exporters/thread-messages.ts';
 import type { Refusal } from '../../shell/gateway/service/refusal.ts';
+import { parseDurationMs } from '../../shell/platform/duration.ts';
 import type { Assembly } from '../assembly.ts';
 
-/** Time between two looks, in milliseconds. */
-const LOOK_MS = 10_000;
+/** Longest time between two looks, in milliseconds. */
+const LOOK_MS_MAX = 10_000;
 
 export function workerAlerts(assembly: Assembly): void {
   const { platform, log } = assembly.environment;
@@ -17,6 +18,8 @@ export function workerAlerts(assembly: Assembly): void {
     .flatMap(({ name }) => exporters.get(name) ?? [])
     .filter(({ settings: { spec } }) => spec.module === ALERTS && spec.options['on']?.includes('no-worker') !== false);
   if (threads.length === 0) return;
+  const waits = threads.map(({ settings: { spec } }) => parseDurationMs(spec.options['noWorkerAfter'] ?? '') || LOOK_MS_MAX);
+  const lookMs = Math.min(LOOK_MS_MAX, ...waits);
 
   /** The list covers the cluster, so only the leader of partition 1 asks. */
   async function unservedTypes(): Promise<readonly UnservedJobs[]> {
@@ -34,7 +37,7 @@ export function workerAlerts(assembly: Assembly): void {
     plan();
   }
   function plan(): void {
-    cancel = platform.timers.schedule(LOOK_MS, () => void look());
+    cancel = platform.timers.schedule(lookMs, () => void look());
   }
   plan();
   assembly.onStop(() => {
