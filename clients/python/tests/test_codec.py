@@ -9,6 +9,7 @@ import json
 import os
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
@@ -18,6 +19,8 @@ import pytest
 from conftest import ROOT
 
 from millrace import BpmnError, Client, Job, MillraceError, RetryableError, Worker
+from millrace._outbox.deliver import deliver
+from millrace._outbox.table import Row
 from millrace.codec import (
     Codec,
     CodecError,
@@ -190,6 +193,10 @@ async def test_a_job_with_steps(broker: TestBroker, codec: Codec, tmp_path: Path
         schedule = await client.schedules.set("s", job="none", every=86_400, variables=variables)
         assert schedule.variables == variables
         await client.publish_message("m", "k", variables, time_to_live=60)
+        row = Row(
+            "id", "message", "m", json.dumps({"customerId": 17, "iban": IBAN}), "{}", 1, 0, None
+        )
+        assert await deliver(client._connection, row, time.time() + 60, codec) is None
         sealed = codec.encode({"customerId": 18, "iban": IBAN})
         FolderKeys(tmp_path / "keys").delete("18")
         with pytest.raises(MillraceError, match=r"incident.*Variable 'iban'.*were deleted"):

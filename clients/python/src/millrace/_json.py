@@ -65,7 +65,11 @@ async def encoded(variables: Any, codec: Codec | None) -> Any:
     """Return variables as a command sends them. Call it once: each call seals and stores anew."""
     if codec is None or variables is None:
         return variables
-    return await codec._open().encode(variables)
+    try:
+        return await codec._open().encode(variables)
+    except MillraceError as error:
+        error.not_written = True
+        raise
 
 
 async def decoded(text: str, read_number: ReadNumber, codec: Codec | None) -> dict[str, Any]:

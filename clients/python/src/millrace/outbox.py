@@ -210,7 +210,8 @@ async def relay_outbox(
         rows = [Row(*values) for values in await database.run(claim)]
         if not rows:
             return False
-        outcomes = await asyncio.gather(*(deliver(client._connection, row, until) for row in rows))
+        sending = (deliver(client._connection, row, until, client._codec) for row in rows)
+        outcomes = await asyncio.gather(*sending)
         done = [row.id for row, failure in zip(rows, outcomes, strict=True) if failure is None]
         failures = [failure for failure in outcomes if failure is not None]
         await database.run(settle, "{" + ",".join(done) + "}", json.dumps(failures))

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, TypedDict
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
+from millrace._json import dump_variables, encoded, load_variables
 from millrace._outbox.history import MARGIN_MS, InDoubtError, is_in_history
 from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options
 from millrace.client import _CREATE_ONCE, _PUBLISH
@@ -19,6 +20,7 @@ from millrace.jobs import _ONE as _ENQUEUE
 if TYPE_CHECKING:
     from millrace._connection import Connection, Method
     from millrace._outbox.table import Row
+    from millrace.codec import Codec
 
 _REQUEST_ID_TRUSTED_MS = 300_000
 """Half of the time for which the broker remembers a request id. Then the history is asked too."""
@@ -44,9 +46,14 @@ class Failure(TypedDict):
     wait_ms: float
 
 
-async def deliver(connection: Connection, row: Row, until: float) -> Failure | None:
+async def deliver(
+    connection: Connection, row: Row, until: float, codec: Codec | None = None
+) -> Failure | None:
     """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`."""
     try:
+        if codec is not None:
+            variables = await encoded(load_variables(row.variables), codec)
+            row = row._replace(variables=dump_variables(variables))
         method, request = await _command_of(connection, row, until)
         if request is not None:
             # The relay repeats by itself, so that an error tells about one attempt.
