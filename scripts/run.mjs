@@ -118,14 +118,14 @@ export function run(command, options = {}) {
  * the step is killed: it can be done again, and npm would need half a minute to end.
  * @param {string} title what the step does
  * @param {string[]} command see {@link run}
- * @param {{ cwd?: string }} [options] see {@link run}
+ * @param {{ cwd?: string, env?: Record<string, string> }} [options] see {@link run}
  * @returns {Promise<boolean>} whether it succeeded
  */
-export async function runStep(title, command, { cwd = root } = {}) {
+export async function runStep(title, command, { cwd = root, env } = {}) {
   tell(`- ${title} ...`);
   const startedAtMs = Date.now();
   const timer = setInterval(() => tell(`  still ${title}, ${inWords(Date.now() - startedAtMs)}`), PROGRESS_INTERVAL_MS);
-  const { code, output, durationMs } = await run(command, { cwd, isKilled: true });
+  const { code, output, durationMs } = await run(command, { cwd, env, isKilled: true });
   clearInterval(timer);
   if (code !== 0) {
     process.stderr.write(`${output.trimEnd()}\n`);

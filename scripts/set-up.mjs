@@ -42,6 +42,8 @@ const ENGINE_DIGITS = 12;
  */
 export async function setUp({ compile = true } = {}) {
   requireNode();
+  // npm prepares an installation from git twice, and nothing changes in between.
+  if (isInstallation && isFresh('installation', [], [])) return;
   const release = await takeTurn();
   const isDone =
     (await install()) &&
@@ -49,6 +51,7 @@ export async function setUp({ compile = true } = {}) {
     nameEngine() &&
     (!compile || ((await build()) && (await bundleStart()) && (await bundle()) && (await ship())));
   release();
+  if (isDone && isInstallation && compile) leaveStamp('installation', []);
   if (isDone) return;
   console.error('The set-up stopped here. Once the cause is gone, the same command goes on from this step.');
   process.exit(1);
@@ -88,15 +91,23 @@ function nameEngine() {
 
 const isSource = (path) => /\.(ts|json)$/.test(path) && !/\.(test|suite)\.ts$/.test(path);
 
+/**
+ * For an installation from git. A commit was checked before, and npm packs and unpacks each map. One checker and fewer garbage
+ * collections save a quarter of the remaining processor time.
+ */
+const LIGHT_COMPILATION = {
+  flags: ['--noCheck', '--sourceMap', 'false', '--declarationMap', 'false', '--checkers', '1', '--builders', '1'],
+  env: { GOGC: '400' },
+};
+
 /** Uses the native compiler. The package `typescript` is an older version, whose API the checks and TypeDoc need. */
 async function build() {
   const inputs = [...listFiles(['tsconfig.json', 'tsconfig.base.json', ...compiledFolders], isSource), '.cache/generate.stamp'];
   const outputs = compiledFolders.map((folder) => `${folder}/dist`);
   if (isFresh('build', inputs, outputs)) return true;
   clearStamp('build');
-  // A commit was checked before, and npm packs and unpacks each map.
-  const flags = isInstallation ? ['--noCheck', '--sourceMap', 'false', '--declarationMap', 'false'] : [];
-  if (!(await runStep('compiling', ['node', 'node_modules/@typescript/native/bin/tsc', '-b', ...flags]))) return false;
+  const { flags, env } = isInstallation ? LIGHT_COMPILATION : { flags: [], env: {} };
+  if (!(await runStep('compiling', ['node', 'node_modules/@typescript/native/bin/tsc', '-b', ...flags], { env }))) return false;
   leaveStamp('build', inputs);
   return true;
 }
