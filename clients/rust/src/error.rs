@@ -89,6 +89,11 @@ impl Error {
         Self::new(Code::InvalidArgument, "", message)
     }
 
+    #[cfg(feature = "codec")]
+    pub(crate) fn with_source(self, source: Box<dyn StdError + Send + Sync>) -> Self {
+        Self { source: Some(source), ..self }
+    }
+
     /// An error that came before the call.
     pub(crate) fn unsent(code: Code, method: &'static str, message: impl Into<String>) -> Self {
         Self { unsent: true, ..Self::new(code, method, message) }

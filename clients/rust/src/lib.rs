@@ -33,10 +33,14 @@
 
 mod auth;
 mod client;
+#[cfg(feature = "codec")]
+pub mod codec;
 pub mod contract;
 mod environment;
 mod error;
 mod json;
+#[cfg(not(feature = "codec"))]
+mod no_codec;
 #[cfg(feature = "opentelemetry")]
 pub mod otel;
 mod random;
@@ -45,6 +49,11 @@ mod refusal;
 pub mod testing;
 mod token_options;
 mod worker;
+
+#[cfg(feature = "codec")]
+use codec::hooks as coding;
+#[cfg(not(feature = "codec"))]
+use no_codec as coding;
 
 pub use auth::{Auth, OAuth};
 pub use client::{

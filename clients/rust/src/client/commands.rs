@@ -73,7 +73,7 @@ impl Client {
             correlation_key: message.correlation_key,
             time_to_live: message.time_to_live.as_millis() as i64,
             message_id: message.id,
-            variables: message.variables.text()?,
+            variables: self.encode(message.variables.text()?).await?,
             tenant_id: self.tenant_id.clone(),
         };
         let publish = |mut gateway: GatewayClient<_>, request| async move { gateway.publish_message(request).await };
@@ -84,6 +84,7 @@ impl Client {
     /// Sends a signal to all elements that wait for it, and returns its key.
     pub async fn broadcast_signal(&self, name: impl Into<String>, variables: &impl Serialize) -> Result<i64, Error> {
         let (signal_name, variables) = (name.into(), Variables::of(variables).text()?);
+        let variables = self.encode(variables).await?;
         let request = gateway::BroadcastSignalRequest { signal_name, variables, tenant_id: self.tenant_id.clone() };
         let broadcast = |mut gateway: GatewayClient<_>, request| async move { gateway.broadcast_signal(request).await };
         let policy = self.policy("BroadcastSignal", false);
@@ -93,7 +94,8 @@ impl Client {
     /// Completes a job, for example one that a person or another system has worked on. Jobs of a worker are
     /// completed when their handler returns.
     pub async fn complete_job(&self, job_key: i64, result: &impl Serialize) -> Result<(), Error> {
-        let request = gateway::CompleteJobRequest { job_key, variables: Variables::of(result).text()?, ..Default::default() };
+        let variables = self.encode(Variables::of(result).text()?).await?;
+        let request = gateway::CompleteJobRequest { job_key, variables, ..Default::default() };
         let complete = |mut gateway: GatewayClient<_>, request| async move { gateway.complete_job(request).await };
         self.call("CompleteJob", request, complete).await.map(drop)
     }
@@ -114,6 +116,7 @@ impl Client {
     /// Throws a BPMN error at the element of a job. An error event in the diagram catches it.
     pub async fn throw_error(&self, job_key: i64, code: impl Into<String>, variables: &impl Serialize) -> Result<(), Error> {
         let (error_code, variables) = (code.into(), Variables::of(variables).text()?);
+        let variables = self.encode(variables).await?;
         let request = gateway::ThrowErrorRequest { job_key, error_code, variables, ..Default::default() };
         let throw = |mut gateway: GatewayClient<_>, request| async move { gateway.throw_error(request).await };
         self.call("ThrowError", request, throw).await.map(drop)

@@ -40,7 +40,13 @@ impl Client {
     /// The client's own retries start one run. After an error that [is maybe written](Error::is_maybe_written), only a job
     /// with an id is safe to enqueue again.
     pub async fn enqueue<Out>(&self, job: NewJob<Out>) -> Result<JobRun<Out>, Error> {
-        self.enqueue_one(job.wire(&self.tenant_id)?).await.map(JobRun::of)
+        let job = job.wire(&self.tenant_id);
+        self.enqueue_one(self.encode_job(job).await?).await.map(JobRun::of)
+    }
+
+    async fn encode_job(&self, job: Result<wire::EnqueueJobRequest, Error>) -> Result<wire::EnqueueJobRequest, Error> {
+        let job = job?;
+        Ok(wire::EnqueueJobRequest { variables: self.encode(job.variables).await?, ..job })
     }
 
     /// Enqueues any number of jobs, up to 100 with one call. Each has its own result, in the same order.
@@ -49,7 +55,7 @@ impl Client {
         let mut groups: Vec<Vec<wire::EnqueueJobRequest>> = Vec::new();
         let (mut places, mut bytes) = (Vec::new(), 0);
         for job in jobs {
-            places.push(job.map(|job| {
+            places.push(self.encode_job(job).await.map(|job| {
                 bytes += job.variables.len();
                 match groups.last_mut() {
                     Some(group) if group.len() < GROUP_MAX && bytes <= GROUP_BYTES_MAX => group.push(job),

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tonic::Code;
 
 use super::{Client, Policy, Variables};
 use crate::Error;
@@ -73,12 +72,12 @@ impl NewInstance {
         self
     }
 
-    fn wire(&self, client: &Client) -> Result<gateway::CreateProcessInstanceRequest, Error> {
+    async fn wire(&self, client: &Client) -> Result<gateway::CreateProcessInstanceRequest, Error> {
         Ok(gateway::CreateProcessInstanceRequest {
             bpmn_process_id: self.process_id.clone(),
             process_definition_key: self.process_definition_key,
             version: self.version.unwrap_or(-1),
-            variables: self.variables.text()?,
+            variables: client.encode(self.variables.text()?).await?,
             business_id: self.business_id.clone(),
             tags: self.tags.clone(),
             tenant_id: self.tenant_id.clone().unwrap_or_else(|| client.tenant_id.clone()),
@@ -106,7 +105,7 @@ pub struct Instance {
 impl Client {
     /// Starts an instance of a process. Returns when the instance has started.
     pub async fn create_instance(&self, instance: NewInstance) -> Result<Instance, Error> {
-        let wire = instance.wire(self)?;
+        let wire = instance.wire(self).await?;
         if !instance.request_id.is_empty() {
             return Ok(self.create_once(wire, &instance, None).await?.0);
         }
@@ -131,7 +130,7 @@ impl Client {
     /// Starts an instance, waits until it has completed, and returns its variables. An instance that
     /// takes longer than `timeout` continues, and the error is `DeadlineExceeded`.
     pub async fn run_instance<T: DeserializeOwned>(&self, instance: NewInstance, timeout: Duration) -> Result<T, Error> {
-        let wire = instance.wire(self)?;
+        let wire = instance.wire(self).await?;
         let variables = if instance.request_id.is_empty() {
             let request = gateway::CreateProcessInstanceWithResultRequest {
                 request: Some(wire),
@@ -153,8 +152,11 @@ impl Client {
         } else {
             self.create_once(wire, &instance, Some(timeout)).await?.1
         };
-        serde_json::from_str(&variables)
-            .map_err(|error| Error::new(Code::DataLoss, "", format!("expected variables that fit the type, but {error}")))
+        self.decode(variables, "variables that fit", |text| serde_json::from_str(text)).await.map_err(|mut error| {
+            // The instance has run, so the command must not be sent again.
+            error.limit_retries(false, false);
+            error
+        })
     }
 
     /// The gateway answers at the end of its time. The answer needs a moment more.
@@ -222,7 +224,7 @@ impl Client {
     }
 
     async fn write_variables(&self, scope_key: i64, variables: &impl Serialize, local: bool) -> Result<(), Error> {
-        let variables = Variables::of(variables).text()?;
+        let variables = self.encode(Variables::of(variables).text()?).await?;
         let request = gateway::SetVariablesRequest { element_instance_key: scope_key, variables, local, ..Default::default() };
         let set = |mut gateway: super::GatewayClient<_>, request| async move { gateway.set_variables(request).await };
         self.call("SetVariables", request, set).await.map(drop)

@@ -1,5 +1,6 @@
 //! The client: connections, headers and retries.
 
+mod coded;
 mod commands;
 mod enqueue;
 mod instances;
@@ -19,6 +20,7 @@ use tonic::transport::{Channel, ClientTlsConfig, Endpoint};
 use tonic::{Code, Request, Response, Status};
 
 use crate::LatestGateway;
+use crate::coding::Coding;
 use crate::contract::gateway_protocol::gateway_client::GatewayClient;
 use crate::contract::millrace::v1::commands_client::CommandsClient;
 use crate::contract::millrace::v1::latest::journal_client::JournalClient;
@@ -66,6 +68,7 @@ pub struct ClientBuilder {
     auth: Option<Auth>,
     tls: Option<ClientTlsConfig>,
     tenant_id: Option<String>,
+    coding: Coding,
     timeout: Option<Duration>,
 }
 
@@ -132,6 +135,7 @@ impl ClientBuilder {
             commands: connect(&endpoints),
             streams: connect(&endpoints),
             auth,
+            coding: self.coding,
             tenant_id: self.tenant_id.or_else(environment::tenant_id).unwrap_or_default(),
             worker_tenant_ids: environment::worker_tenant_ids(),
             addresses: addresses.iter().map(|address| address.target.as_str()).collect::<Vec<_>>().join(","),
@@ -154,6 +158,7 @@ pub struct Client {
     commands: Channel,
     streams: Channel,
     auth: Auth,
+    coding: Coding,
     tenant_id: String,
     worker_tenant_ids: Vec<String>,
     addresses: String,

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
-use tonic::Code;
 
 use super::{ANSWER_BYTES_MAX, Client, JobRun, Policy, millis};
 use crate::Error;
@@ -80,8 +79,7 @@ impl Client {
             };
             match (answer.state(), answer.incident) {
                 (ResultState::Completed, _) => {
-                    let unfit = |error| Error::new(Code::DataLoss, "", format!("expected a result that fits the type, but {error}"));
-                    return crate::json::read_object(&answer.result).map_err(|error| ResultError::Call(unfit(error)));
+                    return self.decode(answer.result, "a result that fits", crate::json::read_object).await.map_err(ResultError::Call);
                 }
                 (ResultState::Canceled, _) => return Err(ResultError::Canceled),
                 (_, Some(incident)) => {

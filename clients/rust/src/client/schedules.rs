@@ -50,7 +50,11 @@ impl Schedules<'_> {
     /// Creates a schedule, or replaces its settings. The same settings change nothing, so a service may set them at each start.
     pub async fn set<Out>(&self, schedule: NewSchedule<Out>) -> Result<Schedule, Error> {
         let send = |request| async move { self.service().set_schedule(request).await };
-        let answer = self.client.repeat(self.policy("SetSchedule"), schedule.wire(&self.tenant_id)?, send).await?;
+        let mut request = schedule.wire(&self.tenant_id)?;
+        if let Some(settings) = &mut request.settings {
+            settings.variables = self.client.encode(std::mem::take(&mut settings.variables)).await?;
+        }
+        let answer = self.client.repeat(self.policy("SetSchedule"), request, send).await?;
         Ok(Schedule::of(answer.schedule.unwrap_or_default()))
     }
 

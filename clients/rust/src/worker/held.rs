@@ -55,6 +55,7 @@ pub(super) struct Claim {
     pub(super) retries: i32,
     pub(super) element_instance_key: i64,
     pub(super) checkpoints: Checkpoints,
+    pub(super) coding: crate::coding::Coding,
     /// The broker has a stored backoff for the job.
     pub(super) has_backoff: bool,
     /// The job has come with a journal.
@@ -113,6 +114,7 @@ impl Held {
             retries: job.retries,
             element_instance_key: job.element_instance_key,
             checkpoints: Checkpoints::default(),
+            coding: session.client.coding(),
             has_backoff: has_header(&job.custom_headers, BACKOFF_HEADER),
             has_journal: has_header(&job.custom_headers, JOURNAL_HEADER),
             journal: OnceLock::new(),

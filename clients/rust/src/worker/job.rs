@@ -151,8 +151,9 @@ impl Job<String> {
     /// permanent.
     pub fn read<T: DeserializeOwned>(mut self) -> Result<Job<T>, JobError> {
         let text = std::mem::take(&mut self.variables);
+        let problem = |error| self.claim.as_ref().map(|claim| claim.coding.clone()).unwrap_or_default().problem(&error);
         let variables = crate::json::read_object(&text)
-            .map_err(|error| JobError::permanent(format!("expected variables that fit the types, but {error}")))?;
+            .map_err(|error| JobError::permanent(format!("expected variables that fit the types, but {}", problem(error))))?;
         Ok(self.with(variables))
     }
 }

@@ -1,6 +1,7 @@
 //! Job workers.
 
 mod attempt;
+mod coded;
 mod credits;
 mod failures;
 mod health;
@@ -236,7 +237,8 @@ impl Worker {
     /// When this future is dropped, so are the handlers, and their jobs are given back in the background.
     pub async fn run_until(self, shutdown: impl Future<Output = ()>) -> Result<(), DrainError> {
         let wrap = |task: Task| self.interceptors.iter().rev().fold(task.in_attempts(), |task, wrap| wrap(task));
-        let tasks = self.tasks.into_iter().map(wrap).collect();
+        let coding = self.client.coding();
+        let tasks = self.tasks.into_iter().map(|task| task.fetching(coding.subject_name())).map(wrap).collect();
         let session = Session::new(self.client, self.settings, tasks);
         // It is empty, because a worker runs once.
         let _ = self.monitor.0.set(session.clone());

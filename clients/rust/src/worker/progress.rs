@@ -159,7 +159,7 @@ impl Session {
     }
 
     async fn write_checkpoint(self: &Arc<Self>, claim: &Claim, members: &Members) -> Result<(), String> {
-        let variables = object_text(members)?;
+        let variables = claim.coding.encode(object_text(members)?).await.map_err(|error| error.to_string())?;
         while let Some(lease_token) = self.token_to_write(claim)? {
             let request = SaveCheckpointRequest { job_key: claim.key, lease_token: lease_token.clone(), variables: variables.clone() };
             let save = |_, request| async move { self.client.attempt_commands().save_checkpoint(request).await };

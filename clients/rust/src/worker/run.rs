@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::attempt::Contained;
+use super::coded::failure_of;
 use super::held::{Claim, Phase};
 use super::job::{Job, JobError};
 use super::quick::QUICK;
@@ -57,10 +58,13 @@ impl Session {
         let (claim, signal, began_at) = (begun.claim.clone(), begun.signal.clone(), Instant::now());
         let result = if self.may_begin(&claim, began_at) { self.work(begun).await } else { None };
         let took = began_at.elapsed();
-        let outcome = result.map(|result| match result {
+        let mut outcome = result.map(|result| match result {
             Ok(variables) => Kind::Complete(CompleteOutcome { variables, result: None }),
             Err(error) => self.outcome_of(&claim, error),
         });
+        if let Some(plain) = outcome.take_if(|_| claim.coding.is_on()) {
+            outcome = Some(Box::pin(claim.encode_outcome(plain)).await.unwrap_or_else(|error| self.outcome_of(&claim, error)));
+        }
         if outcome.is_some() {
             claim.checkpoints.close().await;
             claim.flush_log(true).await;
@@ -82,7 +86,7 @@ impl Session {
 
     /// Returns `None` when the signal was set first. A panic costs one job and not the worker.
     async fn work(&self, Begun { claim, job, signal, mut woken }: Begun) -> Option<Result<String, JobError>> {
-        let task = claim.task;
+        let (task, coding) = (claim.task, claim.coding.clone());
         let mut job = match Job::from_wire(job, signal.clone()) {
             Ok(job) => Some(Job { claim: Some(claim), ..job }),
             Err(error) => {
@@ -90,6 +94,16 @@ impl Session {
                 return Some(Err(error));
             }
         };
+        if let Some(job) = job.as_mut().filter(|_| coding.is_on()) {
+            let (text, task) = (std::mem::take(&mut job.variables), &self.tasks[task]);
+            tokio::select! {
+                _ = &mut woken => return None,
+                plain = Box::pin(coding.decode_job(text, task.names, task.hides_subject)) => match plain {
+                    Ok(plain) => job.variables = plain,
+                    Err(error) => return Some(Err(failure_of(&error))),
+                },
+            }
+        }
         let mut work = None;
         poll_fn(|context| {
             if Pin::new(&mut woken).poll(context).is_ready() || signal.peek().is_some() {

@@ -52,6 +52,10 @@ pub struct Task {
     pub(super) max_lost_leases: Option<u32>,
     pub(super) timeout: Option<Duration>,
     pub(super) variables: Vec<String>,
+    /// The variables that the type of the handler reads, and a codec therefore opens; `None` for all.
+    pub(super) names: Option<&'static [&'static str]>,
+    /// The subject variable is fetched only for the codec.
+    pub(super) hides_subject: bool,
     pub(super) backoff: Option<Backoff>,
 }
 
@@ -79,6 +83,8 @@ impl Task {
             max_lost_leases: None,
             timeout: None,
             variables: Vec::new(),
+            names: crate::coding::names_of::<In>(),
+            hides_subject: false,
             backoff: None,
         }
     }
@@ -124,6 +130,14 @@ impl Task {
     /// 2 minutes before the last attempt. A job with a stored backoff has no default, and waits for the longer of the two.
     pub fn backoff(mut self, backoff: impl Fn(i32) -> Duration + Send + Sync + 'static) -> Self {
         self.backoff = Some(Arc::new(backoff));
+        self
+    }
+
+    /// A codec needs the subject variable to seal what the handler returns.
+    pub(super) fn fetching(mut self, subject: Option<&str>) -> Self {
+        let missing = subject.map(str::to_owned).filter(|name| !self.variables.is_empty() && !self.variables.contains(name));
+        self.hides_subject = missing.is_some();
+        self.variables.extend(missing);
         self
     }
 

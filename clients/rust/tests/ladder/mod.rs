@@ -1,5 +1,7 @@
 //! Jobs, durable steps and schedules. The scenarios share one broker, whose start takes longer than all of them.
 
+#[cfg(feature = "codec")]
+mod codec;
 mod enqueued;
 mod failures;
 mod steps;
@@ -85,6 +87,8 @@ impl Case {
 async fn jobs_steps_and_schedules() {
     let (broker, client) = start_broker().await;
     tokio::join!(enqueued::run(&client, broker.address()), steps::run(&client), failures::run(&client));
+    #[cfg(feature = "codec")]
+    codec::no_plain_value_reaches_the_broker(broker.address()).await;
     // It ends the leases of all others.
     steps::the_clock_of_the_test_ends_sleeps_and_waits(&broker).await;
 }

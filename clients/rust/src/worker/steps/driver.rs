@@ -16,6 +16,7 @@ use super::journal::{AWAITS_NO_STEP, Write};
 use super::replay::{Action, Idle, Replay};
 use crate::contract::millrace::v1::latest::EntryKind;
 use crate::worker::attempt::Contained;
+use crate::worker::coded::failure_of;
 use crate::worker::held::Claim;
 use crate::worker::job::JobError;
 use crate::worker::session::Session;
@@ -162,7 +163,8 @@ impl Driver<'_> {
                 idle.grace = if self.replay.is_woken() { FOREIGN_GRACE } else { idle.grace };
             }
             idle.is_draining = self.session.demand.is_cancelled();
-            match self.advance(&idle).map_err(JobError::permanent)? {
+            self.decode_entries().await?;
+            match self.advance(&idle)? {
                 Action::Wake(wakers) => {
                     wakers.into_iter().for_each(Waker::wake);
                     // No step may begin after the end of the lease. The worker drops this future while it yields.
@@ -182,11 +184,31 @@ impl Driver<'_> {
         }
     }
 
-    /// The error is the refusal of the job.
-    fn advance(&self, idle: &Idle) -> Result<Action, String> {
+    /// Entries are read before the handler can get them, so that a slow store does not change their order.
+    async fn decode_entries(&self) -> Result<(), JobError> {
+        let next = || {
+            let journal = self.claim.journal().lock();
+            journal.settled.get(journal.decoded).map(|entry| (journal.decoded, entry.value.clone()))
+        };
+        while let Some((position, value)) = self.claim.coding.is_on().then(next).flatten() {
+            let plain = self.claim.coding.decode(value, None).await.map_err(|error| failure_of(&error))?;
+            let mut journal = self.claim.journal().lock();
+            if journal.decoded == position {
+                (journal.settled[position].value, journal.decoded) = (plain, position + 1);
+            }
+        }
+        Ok(())
+    }
+
+    /// The error is the refusal of the job, or a failure of the codec.
+    fn advance(&self, idle: &Idle) -> Result<Action, JobError> {
         let (mut run, mut journal) = (self.replay.lock(), self.claim.journal().lock());
+        if let Some(failure) = journal.codec_failure.take() {
+            return Err(failure);
+        }
         match run.refusal.as_ref().or(journal.refusal.as_ref()) {
-            Some(refusal) => Err(refusal.clone()),
+            Some(refusal) => Err(JobError::permanent(refusal)),
+            None if self.claim.coding.is_on() && journal.decoded < journal.settled.len() => Ok(Action::Wake(Vec::new())),
             None => Ok(run.advance(&mut journal, idle)),
         }
     }

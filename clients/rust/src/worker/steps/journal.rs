@@ -16,6 +16,7 @@ use crate::Error;
 use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, JournalState, NewEntry, WriteJournalRequest, WriteJournalResponse};
 use crate::worker::health::{backoff_after, concerns_one_call};
 use crate::worker::held::{Claim, Phase};
+use crate::worker::job::JobError;
 use crate::worker::report::late;
 use crate::worker::session::Session;
 use crate::worker::signal::StopReason;
@@ -65,6 +66,10 @@ pub(super) struct Entries {
     pub(super) is_writing: bool,
     /// Why nothing can be written.
     pub(super) refusal: Option<String>,
+    /// Why the codec could not write the last entries. It ends the run.
+    pub(super) codec_failure: Option<JobError>,
+    /// So many of the settled entries have plain values.
+    pub(super) decoded: usize,
 }
 
 impl Journal {
@@ -133,8 +138,13 @@ impl Session {
 
     /// Repeats a write until the lease ends. It has a task of its own, so a handler that is dropped leaves no call behind that
     /// could overtake a later one.
-    pub(super) async fn write_journal(self: Arc<Self>, claim: Arc<Claim>, replay: Arc<Replay>, write: Write) {
+    pub(super) async fn write_journal(self: Arc<Self>, claim: Arc<Claim>, replay: Arc<Replay>, mut write: Write) {
         let (began_at, park) = (Instant::now(), write.parks_after.is_some());
+        if let Err(error) = claim.encode_entries(&mut write.entries).await {
+            let mut entries = claim.journal().lock();
+            (entries.codec_failure, entries.is_writing) = (Some(error), false);
+            return claim.journal().changed.notify_one();
+        }
         if park {
             claim.checkpoints.flush().await;
             claim.flush_log(false).await;

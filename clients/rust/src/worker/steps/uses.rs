@@ -16,6 +16,7 @@ use super::driver::Scope;
 use super::options::{Step, Tries};
 use super::replay::{Replay, Request, Stage, new_step};
 use crate::client::millis;
+use crate::coding::Coding;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, SleepEntry, WaitEntry, sleep_entry};
 use crate::json::{read_object, text_of};
@@ -33,6 +34,7 @@ pub(super) struct Use {
     /// `None` for a job that a test has made.
     replay: Option<Arc<Replay>>,
     about: (String, i64),
+    coding: Coding,
     /// The turn in which it was made, until its first poll.
     unpolled_since: Option<u64>,
 }
@@ -138,7 +140,8 @@ impl Use {
     pub(super) fn new<T>(job: &Job<T>, name: String) -> Self {
         let replay = job.claim.as_ref().map(|_| job.signal.replay().get_or_init(Arc::default).clone());
         let unpolled_since = replay.as_ref().map(|replay| replay.lock().turn);
-        Self { name, signal: job.signal.clone(), replay, about: (job.job_type.clone(), job.key), unpolled_since }
+        let coding = job.claim.as_ref().map(|claim| claim.coding.clone()).unwrap_or_default();
+        Self { name, signal: job.signal.clone(), replay, coding, about: (job.job_type.clone(), job.key), unpolled_since }
     }
 
     pub(super) async fn step<V, F, Fut>(mut self, job_id: String, tries: Tries, mut code: F) -> Result<V, JobError>
@@ -266,7 +269,10 @@ impl Use {
     async fn decoded<V>(&self, value: serde_json::Result<V>) -> V {
         match value {
             Ok(value) => value,
-            Err(error) => self.refuse(format!("expected a value that fits the type, but {error}. Change the type, or the name")).await,
+            Err(error) => {
+                let problem = self.coding.problem(&error);
+                self.refuse(format!("expected a value that fits the type, but {problem}. Change the type, or the name")).await
+            }
         }
     }
 

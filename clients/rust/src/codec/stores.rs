@@ -1,0 +1,87 @@
+//! Where a codec keeps objects and keys.
+
+use std::fmt;
+
+use tokio::runtime::Handle;
+
+use super::error::{CodecError, CodecFailure, Coded};
+
+/// Any error but a [`CodecError`] counts as a failure that may pass.
+pub type StoreError = Box<dyn std::error::Error + Send + Sync>;
+
+/// Keeps large values. An id has 32 hexadecimal digits, and is never used twice. Limit the time of each call.
+pub trait ObjectStore: Send + Sync + 'static {
+    /// Returns when the object is durable.
+    fn put(&self, id: &str, content: Vec<u8>) -> impl Future<Output = Result<(), StoreError>> + Send;
+
+    /// `None` if there is no such object.
+    fn get(&self, id: &str) -> impl Future<Output = Result<Option<Vec<u8>>, StoreError>> + Send;
+}
+
+/// A key of a subject.
+#[derive(Clone)]
+pub struct Key {
+    /// 1 to 64 letters, digits, dots, underscores and hyphens.
+    pub id: String,
+    /// Random bytes.
+    pub secret: [u8; 32],
+}
+
+impl fmt::Debug for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Key").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+/// Keeps the keys of subjects. After `delete`, the other methods fail with [`CodecError::key_deleted`]. Limit the time of each call.
+pub trait KeyStore: Send + Sync + 'static {
+    /// The newest key. It creates the first one; callers that race get the same key.
+    fn current(&self, subject: &str) -> impl Future<Output = Result<Key, StoreError>> + Send;
+
+    /// `None` if there is no such key.
+    fn get(&self, subject: &str, id: &str) -> impl Future<Output = Result<Option<Key>, StoreError>> + Send;
+
+    /// Adds a key, which becomes the current one. Earlier keys still open their values.
+    fn rotate(&self, subject: &str) -> impl Future<Output = Result<Key, StoreError>> + Send;
+
+    /// Destroys all keys of the subject for good, and returns their number.
+    fn delete(&self, subject: &str) -> impl Future<Output = Result<usize, StoreError>> + Send;
+}
+
+/// The codec works in a blocking thread, because a large value takes long to encrypt.
+pub(super) trait BlockingObjects: Send + Sync {
+    fn store(&self, id: &str, content: Vec<u8>) -> Coded<()>;
+    fn load(&self, id: &str) -> Coded<Option<Vec<u8>>>;
+}
+
+pub(super) trait BlockingKeys: Send + Sync {
+    fn newest(&self, subject: &str) -> Coded<Key>;
+    fn load(&self, subject: &str, id: &str) -> Coded<Option<Key>>;
+}
+
+impl<S: ObjectStore> BlockingObjects for S {
+    fn store(&self, id: &str, content: Vec<u8>) -> Coded<()> {
+        ask("object", self.put(id, content))
+    }
+
+    fn load(&self, id: &str) -> Coded<Option<Vec<u8>>> {
+        ask("object", self.get(id))
+    }
+}
+
+impl<S: KeyStore> BlockingKeys for S {
+    fn newest(&self, subject: &str) -> Coded<Key> {
+        ask("key", self.current(subject))
+    }
+
+    fn load(&self, subject: &str, id: &str) -> Coded<Option<Key>> {
+        ask("key", self.get(subject, id))
+    }
+}
+
+fn ask<T>(store: &str, call: impl Future<Output = Result<T, StoreError>>) -> Coded<T> {
+    Handle::current().block_on(call).map_err(|error| match error.downcast::<CodecError>() {
+        Ok(known) => *known,
+        Err(other) => CodecError::new(CodecFailure::Unavailable, format!("the {store} store of the codec has failed: {other}")),
+    })
+}

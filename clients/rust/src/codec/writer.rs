@@ -1,0 +1,75 @@
+//! Seals and stores one set of values. See "Writing" in the format of the codec.
+
+use super::contents::Contents;
+use super::envelope::{BYTES, Fields, JSON, MEMBER, escaped};
+use super::error::Coded;
+use super::subjects::Subjects;
+use super::text::{Members, Parts, list_of, object_of, parts_of};
+
+pub(super) struct Writer<'a> {
+    subjects: &'a Subjects,
+    contents: Contents<'a>,
+}
+
+/// Where a value is.
+#[derive(Clone, Copy, Default)]
+struct Place<'t> {
+    /// The subject variable beside or around it.
+    nearest: Option<&'t str>,
+    depth: usize,
+    /// Only whole variables are stored.
+    is_whole: bool,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(subjects: &'a Subjects) -> Self {
+        Self { subjects, contents: Contents::new(&subjects.codec) }
+    }
+
+    pub(super) fn variables(&mut self, text: &str) -> Coded<String> {
+        match parts_of(text, 0)? {
+            Parts::Members(members) => self.members(&members, Place::default(), true),
+            _ => Ok(text.to_owned()),
+        }
+    }
+
+    /// A result has no name that could say whether it is secret, so it is sealed as a whole.
+    pub(super) fn step_result(&mut self, text: &str) -> Coded<String> {
+        if text.is_empty() || text == "null" {
+            return Ok(text.to_owned());
+        }
+        self.value(text, self.subjects.of_steps()?, Place { is_whole: true, ..Place::default() })
+    }
+
+    fn members<'t>(&mut self, members: &Members<'t>, around: Place<'t>, are_variables: bool) -> Coded<String> {
+        let subjects = self.subjects;
+        let nearest = members.get(subjects.codec.subject_name.as_deref()).or(around.nearest);
+        object_of(members.0.iter().map(|(name, value)| {
+            if *value == "null" {
+                return Ok((escaped(name), "null".to_owned()));
+            }
+            let place = Place { nearest, depth: around.depth + 1, is_whole: are_variables && !subjects.is_subject_name(name) };
+            let written = subjects.of(name, nearest).and_then(|subject| self.value(value, subject, place));
+            Ok((escaped(name), written.map_err(|error| if are_variables { error.of_variable(name) } else { error })?))
+        }))
+    }
+
+    fn value<'t>(&mut self, text: &'t str, subject: Option<String>, place: Place<'t>) -> Coded<String> {
+        let codec = &self.subjects.codec;
+        let inline_max = if place.is_whole && codec.objects.is_some() { codec.threshold } else { usize::MAX };
+        let inner = Place { depth: place.depth + 1, is_whole: false, ..place };
+        let sealed = match parts_of(text, place.depth)? {
+            Parts::Leaf => text.to_owned(),
+            Parts::Items(items) => list_of(items.into_iter().map(|item| self.value(item, None, inner)))?,
+            Parts::Members(members) => match members.has(MEMBER).then(|| Fields::of(text).ok()?.plain_bytes()).flatten() {
+                Some(bytes) => {
+                    let is_stored = bytes.len() > inline_max;
+                    return self.contents.write(BYTES, bytes, subject, is_stored);
+                }
+                None => self.members(&members, place, false)?,
+            },
+        };
+        let is_stored = sealed.len() > inline_max;
+        if subject.is_none() && !is_stored { Ok(sealed) } else { self.contents.write(JSON, sealed.into_bytes(), subject, is_stored) }
+    }
+}

@@ -1,0 +1,45 @@
+//! Takes the place of the codec's hooks without the feature `codec`. All values pass as they are.
+
+use crate::Error;
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Coding(());
+
+pub(crate) fn names_of<T>() -> Option<&'static [&'static str]> {
+    let _ = std::marker::PhantomData::<T>;
+    None
+}
+
+impl Coding {
+    pub(crate) fn is_on(&self) -> bool {
+        false
+    }
+
+    pub(crate) fn fresh(&self) -> Self {
+        Self(())
+    }
+
+    pub(crate) fn subject_name(&self) -> Option<&str> {
+        None
+    }
+
+    pub(crate) async fn encode(&self, variables: String) -> Result<String, Error> {
+        Ok(variables)
+    }
+
+    pub(crate) async fn encode_result(&self, value: String) -> Result<String, Error> {
+        Ok(value)
+    }
+
+    pub(crate) async fn decode(&self, text: String, _names: Option<&'static [&'static str]>) -> Result<String, Error> {
+        Ok(text)
+    }
+
+    pub(crate) async fn decode_job(&self, text: String, _names: Option<&'static [&'static str]>, _hides: bool) -> Result<String, Error> {
+        Ok(text)
+    }
+
+    pub(crate) fn problem(&self, error: &serde_json::Error) -> String {
+        error.to_string()
+    }
+}

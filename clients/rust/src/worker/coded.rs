@@ -1,0 +1,41 @@
+//! Where the values of a job pass the codec.
+
+use super::held::Claim;
+use super::job::JobError;
+use crate::Error;
+use crate::contract::millrace::v1::latest::NewEntry;
+use crate::contract::millrace::v1::latest::new_entry::Kind as EntryKind;
+use crate::contract::worker::millrace::v1::outcome::Kind;
+
+/// Only the outage of a store leaves a job its retries.
+pub(super) fn failure_of(error: &Error) -> JobError {
+    if error.is_retryable() { JobError::failure(error.message().to_owned()) } else { JobError::permanent(error.message()) }
+}
+
+impl Claim {
+    pub(super) async fn encode_outcome(&self, mut outcome: Kind) -> Result<Kind, JobError> {
+        let variables = match &mut outcome {
+            Kind::Complete(complete) => &mut complete.variables,
+            Kind::ThrowError(thrown) => &mut thrown.variables,
+            _ => return Ok(outcome),
+        };
+        *variables = self.coding.encode(std::mem::take(variables)).await.map_err(|error| failure_of(&error))?;
+        Ok(outcome)
+    }
+
+    pub(super) async fn encode_entries(&self, entries: &mut [NewEntry]) -> Result<(), JobError> {
+        for entry in entries {
+            let written = match &mut entry.kind {
+                Some(EntryKind::Step(step)) => {
+                    self.coding.encode_result(std::mem::take(&mut step.value)).await.map(|text| step.value = text)
+                }
+                Some(EntryKind::Call(call)) => {
+                    self.coding.encode(std::mem::take(&mut call.variables)).await.map(|text| call.variables = text)
+                }
+                _ => Ok(()),
+            };
+            written.map_err(|error| failure_of(&error))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,87 @@
+//! Sealed and stored values on their way through a broker.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use millrace::Task;
+use millrace::codec::{Binary, Codec, FolderKeys, FolderStore, KeyStore, ObjectStore, StoreError};
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream};
+
+use super::*;
+
+const IBAN: &str = "DE02120300000000202051";
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct Claim {
+    iban: String,
+    scan: Binary,
+}
+
+struct FailingOnce(FolderStore, Arc<AtomicBool>);
+
+impl ObjectStore for FailingOnce {
+    async fn put(&self, id: &str, content: Vec<u8>) -> Result<(), StoreError> {
+        if self.1.swap(false, Ordering::SeqCst) { Err("the store is down".into()) } else { self.0.put(id, content).await }
+    }
+
+    async fn get(&self, id: &str) -> Result<Option<Vec<u8>>, StoreError> {
+        self.0.get(id).await
+    }
+}
+
+/// Passes connections on to the broker, and notes what it is sent.
+async fn record(listener: TcpListener, broker: String, sent: Trace) {
+    while let Ok((client, _)) = listener.accept().await {
+        let ((mut from_client, mut to_client), sent) = (client.into_split(), sent.clone());
+        let (mut from_broker, mut to_broker) = TcpStream::connect(&broker).await.unwrap().into_split();
+        tokio::spawn(async move { tokio::io::copy(&mut from_broker, &mut to_client).await });
+        tokio::spawn(async move {
+            let mut buffer = vec![0; 1 << 16];
+            while let Ok(length @ 1..) = from_client.read(&mut buffer).await {
+                sent.add(String::from_utf8_lossy(&buffer[..length]));
+                let _ = to_broker.write_all(&buffer[..length]).await;
+            }
+        });
+    }
+}
+
+async fn pay(job: Job<Claim>, steps: Trace, is_down: Arc<AtomicBool>) -> Outcome {
+    assert!(job.progress(&json!({ "iban": job.variables.iban })).await);
+    let iban = job.step("look", |_| async { steps.ran("look").await.map(|()| job.variables.iban.clone()) }).await?;
+    let copy = |_| async {
+        is_down.store(job.attempt() == 1, Ordering::SeqCst);
+        steps.ran("copy").await.map(|()| job.variables.scan.clone())
+    };
+    let scan = job.step("copy", copy).await?;
+    job.call("echo", NewJob::of("codec-echo").variables(&Claim { iban, scan })).await
+}
+
+pub async fn no_plain_value_reaches_the_broker(broker: &str) {
+    let (listener, sent, steps) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), Trace::default(), Trace::default());
+    let address = listener.local_addr().unwrap();
+    tokio::spawn(record(listener, broker.to_owned(), sent.clone()));
+    let folder = std::env::temp_dir().join(format!("millrace-codec-{}-{}", std::process::id(), address.port()));
+    std::fs::create_dir(&folder).unwrap();
+    let (keys, is_down) = (FolderKeys::new(&folder), Arc::<AtomicBool>::default());
+    let codec = Codec::new().offload(FailingOnce(FolderStore::new(&folder), is_down.clone())).above(50_000);
+    let settings = Client::builder().address(format!("grpc://{address}")).auth(millrace::Auth::none());
+    let client = settings.codec(codec.encrypt(keys.clone(), "customerId", ["iban"])).build().unwrap();
+
+    let claim = Claim { iban: IBAN.to_owned(), scan: Binary(vec![255; 100_000]) };
+    let job = |id: u32| NewJob::of("codec-pay").variables(&json!({ "customerId": id, "iban": IBAN, "scan": claim.scan }));
+    let erased = client.enqueue(job(18)).await.unwrap().key;
+    keys.delete("18").await.unwrap();
+    let paid = client.enqueue_all([job(17).backoff(MOMENT, MOMENT)]).await.remove(0).unwrap().key;
+    let echo = Task::new("codec-echo", |job: Job<Value>| async { Ok(job.variables) }).variables(["iban", "scan"]);
+    let shared = steps.clone();
+    start(Worker::new(client.clone()).task(echo).handle("codec-pay", move |job| pay(job, shared.clone(), is_down.clone())));
+
+    assert!(client.result::<Value>(paid, WAIT_MAX).await.unwrap() == json!(claim));
+    let incident = client.result::<Value>(erased, WAIT_MAX).await.unwrap_err().to_string();
+    assert!(incident.contains("variable 'iban': the keys of the subject '18' were deleted"), "{incident}");
+    assert_eq!(steps.all(), ["look", "copy", "copy"]);
+    let sent = sent.all().concat();
+    assert!(sent.contains("the store is down") && !sent.contains(IBAN) && !sent.contains(&"/".repeat(100)));
+    std::fs::remove_dir_all(folder).unwrap();
+}
