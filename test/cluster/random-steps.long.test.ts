@@ -59,7 +59,7 @@ test('random handlers agree with ordinary code over a killed broker', { timeout:
   for (const [seed, { program }] of handlers.entries()) {
     const difference = await differenceFromOrdinary(
       program,
-      (await client.result(BigInt(keys[seed] ?? 0), { timeout: LIMIT_MS })) as Outcome,
+      await client.result<Outcome>(BigInt(keys[seed] ?? 0), { timeout: LIMIT_MS }),
     );
     if (difference !== undefined) problems.push(`handler ${seed}: ${difference}`);
   }

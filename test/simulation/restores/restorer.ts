@@ -138,7 +138,8 @@ export class Restorer {
       const config = engineConfigOf({ id, number, clusterId: 0, firstPartitionCount: this.#world.cluster.options.partitions });
       const { store } = orThrow(await stores.open(folderOf(partitionFolder(DATA, id), 'state', 0)));
       const { engine, pages } = orThrow(await StateMachine.load(config, store));
-      const value = valueTypes.TIMELINE.codec.complete({ cutPosition: cut.position });
+      // The end of the lost time and the jump of the keys are the restore's own, and no part of the past.
+      const value = valueTypes.TIMELINE.codec.complete({ cutPosition: cut.position, lostUntil: engine.state.timeline.lostUntil });
       const place = { position: origin.index + 1, key: engine.state.partition.lastKey };
       const restored = { recordType: 'EVENT', valueType: 'TIMELINE', intent: 'RESTORED', ...place, value } as AnyRecord;
       if ((await stateDigest(engine.state, pages.pagedOutDigest)) !== (await original.digest(config, restored))) ids.push(id);

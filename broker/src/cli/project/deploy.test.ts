@@ -57,7 +57,7 @@ async function untilAt(elementId: string, instances: number): Promise<void> {
         .search({ filter: { elementId, state: 'ACTIVE' } })
         .pages()
         .next()
-    ).value.totalItems;
+    ).value?.totalItems;
   await expect.poll(count, POLL).toBe(instances);
 }
 
