@@ -184,7 +184,8 @@ const jobsEnd: Check = ({ logs, workers }) => {
 const timersStart: Check = ({ logs, clusters, excuses }) => {
   const { length } = logs.of('tick');
   const mayLack = ({ id }: SimCluster): boolean =>
-    logs.lists.copiedFirings(id).filter((span, index) => excuses.covers('timerLost', `firing ${index}`, [span])).length >= TICKS - length;
+    logs.lists.missingFirings(id).filter(({ number, span }) => excuses.covers('timerLost', `firing ${number}`, [span])).length >=
+    TICKS - length;
   return length >= TICKS || clusters.some(mayLack) ? undefined : `timer lost: a cycle of ${TICKS} has started ${length} instances`;
 };
 

@@ -1,9 +1,11 @@
 /** What the logs of a fleet say about its list: the periods in which a cluster was given up, or a home was forced. */
+import type { Schedule } from '../../../broker/src/core/engine/fleet/schedule-copy.ts';
 import { entryOf, type FleetList } from '../../../broker/src/core/protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { Span } from '../world/world.ts';
 import type { Period } from './excuses.ts';
 import type { Version } from './logs.ts';
+import { TICKS } from './models.ts';
 
 /** After all have a new list, they open their subscriptions anew, and proxies hear of that. Milliseconds. */
 export const REOPEN_MS_MAX = 2_000;
@@ -25,21 +27,35 @@ const termOf = ({ epoch, forcedBy }: FleetList): string => `${epoch} ${forcedBy}
 export class ListLog {
   /** The oldest first. */
   readonly #changes: Change[] = [];
-  /** When a cluster has got the due dates of the home. */
-  readonly #copies: { readonly clusterId: number; readonly atMs: number }[] = [];
+  /** When a cluster has got the due dates of the home, and how many firings of the cycle were left in them. */
+  readonly #copies: { readonly clusterId: number; readonly atMs: number; readonly left: number }[] = [];
+  /** The firings of the cycle that the logs have, each by the repetitions of its timer. */
+  readonly #fired = new Set<number>();
 
   note(partition: number, atMs: number, list: FleetList): void {
     const place = this.#changes.findLastIndex((change) => change.atMs <= atMs) + 1;
     this.#changes.splice(place, 0, { partition, clusterId: clusterOf(partition), atMs, list });
   }
 
-  noteCopy(partition: number, atMs: number): void {
-    this.#copies.push({ clusterId: clusterOf(partition), atMs });
+  noteCopy(partition: number, atMs: number, schedule: Schedule): void {
+    const left = Math.min(TICKS, ...schedule.map(({ timers }) => timers[0]?.repetitions ?? 0));
+    this.#copies.push({ clusterId: clusterOf(partition), atMs, left });
   }
 
-  /** For each copy of the due dates that a cluster has got: when the home may have fired the timer that led to it. */
-  copiedFirings(clusterId: number): readonly Span[] {
-    return this.#copies.flatMap((copy) => (copy.clusterId === clusterId ? { fromMs: copy.atMs - COPY_MS_MAX, untilMs: copy.atMs } : []));
+  noteFiring(repetitions: number): void {
+    this.#fired.add(repetitions);
+  }
+
+  /**
+   * The firings that no log has, numbered from 1, and when the first copy that told a cluster of each was under way. One copy tells
+   * of several if the cluster was out of reach.
+   */
+  missingFirings(clusterId: number): readonly { readonly number: number; readonly span: Span }[] {
+    return Array.from({ length: TICKS }, (_, index) => TICKS - index).flatMap((repetitions, index) => {
+      const copy = this.#copies.find((one) => one.clusterId === clusterId && one.left < repetitions);
+      if (copy === undefined || this.#fired.has(repetitions)) return [];
+      return { number: index + 1, span: { fromMs: copy.atMs - COPY_MS_MAX, untilMs: copy.atMs } };
+    });
   }
 
   /** The newest list that a cluster had at a time. */

@@ -106,7 +106,10 @@ export class Logs {
       this.moves.note(partition, record);
       this.transits.note(partition, record);
       if (record.valueType === 'FLEET' && record.intent === 'CHANGED') this.lists.note(partition, record.timestampMs, record.value.list);
-      if (record.valueType === 'FLEET' && record.intent === 'SCHEDULED') this.lists.noteCopy(partition, record.timestampMs);
+      if (record.valueType === 'FLEET' && record.intent === 'SCHEDULED')
+        this.lists.noteCopy(partition, record.timestampMs, record.value.schedule);
+      if (record.valueType === 'TIMER' && record.intent === 'TRIGGERED' && record.value.processInstanceKey < 0)
+        this.lists.noteFiring(record.value.repetitions);
       if (record.valueType === 'INSTANCE_MOVE' && record.intent === 'ARRIVED') this.#arrived(partition, record);
       else this.#note(partition, record);
     }
