@@ -57,10 +57,7 @@ test('random handlers agree with ordinary code over a killed broker', { timeout:
   const stepsAtRestart = steps;
 
   for (const [seed, { program }] of handlers.entries()) {
-    const difference = await differenceFromOrdinary(
-      program,
-      await client.result<Outcome>(BigInt(keys[seed] ?? 0), { timeout: LIMIT_MS }),
-    );
+    const difference = await differenceFromOrdinary(program, await client.result<Outcome>(BigInt(keys[seed] ?? 0), { timeout: LIMIT_MS }));
     if (difference !== undefined) problems.push(`handler ${seed}: ${difference}`);
   }
   await Promise.all(published);

@@ -98,7 +98,7 @@ function taskOptionsOf(surroundings: Surroundings) {
 function pipelineOf(jobs$: Observable<rx.LeasedJob<SimVariables>>, { plan, timing, handlers }: Surroundings): Observable<unknown> {
   const work = async ({ job, ctx }: rx.LeasedJob<SimVariables>) => {
     try {
-      return ctx.signal.aborted ? sdk.outcome.giveBack() : outcomeOfValue(await handlers.one(job, ctx));
+      return ctx.signal.aborted ? sdk.outcome.giveBack() : outcomeOfValue(await handlers.one(job, ctx), job);
     } catch (error) {
       return outcomeOfError(error);
     }

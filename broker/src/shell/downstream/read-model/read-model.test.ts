@@ -320,7 +320,12 @@ test('a deletion removes a finished instance with its rows, and leaves a running
     value: valueTypes.PROCESS_INSTANCE.codec.complete({ processInstanceKey: key }),
   });
   for (const one of [finished, running])
-    await submit({ valueType: 'HISTORY_DELETION', intent: 'DELETE', key: -1, value: { processInstanceKey: counterOfKey(BigInt(one)) } });
+    await submit({
+      valueType: 'HISTORY_DELETION',
+      intent: 'DELETE',
+      key: -1,
+      value: valueTypes.HISTORY_DELETION.codec.complete({ processInstanceKey: counterOfKey(BigInt(one)) }),
+    });
   for (const collection of ['processInstances', 'elementInstances', 'variables', 'jobs'] as const) {
     const { items } = good(await readModel.search(collection, { filter: { processInstanceKey: { $in: [finished, running] } } }, now()));
     expect(new Set(items.map(({ processInstanceKey }) => processInstanceKey))).toEqual(new Set([running]));
