@@ -65,6 +65,8 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
     starter.ended();
     return error instanceof SettingError ? EXIT.usage : EXIT.failure;
   }
+  // Whoever reads that the server is ready may send a signal at once.
+  const stopAsked = starter.stopAsked();
   starter.ready({
     gateway: broker.gatewayAddress,
     rest: broker.restAddress,
@@ -72,7 +74,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
     ...(kind === 'broker' ? { data: config.dataDir } : {}),
   });
   if (!isClusterBroker) applyServerSettings(kind === 'broker' ? 'single-broker' : 'other');
-  const signal = await starter.stopAsked();
+  const signal = await stopAsked;
   log.info({ signal }, 'stopping');
   await broker.stop();
   log.info({}, 'stopped');

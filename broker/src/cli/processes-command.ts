@@ -36,8 +36,10 @@ export async function runProcesses(config: Config, sources: ConfigSources): Prom
     log,
   );
   const [first] = await supervisor.start();
+  // Whoever reads that the broker is ready may send a signal at once.
+  const stopAsked = nextSignal();
   log.child({}, { level: 'info' }).info({ ...first, processes: config.processes, pid: process.pid }, 'millrace broker ready');
-  const signal = await Promise.race([nextSignal(), supervisor.failed]);
+  const signal = await Promise.race([stopAsked, supervisor.failed]);
   // The other processes end with this one.
   void nextSignal().then(() => process.exit(EXIT.failure));
   await supervisor.stop();
