@@ -55,6 +55,11 @@ type LaterField =
   | 'placing'
   | 'widenedKey'
   | 'isWidening'
+  | 'weighing'
+  | 'ownerWeights'
+  | 'nextWeights'
+  | 'formerWeights'
+  | 'strayWeights'
   | 'isFree'
   | 'isAsking';
 

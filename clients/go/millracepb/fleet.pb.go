@@ -100,10 +100,12 @@ type ClusterList struct {
 	HomeId int32 `protobuf:"varint,5,opt,name=home_id,json=homeId,proto3" json:"home_id,omitempty"`
 	// The cluster id in the keys of definitions and deployments that clients see. It is that of the first home for ever.
 	KeyClusterId int32 `protobuf:"varint,6,opt,name=key_cluster_id,json=keyClusterId,proto3" json:"key_cluster_id,omitempty"`
-	// Rises when the set of active clusters that are not foreign changes. These own request, business and message ids.
+	// Rises when the set of active clusters that are not foreign changes, or `owner_weights`. These own request, business and message ids.
 	Era int32 `protobuf:"varint,7,opt,name=era,proto3" json:"era,omitempty"`
 	// Ordered by id.
-	Clusters      []*ClusterEntry `protobuf:"bytes,8,rep,name=clusters,proto3" json:"clusters,omitempty"`
+	Clusters []*ClusterEntry `protobuf:"bytes,8,rep,name=clusters,proto3" json:"clusters,omitempty"`
+	// The weights by which the clusters own ids and correlation keys. Absent: they own equal parts.
+	OwnerWeights  *OwnerWeights `protobuf:"bytes,9,opt,name=owner_weights,json=ownerWeights,proto3,oneof" json:"owner_weights,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -194,6 +196,59 @@ func (x *ClusterList) GetClusters() []*ClusterEntry {
 	return nil
 }
 
+func (x *ClusterList) GetOwnerWeights() *OwnerWeights {
+	if x != nil {
+		return x.OwnerWeights
+	}
+	return nil
+}
+
+// The weights of the clusters in one era.
+type OwnerWeights struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// By cluster id. A cluster beyond the end has 100.
+	Weights       []int32 `protobuf:"varint,1,rep,packed,name=weights,proto3" json:"weights,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnerWeights) Reset() {
+	*x = OwnerWeights{}
+	mi := &file_millrace_v1_fleet_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnerWeights) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnerWeights) ProtoMessage() {}
+
+func (x *OwnerWeights) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_fleet_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnerWeights.ProtoReflect.Descriptor instead.
+func (*OwnerWeights) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *OwnerWeights) GetWeights() []int32 {
+	if x != nil {
+		return x.Weights
+	}
+	return nil
+}
+
 // One cluster in the list.
 type ClusterEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -222,14 +277,16 @@ type ClusterEntry struct {
 	// The owners of earlier eras from which it may still hold ids. Each number has one bit for each cluster id.
 	FormerSets []int32 `protobuf:"varint,12,rep,packed,name=former_sets,json=formerSets,proto3" json:"former_sets,omitempty"`
 	// Hashes of the ids that it may still hold besides those, although another cluster owns them.
-	HeldHashes    []int32 `protobuf:"fixed32,13,rep,packed,name=held_hashes,json=heldHashes,proto3" json:"held_hashes,omitempty"`
+	HeldHashes []int32 `protobuf:"fixed32,13,rep,packed,name=held_hashes,json=heldHashes,proto3" json:"held_hashes,omitempty"`
+	// The weights that `former_sets` had. Absent: they were equal.
+	FormerWeights *FormerWeights `protobuf:"bytes,14,opt,name=former_weights,json=formerWeights,proto3,oneof" json:"former_weights,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClusterEntry) Reset() {
 	*x = ClusterEntry{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[1]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -241,7 +298,7 @@ func (x *ClusterEntry) String() string {
 func (*ClusterEntry) ProtoMessage() {}
 
 func (x *ClusterEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[1]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -254,7 +311,7 @@ func (x *ClusterEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterEntry.ProtoReflect.Descriptor instead.
 func (*ClusterEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{1}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ClusterEntry) GetId() int32 {
@@ -348,6 +405,59 @@ func (x *ClusterEntry) GetHeldHashes() []int32 {
 	return nil
 }
 
+func (x *ClusterEntry) GetFormerWeights() *FormerWeights {
+	if x != nil {
+		return x.FormerWeights
+	}
+	return nil
+}
+
+// The weights of earlier eras.
+type FormerWeights struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In the order of `former_sets`. Those beyond the end were equal.
+	Eras          []*OwnerWeights `protobuf:"bytes,1,rep,name=eras,proto3" json:"eras,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerWeights) Reset() {
+	*x = FormerWeights{}
+	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerWeights) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerWeights) ProtoMessage() {}
+
+func (x *FormerWeights) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerWeights.ProtoReflect.Descriptor instead.
+func (*FormerWeights) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *FormerWeights) GetEras() []*OwnerWeights {
+	if x != nil {
+		return x.Eras
+	}
+	return nil
+}
+
 // What a cluster says of itself. Counts are sums over the partitions that have answered.
 type ClusterReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -390,7 +500,7 @@ type ClusterReport struct {
 
 func (x *ClusterReport) Reset() {
 	*x = ClusterReport{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[2]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -402,7 +512,7 @@ func (x *ClusterReport) String() string {
 func (*ClusterReport) ProtoMessage() {}
 
 func (x *ClusterReport) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[2]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -415,7 +525,7 @@ func (x *ClusterReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterReport.ProtoReflect.Descriptor instead.
 func (*ClusterReport) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{2}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ClusterReport) GetClusterId() int32 {
@@ -545,7 +655,7 @@ type ClusterUtilization struct {
 
 func (x *ClusterUtilization) Reset() {
 	*x = ClusterUtilization{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +667,7 @@ func (x *ClusterUtilization) String() string {
 func (*ClusterUtilization) ProtoMessage() {}
 
 func (x *ClusterUtilization) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[3]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +680,7 @@ func (x *ClusterUtilization) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterUtilization.ProtoReflect.Descriptor instead.
 func (*ClusterUtilization) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ClusterUtilization) GetCpu() float64 {
@@ -615,7 +725,7 @@ type ClusterRemainder struct {
 
 func (x *ClusterRemainder) Reset() {
 	*x = ClusterRemainder{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +737,7 @@ func (x *ClusterRemainder) String() string {
 func (*ClusterRemainder) ProtoMessage() {}
 
 func (x *ClusterRemainder) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[4]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +750,7 @@ func (x *ClusterRemainder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRemainder.ProtoReflect.Descriptor instead.
 func (*ClusterRemainder) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ClusterRemainder) GetInstances() int64 {
@@ -700,7 +810,7 @@ type ClusterProblem struct {
 
 func (x *ClusterProblem) Reset() {
 	*x = ClusterProblem{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +822,7 @@ func (x *ClusterProblem) String() string {
 func (*ClusterProblem) ProtoMessage() {}
 
 func (x *ClusterProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[5]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +835,7 @@ func (x *ClusterProblem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterProblem.ProtoReflect.Descriptor instead.
 func (*ClusterProblem) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ClusterProblem) GetClusterId() int32 {
@@ -766,7 +876,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -778,7 +888,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[6]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -791,7 +901,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ClusterHealth) GetClusterId() int32 {
@@ -841,7 +951,7 @@ type ClusterSpec struct {
 
 func (x *ClusterSpec) Reset() {
 	*x = ClusterSpec{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +963,7 @@ func (x *ClusterSpec) String() string {
 func (*ClusterSpec) ProtoMessage() {}
 
 func (x *ClusterSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[7]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +976,7 @@ func (x *ClusterSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterSpec.ProtoReflect.Descriptor instead.
 func (*ClusterSpec) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ClusterSpec) GetAddresses() []string {
@@ -915,7 +1025,7 @@ type ListClustersRequest struct {
 
 func (x *ListClustersRequest) Reset() {
 	*x = ListClustersRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -927,7 +1037,7 @@ func (x *ListClustersRequest) String() string {
 func (*ListClustersRequest) ProtoMessage() {}
 
 func (x *ListClustersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[8]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -940,7 +1050,7 @@ func (x *ListClustersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClustersRequest.ProtoReflect.Descriptor instead.
 func (*ListClustersRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListClustersRequest) GetLocalOnly() bool {
@@ -967,7 +1077,7 @@ type ListClustersResponse struct {
 
 func (x *ListClustersResponse) Reset() {
 	*x = ListClustersResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -979,7 +1089,7 @@ func (x *ListClustersResponse) String() string {
 func (*ListClustersResponse) ProtoMessage() {}
 
 func (x *ListClustersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[9]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -992,7 +1102,7 @@ func (x *ListClustersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClustersResponse.ProtoReflect.Descriptor instead.
 func (*ListClustersResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListClustersResponse) GetList() *ClusterList {
@@ -1034,7 +1144,7 @@ type FoundFleetRequest struct {
 
 func (x *FoundFleetRequest) Reset() {
 	*x = FoundFleetRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1156,7 @@ func (x *FoundFleetRequest) String() string {
 func (*FoundFleetRequest) ProtoMessage() {}
 
 func (x *FoundFleetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[10]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1169,7 @@ func (x *FoundFleetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundFleetRequest.ProtoReflect.Descriptor instead.
 func (*FoundFleetRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{10}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FoundFleetRequest) GetClusters() []*ClusterSpec {
@@ -1082,7 +1192,7 @@ type FoundFleetResponse struct {
 
 func (x *FoundFleetResponse) Reset() {
 	*x = FoundFleetResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1204,7 @@ func (x *FoundFleetResponse) String() string {
 func (*FoundFleetResponse) ProtoMessage() {}
 
 func (x *FoundFleetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[11]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1217,7 @@ func (x *FoundFleetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundFleetResponse.ProtoReflect.Descriptor instead.
 func (*FoundFleetResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{11}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FoundFleetResponse) GetList() *ClusterList {
@@ -1135,7 +1245,7 @@ type AddClusterRequest struct {
 
 func (x *AddClusterRequest) Reset() {
 	*x = AddClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1257,7 @@ func (x *AddClusterRequest) String() string {
 func (*AddClusterRequest) ProtoMessage() {}
 
 func (x *AddClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[12]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1270,7 @@ func (x *AddClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddClusterRequest.ProtoReflect.Descriptor instead.
 func (*AddClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{12}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddClusterRequest) GetCluster() *ClusterSpec {
@@ -1185,7 +1295,7 @@ type AddClusterResponse struct {
 
 func (x *AddClusterResponse) Reset() {
 	*x = AddClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1307,7 @@ func (x *AddClusterResponse) String() string {
 func (*AddClusterResponse) ProtoMessage() {}
 
 func (x *AddClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[13]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1320,7 @@ func (x *AddClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddClusterResponse.ProtoReflect.Descriptor instead.
 func (*AddClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{13}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AddClusterResponse) GetList() *ClusterList {
@@ -1239,7 +1349,7 @@ type SetClusterWeightRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The cluster.
 	ClusterId int32 `protobuf:"varint,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	// From 0 to 1,000,000. With 0 it still gets the creates whose ids it owns.
+	// From 0 to 1,000,000. With 0 it still gets the creates whose ids name it, and below feature level 3 all whose ids it owns.
 	Weight        int32 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1247,7 +1357,7 @@ type SetClusterWeightRequest struct {
 
 func (x *SetClusterWeightRequest) Reset() {
 	*x = SetClusterWeightRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1259,7 +1369,7 @@ func (x *SetClusterWeightRequest) String() string {
 func (*SetClusterWeightRequest) ProtoMessage() {}
 
 func (x *SetClusterWeightRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[14]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1272,7 +1382,7 @@ func (x *SetClusterWeightRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetClusterWeightRequest.ProtoReflect.Descriptor instead.
 func (*SetClusterWeightRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{14}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetClusterWeightRequest) GetClusterId() int32 {
@@ -1302,7 +1412,7 @@ type SetClusterWeightResponse struct {
 
 func (x *SetClusterWeightResponse) Reset() {
 	*x = SetClusterWeightResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1314,7 +1424,7 @@ func (x *SetClusterWeightResponse) String() string {
 func (*SetClusterWeightResponse) ProtoMessage() {}
 
 func (x *SetClusterWeightResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[15]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1327,7 +1437,7 @@ func (x *SetClusterWeightResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetClusterWeightResponse.ProtoReflect.Descriptor instead.
 func (*SetClusterWeightResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{15}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetClusterWeightResponse) GetList() *ClusterList {
@@ -1355,7 +1465,7 @@ type DrainClusterRequest struct {
 
 func (x *DrainClusterRequest) Reset() {
 	*x = DrainClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1477,7 @@ func (x *DrainClusterRequest) String() string {
 func (*DrainClusterRequest) ProtoMessage() {}
 
 func (x *DrainClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[16]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1490,7 @@ func (x *DrainClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainClusterRequest.ProtoReflect.Descriptor instead.
 func (*DrainClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{16}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DrainClusterRequest) GetClusterId() int32 {
@@ -1401,7 +1511,7 @@ type DrainClusterResponse struct {
 
 func (x *DrainClusterResponse) Reset() {
 	*x = DrainClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1413,7 +1523,7 @@ func (x *DrainClusterResponse) String() string {
 func (*DrainClusterResponse) ProtoMessage() {}
 
 func (x *DrainClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[17]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1426,7 +1536,7 @@ func (x *DrainClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainClusterResponse.ProtoReflect.Descriptor instead.
 func (*DrainClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{17}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DrainClusterResponse) GetList() *ClusterList {
@@ -1447,7 +1557,7 @@ type ActivateClusterRequest struct {
 
 func (x *ActivateClusterRequest) Reset() {
 	*x = ActivateClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1459,7 +1569,7 @@ func (x *ActivateClusterRequest) String() string {
 func (*ActivateClusterRequest) ProtoMessage() {}
 
 func (x *ActivateClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[18]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1472,7 +1582,7 @@ func (x *ActivateClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateClusterRequest.ProtoReflect.Descriptor instead.
 func (*ActivateClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{18}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ActivateClusterRequest) GetClusterId() int32 {
@@ -1493,7 +1603,7 @@ type ActivateClusterResponse struct {
 
 func (x *ActivateClusterResponse) Reset() {
 	*x = ActivateClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1615,7 @@ func (x *ActivateClusterResponse) String() string {
 func (*ActivateClusterResponse) ProtoMessage() {}
 
 func (x *ActivateClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[19]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1628,7 @@ func (x *ActivateClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateClusterResponse.ProtoReflect.Descriptor instead.
 func (*ActivateClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{19}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ActivateClusterResponse) GetList() *ClusterList {
@@ -1541,7 +1651,7 @@ type RemoveClusterRequest struct {
 
 func (x *RemoveClusterRequest) Reset() {
 	*x = RemoveClusterRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1663,7 @@ func (x *RemoveClusterRequest) String() string {
 func (*RemoveClusterRequest) ProtoMessage() {}
 
 func (x *RemoveClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[20]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1676,7 @@ func (x *RemoveClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClusterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveClusterRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RemoveClusterRequest) GetClusterId() int32 {
@@ -1594,7 +1704,7 @@ type RemoveClusterResponse struct {
 
 func (x *RemoveClusterResponse) Reset() {
 	*x = RemoveClusterResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1716,7 @@ func (x *RemoveClusterResponse) String() string {
 func (*RemoveClusterResponse) ProtoMessage() {}
 
 func (x *RemoveClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[21]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1729,7 @@ func (x *RemoveClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClusterResponse.ProtoReflect.Descriptor instead.
 func (*RemoveClusterResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RemoveClusterResponse) GetList() *ClusterList {
@@ -1640,7 +1750,7 @@ type DeclareClusterLostRequest struct {
 
 func (x *DeclareClusterLostRequest) Reset() {
 	*x = DeclareClusterLostRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +1762,7 @@ func (x *DeclareClusterLostRequest) String() string {
 func (*DeclareClusterLostRequest) ProtoMessage() {}
 
 func (x *DeclareClusterLostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[22]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +1775,7 @@ func (x *DeclareClusterLostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareClusterLostRequest.ProtoReflect.Descriptor instead.
 func (*DeclareClusterLostRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeclareClusterLostRequest) GetClusterId() int32 {
@@ -1688,7 +1798,7 @@ type DeclareClusterLostResponse struct {
 
 func (x *DeclareClusterLostResponse) Reset() {
 	*x = DeclareClusterLostResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1810,7 @@ func (x *DeclareClusterLostResponse) String() string {
 func (*DeclareClusterLostResponse) ProtoMessage() {}
 
 func (x *DeclareClusterLostResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[23]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,7 +1823,7 @@ func (x *DeclareClusterLostResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareClusterLostResponse.ProtoReflect.Descriptor instead.
 func (*DeclareClusterLostResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{23}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeclareClusterLostResponse) GetList() *ClusterList {
@@ -1744,7 +1854,7 @@ type ForceHomeRequest struct {
 
 func (x *ForceHomeRequest) Reset() {
 	*x = ForceHomeRequest{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1756,7 +1866,7 @@ func (x *ForceHomeRequest) String() string {
 func (*ForceHomeRequest) ProtoMessage() {}
 
 func (x *ForceHomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[24]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1769,7 +1879,7 @@ func (x *ForceHomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceHomeRequest.ProtoReflect.Descriptor instead.
 func (*ForceHomeRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{24}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ForceHomeRequest) GetClusterId() int32 {
@@ -1799,7 +1909,7 @@ type ForceHomeResponse struct {
 
 func (x *ForceHomeResponse) Reset() {
 	*x = ForceHomeResponse{}
-	mi := &file_millrace_v1_fleet_proto_msgTypes[25]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +1921,7 @@ func (x *ForceHomeResponse) String() string {
 func (*ForceHomeResponse) ProtoMessage() {}
 
 func (x *ForceHomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_fleet_proto_msgTypes[25]
+	mi := &file_millrace_v1_fleet_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +1934,7 @@ func (x *ForceHomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceHomeResponse.ProtoReflect.Descriptor instead.
 func (*ForceHomeResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{25}
+	return file_millrace_v1_fleet_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ForceHomeResponse) GetList() *ClusterList {
@@ -1845,7 +1955,7 @@ var File_millrace_v1_fleet_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\n" +
-	"\x17millrace/v1/fleet.proto\x12\vmillrace.v1\"\xfd\x01\n" +
+	"\x17millrace/v1/fleet.proto\x12\vmillrace.v1\"\xd4\x02\n" +
 	"\vClusterList\x12\x19\n" +
 	"\bfleet_id\x18\x01 \x01(\tR\afleetId\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x05R\x05epoch\x12\x1b\n" +
@@ -1854,7 +1964,11 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\ahome_id\x18\x05 \x01(\x05R\x06homeId\x12$\n" +
 	"\x0ekey_cluster_id\x18\x06 \x01(\x05R\fkeyClusterId\x12\x10\n" +
 	"\x03era\x18\a \x01(\x05R\x03era\x125\n" +
-	"\bclusters\x18\b \x03(\v2\x19.millrace.v1.ClusterEntryR\bclusters\"\xa9\x03\n" +
+	"\bclusters\x18\b \x03(\v2\x19.millrace.v1.ClusterEntryR\bclusters\x12C\n" +
+	"\rowner_weights\x18\t \x01(\v2\x19.millrace.v1.OwnerWeightsH\x00R\fownerWeights\x88\x01\x01B\x10\n" +
+	"\x0e_owner_weights\"(\n" +
+	"\fOwnerWeights\x12\x18\n" +
+	"\aweights\x18\x01 \x03(\x05R\aweights\"\x84\x04\n" +
 	"\fClusterEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x1a\n" +
@@ -1871,7 +1985,11 @@ const file_millrace_v1_fleet_proto_rawDesc = "" +
 	"\vformer_sets\x18\f \x03(\x05R\n" +
 	"formerSets\x12\x1f\n" +
 	"\vheld_hashes\x18\r \x03(\x0fR\n" +
-	"heldHashes\"\x94\x05\n" +
+	"heldHashes\x12F\n" +
+	"\x0eformer_weights\x18\x0e \x01(\v2\x1a.millrace.v1.FormerWeightsH\x00R\rformerWeights\x88\x01\x01B\x11\n" +
+	"\x0f_former_weights\">\n" +
+	"\rFormerWeights\x12-\n" +
+	"\x04eras\x18\x01 \x03(\v2\x19.millrace.v1.OwnerWeightsR\x04eras\"\x94\x05\n" +
 	"\rClusterReport\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x05R\tclusterId\x12\x1a\n" +
@@ -2029,78 +2147,83 @@ func file_millrace_v1_fleet_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_fleet_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_millrace_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_millrace_v1_fleet_proto_goTypes = []any{
 	(ClusterState)(0),                  // 0: millrace.v1.ClusterState
 	(*ClusterList)(nil),                // 1: millrace.v1.ClusterList
-	(*ClusterEntry)(nil),               // 2: millrace.v1.ClusterEntry
-	(*ClusterReport)(nil),              // 3: millrace.v1.ClusterReport
-	(*ClusterUtilization)(nil),         // 4: millrace.v1.ClusterUtilization
-	(*ClusterRemainder)(nil),           // 5: millrace.v1.ClusterRemainder
-	(*ClusterProblem)(nil),             // 6: millrace.v1.ClusterProblem
-	(*ClusterHealth)(nil),              // 7: millrace.v1.ClusterHealth
-	(*ClusterSpec)(nil),                // 8: millrace.v1.ClusterSpec
-	(*ListClustersRequest)(nil),        // 9: millrace.v1.ListClustersRequest
-	(*ListClustersResponse)(nil),       // 10: millrace.v1.ListClustersResponse
-	(*FoundFleetRequest)(nil),          // 11: millrace.v1.FoundFleetRequest
-	(*FoundFleetResponse)(nil),         // 12: millrace.v1.FoundFleetResponse
-	(*AddClusterRequest)(nil),          // 13: millrace.v1.AddClusterRequest
-	(*AddClusterResponse)(nil),         // 14: millrace.v1.AddClusterResponse
-	(*SetClusterWeightRequest)(nil),    // 15: millrace.v1.SetClusterWeightRequest
-	(*SetClusterWeightResponse)(nil),   // 16: millrace.v1.SetClusterWeightResponse
-	(*DrainClusterRequest)(nil),        // 17: millrace.v1.DrainClusterRequest
-	(*DrainClusterResponse)(nil),       // 18: millrace.v1.DrainClusterResponse
-	(*ActivateClusterRequest)(nil),     // 19: millrace.v1.ActivateClusterRequest
-	(*ActivateClusterResponse)(nil),    // 20: millrace.v1.ActivateClusterResponse
-	(*RemoveClusterRequest)(nil),       // 21: millrace.v1.RemoveClusterRequest
-	(*RemoveClusterResponse)(nil),      // 22: millrace.v1.RemoveClusterResponse
-	(*DeclareClusterLostRequest)(nil),  // 23: millrace.v1.DeclareClusterLostRequest
-	(*DeclareClusterLostResponse)(nil), // 24: millrace.v1.DeclareClusterLostResponse
-	(*ForceHomeRequest)(nil),           // 25: millrace.v1.ForceHomeRequest
-	(*ForceHomeResponse)(nil),          // 26: millrace.v1.ForceHomeResponse
+	(*OwnerWeights)(nil),               // 2: millrace.v1.OwnerWeights
+	(*ClusterEntry)(nil),               // 3: millrace.v1.ClusterEntry
+	(*FormerWeights)(nil),              // 4: millrace.v1.FormerWeights
+	(*ClusterReport)(nil),              // 5: millrace.v1.ClusterReport
+	(*ClusterUtilization)(nil),         // 6: millrace.v1.ClusterUtilization
+	(*ClusterRemainder)(nil),           // 7: millrace.v1.ClusterRemainder
+	(*ClusterProblem)(nil),             // 8: millrace.v1.ClusterProblem
+	(*ClusterHealth)(nil),              // 9: millrace.v1.ClusterHealth
+	(*ClusterSpec)(nil),                // 10: millrace.v1.ClusterSpec
+	(*ListClustersRequest)(nil),        // 11: millrace.v1.ListClustersRequest
+	(*ListClustersResponse)(nil),       // 12: millrace.v1.ListClustersResponse
+	(*FoundFleetRequest)(nil),          // 13: millrace.v1.FoundFleetRequest
+	(*FoundFleetResponse)(nil),         // 14: millrace.v1.FoundFleetResponse
+	(*AddClusterRequest)(nil),          // 15: millrace.v1.AddClusterRequest
+	(*AddClusterResponse)(nil),         // 16: millrace.v1.AddClusterResponse
+	(*SetClusterWeightRequest)(nil),    // 17: millrace.v1.SetClusterWeightRequest
+	(*SetClusterWeightResponse)(nil),   // 18: millrace.v1.SetClusterWeightResponse
+	(*DrainClusterRequest)(nil),        // 19: millrace.v1.DrainClusterRequest
+	(*DrainClusterResponse)(nil),       // 20: millrace.v1.DrainClusterResponse
+	(*ActivateClusterRequest)(nil),     // 21: millrace.v1.ActivateClusterRequest
+	(*ActivateClusterResponse)(nil),    // 22: millrace.v1.ActivateClusterResponse
+	(*RemoveClusterRequest)(nil),       // 23: millrace.v1.RemoveClusterRequest
+	(*RemoveClusterResponse)(nil),      // 24: millrace.v1.RemoveClusterResponse
+	(*DeclareClusterLostRequest)(nil),  // 25: millrace.v1.DeclareClusterLostRequest
+	(*DeclareClusterLostResponse)(nil), // 26: millrace.v1.DeclareClusterLostResponse
+	(*ForceHomeRequest)(nil),           // 27: millrace.v1.ForceHomeRequest
+	(*ForceHomeResponse)(nil),          // 28: millrace.v1.ForceHomeResponse
 }
 var file_millrace_v1_fleet_proto_depIdxs = []int32{
-	2,  // 0: millrace.v1.ClusterList.clusters:type_name -> millrace.v1.ClusterEntry
-	0,  // 1: millrace.v1.ClusterEntry.state:type_name -> millrace.v1.ClusterState
-	5,  // 2: millrace.v1.ClusterReport.left:type_name -> millrace.v1.ClusterRemainder
-	6,  // 3: millrace.v1.ClusterReport.problems:type_name -> millrace.v1.ClusterProblem
-	4,  // 4: millrace.v1.ClusterReport.utilization:type_name -> millrace.v1.ClusterUtilization
-	1,  // 5: millrace.v1.ListClustersResponse.list:type_name -> millrace.v1.ClusterList
-	3,  // 6: millrace.v1.ListClustersResponse.reports:type_name -> millrace.v1.ClusterReport
-	7,  // 7: millrace.v1.ListClustersResponse.health:type_name -> millrace.v1.ClusterHealth
-	8,  // 8: millrace.v1.FoundFleetRequest.clusters:type_name -> millrace.v1.ClusterSpec
-	1,  // 9: millrace.v1.FoundFleetResponse.list:type_name -> millrace.v1.ClusterList
-	8,  // 10: millrace.v1.AddClusterRequest.cluster:type_name -> millrace.v1.ClusterSpec
-	1,  // 11: millrace.v1.AddClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 12: millrace.v1.SetClusterWeightResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 13: millrace.v1.DrainClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 14: millrace.v1.ActivateClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 15: millrace.v1.RemoveClusterResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 16: millrace.v1.DeclareClusterLostResponse.list:type_name -> millrace.v1.ClusterList
-	1,  // 17: millrace.v1.ForceHomeResponse.list:type_name -> millrace.v1.ClusterList
-	9,  // 18: millrace.v1.Fleet.ListClusters:input_type -> millrace.v1.ListClustersRequest
-	11, // 19: millrace.v1.Fleet.FoundFleet:input_type -> millrace.v1.FoundFleetRequest
-	13, // 20: millrace.v1.Fleet.AddCluster:input_type -> millrace.v1.AddClusterRequest
-	15, // 21: millrace.v1.Fleet.SetClusterWeight:input_type -> millrace.v1.SetClusterWeightRequest
-	17, // 22: millrace.v1.Fleet.DrainCluster:input_type -> millrace.v1.DrainClusterRequest
-	19, // 23: millrace.v1.Fleet.ActivateCluster:input_type -> millrace.v1.ActivateClusterRequest
-	21, // 24: millrace.v1.Fleet.RemoveCluster:input_type -> millrace.v1.RemoveClusterRequest
-	23, // 25: millrace.v1.Fleet.DeclareClusterLost:input_type -> millrace.v1.DeclareClusterLostRequest
-	25, // 26: millrace.v1.Fleet.ForceHome:input_type -> millrace.v1.ForceHomeRequest
-	10, // 27: millrace.v1.Fleet.ListClusters:output_type -> millrace.v1.ListClustersResponse
-	12, // 28: millrace.v1.Fleet.FoundFleet:output_type -> millrace.v1.FoundFleetResponse
-	14, // 29: millrace.v1.Fleet.AddCluster:output_type -> millrace.v1.AddClusterResponse
-	16, // 30: millrace.v1.Fleet.SetClusterWeight:output_type -> millrace.v1.SetClusterWeightResponse
-	18, // 31: millrace.v1.Fleet.DrainCluster:output_type -> millrace.v1.DrainClusterResponse
-	20, // 32: millrace.v1.Fleet.ActivateCluster:output_type -> millrace.v1.ActivateClusterResponse
-	22, // 33: millrace.v1.Fleet.RemoveCluster:output_type -> millrace.v1.RemoveClusterResponse
-	24, // 34: millrace.v1.Fleet.DeclareClusterLost:output_type -> millrace.v1.DeclareClusterLostResponse
-	26, // 35: millrace.v1.Fleet.ForceHome:output_type -> millrace.v1.ForceHomeResponse
-	27, // [27:36] is the sub-list for method output_type
-	18, // [18:27] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	3,  // 0: millrace.v1.ClusterList.clusters:type_name -> millrace.v1.ClusterEntry
+	2,  // 1: millrace.v1.ClusterList.owner_weights:type_name -> millrace.v1.OwnerWeights
+	0,  // 2: millrace.v1.ClusterEntry.state:type_name -> millrace.v1.ClusterState
+	4,  // 3: millrace.v1.ClusterEntry.former_weights:type_name -> millrace.v1.FormerWeights
+	2,  // 4: millrace.v1.FormerWeights.eras:type_name -> millrace.v1.OwnerWeights
+	7,  // 5: millrace.v1.ClusterReport.left:type_name -> millrace.v1.ClusterRemainder
+	8,  // 6: millrace.v1.ClusterReport.problems:type_name -> millrace.v1.ClusterProblem
+	6,  // 7: millrace.v1.ClusterReport.utilization:type_name -> millrace.v1.ClusterUtilization
+	1,  // 8: millrace.v1.ListClustersResponse.list:type_name -> millrace.v1.ClusterList
+	5,  // 9: millrace.v1.ListClustersResponse.reports:type_name -> millrace.v1.ClusterReport
+	9,  // 10: millrace.v1.ListClustersResponse.health:type_name -> millrace.v1.ClusterHealth
+	10, // 11: millrace.v1.FoundFleetRequest.clusters:type_name -> millrace.v1.ClusterSpec
+	1,  // 12: millrace.v1.FoundFleetResponse.list:type_name -> millrace.v1.ClusterList
+	10, // 13: millrace.v1.AddClusterRequest.cluster:type_name -> millrace.v1.ClusterSpec
+	1,  // 14: millrace.v1.AddClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 15: millrace.v1.SetClusterWeightResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 16: millrace.v1.DrainClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 17: millrace.v1.ActivateClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 18: millrace.v1.RemoveClusterResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 19: millrace.v1.DeclareClusterLostResponse.list:type_name -> millrace.v1.ClusterList
+	1,  // 20: millrace.v1.ForceHomeResponse.list:type_name -> millrace.v1.ClusterList
+	11, // 21: millrace.v1.Fleet.ListClusters:input_type -> millrace.v1.ListClustersRequest
+	13, // 22: millrace.v1.Fleet.FoundFleet:input_type -> millrace.v1.FoundFleetRequest
+	15, // 23: millrace.v1.Fleet.AddCluster:input_type -> millrace.v1.AddClusterRequest
+	17, // 24: millrace.v1.Fleet.SetClusterWeight:input_type -> millrace.v1.SetClusterWeightRequest
+	19, // 25: millrace.v1.Fleet.DrainCluster:input_type -> millrace.v1.DrainClusterRequest
+	21, // 26: millrace.v1.Fleet.ActivateCluster:input_type -> millrace.v1.ActivateClusterRequest
+	23, // 27: millrace.v1.Fleet.RemoveCluster:input_type -> millrace.v1.RemoveClusterRequest
+	25, // 28: millrace.v1.Fleet.DeclareClusterLost:input_type -> millrace.v1.DeclareClusterLostRequest
+	27, // 29: millrace.v1.Fleet.ForceHome:input_type -> millrace.v1.ForceHomeRequest
+	12, // 30: millrace.v1.Fleet.ListClusters:output_type -> millrace.v1.ListClustersResponse
+	14, // 31: millrace.v1.Fleet.FoundFleet:output_type -> millrace.v1.FoundFleetResponse
+	16, // 32: millrace.v1.Fleet.AddCluster:output_type -> millrace.v1.AddClusterResponse
+	18, // 33: millrace.v1.Fleet.SetClusterWeight:output_type -> millrace.v1.SetClusterWeightResponse
+	20, // 34: millrace.v1.Fleet.DrainCluster:output_type -> millrace.v1.DrainClusterResponse
+	22, // 35: millrace.v1.Fleet.ActivateCluster:output_type -> millrace.v1.ActivateClusterResponse
+	24, // 36: millrace.v1.Fleet.RemoveCluster:output_type -> millrace.v1.RemoveClusterResponse
+	26, // 37: millrace.v1.Fleet.DeclareClusterLost:output_type -> millrace.v1.DeclareClusterLostResponse
+	28, // 38: millrace.v1.Fleet.ForceHome:output_type -> millrace.v1.ForceHomeResponse
+	30, // [30:39] is the sub-list for method output_type
+	21, // [21:30] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_fleet_proto_init() }
@@ -2108,15 +2231,17 @@ func file_millrace_v1_fleet_proto_init() {
 	if File_millrace_v1_fleet_proto != nil {
 		return
 	}
-	file_millrace_v1_fleet_proto_msgTypes[5].OneofWrappers = []any{}
-	file_millrace_v1_fleet_proto_msgTypes[6].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[0].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[2].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[7].OneofWrappers = []any{}
-	file_millrace_v1_fleet_proto_msgTypes[11].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[8].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[9].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[13].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[15].OneofWrappers = []any{}
-	file_millrace_v1_fleet_proto_msgTypes[23].OneofWrappers = []any{}
-	file_millrace_v1_fleet_proto_msgTypes[24].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[17].OneofWrappers = []any{}
 	file_millrace_v1_fleet_proto_msgTypes[25].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[26].OneofWrappers = []any{}
+	file_millrace_v1_fleet_proto_msgTypes[27].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -2125,7 +2250,7 @@ func file_millrace_v1_fleet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_fleet_proto_rawDesc), len(file_millrace_v1_fleet_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   26,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

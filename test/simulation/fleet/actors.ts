@@ -43,14 +43,18 @@ export function createActors(seed: number, fixed: Partial<Knobs>): Actors {
   return actors;
 }
 
-function workload({ world: { random }, knobs, clients, workers, operator, mover, roamers }: Actors): Part {
-  const { callRate, changeRate, moveRate, isMeetingsOnly } = knobs;
+function workload({ world: { random }, fleet, knobs, clients, workers, operator, mover, roamers }: Actors): Part {
+  const { callRate, changeRate, weighRate, moveRate, isMeetingsOnly } = knobs;
   const change = async (): Promise<void> => {
     if (await operator.act()) clients.race();
+  };
+  const weigh = async (): Promise<void> => {
+    if ((await operator.change('weight', fleet.anyOf([...fleet.seeds]))) === undefined) clients.race();
   };
   return {
     act(stepMs) {
       if (random.fraction() < (changeRate * stepMs) / 1000) void change();
+      if (weighRate > 0 && random.fraction() < (weighRate * stepMs) / 1000) void weigh();
       for (const actor of [mover, roamers]) if (random.fraction() < (moveRate * stepMs) / 1000) void actor.act();
       // Calls come in bursts, so that they meet each other and the faults.
       if (random.fraction() < (callRate * stepMs) / 2000)

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { ActivatedJob } from '@millrace/proto/gateway';
 import { type ClusterEntry, ClusterState } from '@millrace/proto/v1/fleet';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
-import { getsSubscriptions, takesMessages } from '../../../broker/src/core/protocol/message-places.ts';
+import { getsSubscriptions, isReweighing, takesMessages } from '../../../broker/src/core/protocol/message-places.ts';
 import { type Part, RETRY_MS_MAX } from '../world/world.ts';
 import type { Actors } from './actors.ts';
 import { differentDefinitions, leftOver, runningInstance, unfinishedWork } from './invariants.ts';
@@ -109,10 +109,12 @@ export class EndChecks implements Part {
     await world.retry(() => {
       const { list } = leader.state().fleet;
       if (list?.hasPlaces !== true) return 'no places: the list has none';
+      if (isReweighing(list)) return `no places: the weights ${list.nextWeights} do not come into force`;
       const active = list.clusters.filter(({ state }) => state === 'active');
       const places = active.filter((entry) => getsSubscriptions(list, entry, 'new'));
       const isRight = places.length <= PLACES_MAX && places.every((entry) => takesMessages(list, entry, 'new'));
       if (!isRight) return `no places: ${JSON.stringify(active)}`;
+      world.mark('weightedOwners', Number(list.ownerWeights.length > 0));
       world.mark('fewerPlacesThanClusters', Number(places.length < active.length));
       return undefined;
     });

@@ -5,11 +5,11 @@
 
 import { inspect } from 'node:util';
 import { entryOf, isLinked } from '../../../broker/src/core/protocol/fleet-list.ts';
-import { clusterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
+import { partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
 import { instant } from '../world/world.ts';
 import type { Ask, Clients } from './clients.ts';
-import type { Instance } from './logs.ts';
+import { type Instance, type Logs, TICK } from './logs.ts';
 import { TICKS } from './models.ts';
 import {
   exposureOf,
@@ -105,28 +105,50 @@ const signalsComeOnce: Check = (evidence) => {
   return repeated && `signal twice: partition ${repeated.partition} has handled ${repeated.variables} twice`;
 };
 
-const timersStartOnce: Check = ({ logs, excuses }) => {
-  const ticks = logs.of('tick');
-  const isExcused = ({ key, startedMs }: Instance): boolean =>
-    excuses.covers('timerTwice', `instance ${key}`, [instant(startedMs)], clusterOfKey(key));
-  const isTwice = ticks.length > TICKS && ticks.filter(isExcused).length < ticks.length - TICKS;
-  return isTwice ? `timer twice: a cycle of ${TICKS} has started ${ticks.length} instances` : undefined;
+function firingsOf({ starts }: Logs): Logs['starts'] {
+  return starts.filter(({ call }) => call === TICK);
+}
+
+const timersFireOnce: Check = ({ logs, excuses }) => {
+  const firings = firingsOf(logs);
+  const isExcused = ({ clusterId, atMs }: Logs['starts'][number]): boolean =>
+    excuses.covers('timerTwice', `firing at ${atMs}`, [instant(atMs)], clusterId);
+  const isTwice = firings.length > TICKS && firings.filter(isExcused).length < firings.length - TICKS;
+  return isTwice ? `timer twice: a cycle of ${TICKS} has fired ${firings.length} times` : undefined;
+};
+
+/** For the timer start event and for each signal: how many instances are due, and how many have begun. */
+function startCounts(logs: Logs): readonly { readonly call: string; readonly due: number; readonly begun: number }[] {
+  const begun = [...logs.of('tick').map(() => TICK), ...logs.of('audit').map(({ variables }) => callOf(JSON.stringify(variables)))];
+  const due = logs.starts.map(({ call }) => call);
+  const countIn = (calls: readonly string[], call: string): number => calls.filter((one) => one === call).length;
+  return [...new Set([...due, ...begun])].map((call) => ({ call, due: countIn(due, call), begun: countIn(begun, call) }));
+}
+
+/** A partition's log may be read before that of the partition which has sent it a start, so this waits for the others. */
+const startsCountOnce: Check = ({ logs, excuses }) => {
+  for (const { call, due, begun } of startCounts(logs)) {
+    const seen = `${due} firings or signals of ${call} have started ${begun} instances`;
+    if (begun < due) return `start lost: ${seen}`;
+    if (begun > due && !excuses.covers('startTwice', call, logs.transits.of(call))) return `start twice: ${seen}`;
+  }
+  return undefined;
 };
 
 /** A home that was replaced while it was dead fires no timer before it has the new list, or has waited for it. */
 const formerHomesWait: Check = ({ logs, clusters }) => {
-  const early = logs.of('tick').find(({ key, startedMs }) => {
-    const [broker, ...others] = clusters[clusterOfKey(key)]?.brokers ?? [];
-    const bootMs = broker?.startedAtMs.findLast((atMs) => atMs <= startedMs);
-    const own = logs.lists.at(clusterOfKey(key), startedMs);
-    if (bootMs === undefined || own === undefined || others.length > 0 || startedMs >= bootMs + START_HOLD_MS) return false;
-    const asked = own.clusters.filter((entry) => isLinked(entry) && entry.id !== clusterOfKey(key));
+  const early = firingsOf(logs).find(({ clusterId, atMs: firedMs }) => {
+    const [broker, ...others] = clusters[clusterId]?.brokers ?? [];
+    const bootMs = broker?.startedAtMs.findLast((atMs) => atMs <= firedMs);
+    const own = logs.lists.at(clusterId, firedMs);
+    if (bootMs === undefined || own === undefined || others.length > 0 || firedMs >= bootMs + START_HOLD_MS) return false;
+    const asked = own.clusters.filter((entry) => isLinked(entry) && entry.id !== clusterId);
     return asked.some(({ id }) => {
       const list = logs.lists.at(id, bootMs);
       return list !== undefined && list.epoch > own.epoch && entryOf(list, id) !== undefined;
     });
   });
-  return early && `timer twice: a former home has started ${describe(early)} right after its own start`;
+  return early && `timer twice: a former home, cluster ${early.clusterId}, has fired right after its own start`;
 };
 
 const versionsHaveOneMeaning: Check = ({ logs, clients, workers }) => {
@@ -180,13 +202,13 @@ const jobsEnd: Check = ({ logs, workers }) => {
   return `${name}: job ${open.job.key} of ${describe(open)}`;
 };
 
-/** A former site may have started an instance, and told the others of it. */
-const timersStart: Check = ({ logs, clusters, excuses }) => {
-  const { length } = logs.of('tick');
+/** A former site may have fired, and told the others of it. */
+const timersFire: Check = ({ logs, clusters, excuses }) => {
+  const { length } = firingsOf(logs);
   const mayLack = ({ id }: SimCluster): boolean =>
     logs.lists.missingFirings(id).filter(({ number, span }) => excuses.covers('timerLost', `firing ${number}`, [span])).length >=
     TICKS - length;
-  return length >= TICKS || clusters.some(mayLack) ? undefined : `timer lost: a cycle of ${TICKS} has started ${length} instances`;
+  return length >= TICKS || clusters.some(mayLack) ? undefined : `timer lost: a cycle of ${TICKS} has fired ${length} times`;
 };
 
 function firstOf(...checks: readonly Check[]): Check {
@@ -199,14 +221,14 @@ export const safetyViolation = firstOf(
   callsCountOnce,
   locksHold,
   signalsComeOnce,
-  timersStartOnce,
+  timersFireOnce,
   formerHomesWait,
   versionsHaveOneMeaning,
   answersAreRight,
 );
 
 /** What must have happened some time after the last fault. */
-export const unfinishedWork = firstOf(unfinishedMove, jobsEnd, callsTakeEffect, timersStart);
+export const unfinishedWork = firstOf(unfinishedMove, jobsEnd, callsTakeEffect, timersFire, startsCountOnce);
 
 /** The same after each waiting instance has got a message or a signal. Those of `roam` stay until the end. */
 export const runningInstance: Check = ({ logs }) => {

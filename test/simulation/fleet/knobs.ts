@@ -46,6 +46,8 @@ export interface Knobs {
   readonly faultMsMax: number;
   /** Changes of the list. */
   readonly changeRate: number;
+  /** Further changes of weights. With any, each founder also gets a weight before the faults begin. */
+  readonly weighRate: number;
   /** Whether the operator also forces homes, and declares clusters lost, at random. */
   readonly forces: boolean;
   readonly loses: boolean;
@@ -90,5 +92,6 @@ export function drawKnobs(random: Random): Knobs {
     strayShare: oneOf(0, 0.1, 0.3),
     mistakes: drawMistakes(random, MISTAKES),
     outage: OUTAGES[random.integer(OUTAGES.length)] ?? 'killed',
+    weighRate: oneOf(0, 0.3, 1),
   };
 }

@@ -1,6 +1,6 @@
 /** What the logs of a fleet say about its list: the periods in which a cluster was given up, or a home was forced. */
 import type { Schedule } from '../../../broker/src/core/engine/fleet/schedule-copy.ts';
-import { entryOf, type FleetList } from '../../../broker/src/core/protocol/fleet-list.ts';
+import { entryOf, type FleetList, isNewerList } from '../../../broker/src/core/protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { Span } from '../world/world.ts';
 import type { Period } from './excuses.ts';
@@ -74,8 +74,20 @@ export class ListLog {
     const isBack: Test = (list) => ['active', 'draining'].includes(stateIn(list));
     return this.#spans((list) => stateIn(list) === 'lost', isBack, nowMs).flatMap(({ fromMs, untilMs: backMs }): Period[] => {
       const untilMs = backMs + REOPEN_MS_MAX;
-      const removal = this.#changes.find(({ atMs, list }) => atMs >= fromMs && atMs <= backMs && stateIn(list) === 'removed');
-      return [{ kind: 'givenUp', fromMs, untilMs }, ...(removal ? [{ kind: 'removed', fromMs: removal.atMs, untilMs } as const] : [])];
+      const during = this.#changes.filter(({ atMs }) => atMs >= fromMs && atMs <= backMs);
+      const first = during.find(({ list }) => stateIn(list) === 'lost')?.list;
+      const lacksAny: Test = (list) =>
+        isNewerList(list, first) && first?.clusters.some(({ id }) => entryOf(list, id) === undefined) === true;
+      const from = (kind: Period['kind'], begins: Test): readonly Period[] =>
+        during
+          .filter(({ list }) => begins(list))
+          .slice(0, 1)
+          .map(({ atMs }) => ({ kind, fromMs: atMs, untilMs }));
+      return [
+        { kind: 'givenUp', fromMs, untilMs },
+        ...from('removed', (list) => stateIn(list) === 'removed'),
+        ...from('anyRemoved', lacksAny),
+      ];
     });
   }
 

@@ -1,6 +1,6 @@
 /** What has really happened in a fleet, read from the logs of all its partitions. */
 
-import { clusterOfKey, wireKey } from '../../../broker/src/core/protocol/key.ts';
+import { clusterOfKey, partitionNumber, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import type { Partition } from '../../../broker/src/shell/partition/replica/partition.ts';
 import { FIRST_POSITION } from '../../../broker/src/shell/partition/replica/raft/raft-entries.ts';
@@ -8,9 +8,11 @@ import { ListLog } from './list-log.ts';
 import { MoveLog } from './move-log.ts';
 import { ReleasedCopies } from './released-copies.ts';
 import type { SimFleet } from './sim-fleet.ts';
-import { TransitLog } from './transit-log.ts';
+import { callOf, TransitLog } from './transit-log.ts';
 
 const READ_RECORDS_MAX = 10_000;
+/** The call of the starts of the timer start event, which have no variables. */
+export const TICK = callOf('{}');
 
 export interface Instance {
   readonly key: bigint;
@@ -44,6 +46,8 @@ export class Logs {
   readonly versions: Version[] = [];
   /** For each signal that a partition has handled: its variables. */
   readonly signals: { readonly partition: number; readonly variables: string; readonly atMs: number }[] = [];
+  /** Each firing of the timer start event, and each signal whose instance a cluster has to start. `call`: see `callOf`. */
+  readonly starts: { readonly call: string; readonly clusterId: number; readonly atMs: number }[] = [];
   /** By partition number. */
   readonly #nextPositions = new Map<number, number>();
   /** Events that wait for those of another partition. */
@@ -108,12 +112,20 @@ export class Logs {
       if (record.valueType === 'FLEET' && record.intent === 'CHANGED') this.lists.note(partition, record.timestampMs, record.value.list);
       if (record.valueType === 'FLEET' && record.intent === 'SCHEDULED')
         this.lists.noteCopy(partition, record.timestampMs, record.value.schedule);
-      if (record.valueType === 'TIMER' && record.intent === 'TRIGGERED' && record.value.processInstanceKey < 0)
-        this.lists.noteFiring(record.value.repetitions);
+      this.#noteStart(partition, record);
       if (record.valueType === 'INSTANCE_MOVE' && record.intent === 'ARRIVED') this.#arrived(partition, record);
       else this.#note(partition, record);
     }
     return ready.length > 0;
+  }
+
+  #noteStart(partition: number, { valueType, intent, value, timestampMs: atMs }: AnyRecord): void {
+    const clusterId = clusterOfKey(wireKey(partition, 1));
+    if (valueType === 'TIMER' && intent === 'TRIGGERED' && value.processInstanceKey < 0) {
+      this.lists.noteFiring(value.repetitions);
+      this.starts.push({ call: TICK, clusterId, atMs });
+    } else if (valueType === 'SIGNAL' && intent === 'BROADCASTED' && !value.startsNothing && partition === partitionNumber(clusterId, 1))
+      this.starts.push({ call: callOf(value.variables), clusterId, atMs });
   }
 
   /** A job with a lease keeps the key that its worker knows. */

@@ -13,6 +13,7 @@ type Answer = { readonly list?: ClusterList | undefined } | CallFailure;
 
 /** Longest time until an impatient operator repeats a command, in milliseconds. */
 const REPEAT_MS_MAX = 300;
+const WEIGHTS = [0, 1, 100, 100, 300, 1_000];
 
 export class Operator {
   /** Changes that were acknowledged. */
@@ -24,11 +25,13 @@ export class Operator {
   readonly #fleet: SimFleet;
   readonly #choices: readonly Change[];
   readonly #random: Random;
+  readonly #weighs: boolean;
   #repeats: boolean;
   /** The highest one in an answer. */
   #era = 0;
 
-  constructor(fleet: SimFleet, random: Random, { forces, loses, mistakes }: Knobs) {
+  constructor(fleet: SimFleet, random: Random, { forces, loses, mistakes, weighRate }: Knobs) {
+    this.#weighs = weighRate > 0;
     this.#random = random;
     this.#repeats = mistakes.includes('repeatedCommand');
     this.#fleet = fleet;
@@ -110,9 +113,10 @@ export class Operator {
   #call(change: Change, { id: clusterId, site, brokers }: SimCluster): Promise<Answer> {
     const fleet = this.#fleet;
     const addresses = brokers.map(({ address }) => address);
+    const weight = change === 'add' && this.#weighs ? fleet.anyOf(WEIGHTS) : undefined;
     const calls: Readonly<Record<Change, () => Promise<Answer>>> = {
-      add: () => fleet.call(FleetService.addCluster, AddClusterRequest.fromPartial({ cluster: { addresses, site } })),
-      weight: () => fleet.call(FleetService.setClusterWeight, { clusterId, weight: fleet.anyOf([1, 100, 1_000]) }),
+      add: () => fleet.call(FleetService.addCluster, AddClusterRequest.fromPartial({ cluster: { addresses, site, weight } })),
+      weight: () => fleet.call(FleetService.setClusterWeight, { clusterId, weight: fleet.anyOf(WEIGHTS) }),
       drain: () => fleet.call(FleetService.drainCluster, { clusterId }),
       activate: () => fleet.call(FleetService.activateCluster, { clusterId }),
       remove: () => fleet.call(FleetService.removeCluster, { clusterId, confirmEmpty: false }),

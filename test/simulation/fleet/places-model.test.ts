@@ -14,9 +14,11 @@ const BREAKS: Readonly<Record<Shortcut, readonly [Start, string]>> = {
   'the home does not wait until all have the list': ['settled', MISSES],
   'a forced home trusts its list': ['settled', WAITS],
   'a former place stays one': ['the owner drains', 'too many copies'],
+  'new weights do not wait for the copies': ['weighed', MISSES],
+  'former weights are forgotten at once': ['weighed', MISSES],
 };
 
-test.each<Start>(['settled', 'the owner drains', 'earlier release'])(
+test.each<Start>(['settled', 'weighed', 'the owner drains', 'earlier release'])(
   '%s: messages meet their instances, in two places at last',
   (start) => {
     const { failure, states } = explore(start);

@@ -5,7 +5,7 @@
  */
 import { entryOf, type FleetEntry, type FleetList } from '../../../broker/src/core/protocol/fleet-list.ts';
 import * as places from '../../../broker/src/core/protocol/message-places.ts';
-import { hashOf, scoresOf } from '../../../broker/src/core/protocol/text-owner.ts';
+import { hashOf, orderOf } from '../../../broker/src/core/protocol/text-owner.ts';
 import { clusterEntry, clusterList } from '../../../broker/src/core/protocol/values/fleet.ts';
 
 /** Simpler designs. Each of them loses a message, or keeps the cost. */
@@ -18,15 +18,19 @@ export type Shortcut =
   | 'the home does not wait for the copies'
   | 'the home does not wait until all have the list'
   | 'a forced home trusts its list'
-  | 'a former place stays one';
+  | 'a former place stays one'
+  | 'new weights do not wait for the copies'
+  | 'former weights are forgotten at once';
 
-/** `earlier release`: all are active, and the list has no places. */
-export type Start = 'settled' | 'the owner drains' | 'earlier release';
+/** `earlier release`: all are active, and the list has no places. `weighed`: settled, and one of the changes is of the weights. */
+export type Start = 'settled' | 'weighed' | 'the owner drains' | 'earlier release';
 
 const KEY = 'k';
 /** The highest score first. */
-const IDS = [0, 1, 2, 3].sort((one, other) => scoresOf(KEY)(other) - scoresOf(KEY)(one));
+const IDS = [0, 1, 2, 3].sort(orderOf(KEY, []));
 const OWN_ID = IDS[3] as number;
+/** With these weights, the other two clusters are the places of the key. */
+const REVERSING = [0, 1, 2, 3].map((id) => Number(IDS.indexOf(id) >= 2));
 /** The clusters that learn of a list at the same time. */
 const GROUPS = process.env['MODEL_APART'] === '1' ? IDS.map((id) => [id]) : [IDS.slice(0, 3), [OWN_ID]];
 /** Changes in one run. The upgrade counts as one. */
@@ -53,10 +57,12 @@ type Go = (label: string, changes: Partial<World>, isChoice?: boolean) => void;
 
 class Model {
   readonly #shortcut: Shortcut | undefined;
+  readonly #weighs: boolean;
   readonly #lists: FleetList[] = [];
   readonly #names = new Map<string, number>();
 
-  constructor(shortcut: Shortcut | undefined) {
+  constructor(shortcut: Shortcut | undefined, weighs: boolean) {
+    this.#weighs = weighs;
     this.#shortcut = shortcut;
   }
 
@@ -107,6 +113,11 @@ class Model {
 
   #operate({ home, changes, isForced }: World, go: Go): void {
     const list = this.#list(home);
+    if (this.#weighs) {
+      const nextWeights = list.nextWeights.length === 0 ? REVERSING : [];
+      go(`weights ${nextWeights}`, { home: this.#nameOf(this.#next(list, { nextWeights })), changes: changes + 1 }, true);
+      if (changes === CHANGES_MAX - 1 && list.nextWeights.length === 0) return;
+    }
     for (const { id, state } of list.clusters.filter((entry) => entry.id !== OWN_ID)) {
       const next: FleetEntry['state'] = state === 'active' ? 'draining' : 'active';
       const clusters = list.clusters.map((entry) => (entry.id === id ? { ...entry, state: next } : entry));
@@ -131,7 +142,9 @@ class Model {
     });
     const changed = { ...list, clusters: places.placedEntries(list, new Map(findings)) };
     const clusters = list.clusters.map((entry) => entryOf(changed, entry.id) ?? entry);
-    return changed.clusters.length === 0 ? list : this.#next(list, { clusters });
+    if (changed.clusters.length > 0) return this.#next(list, { clusters });
+    const isCopied = copyingClusters.length === 0 || this.#shortcut === 'new weights do not wait for the copies';
+    return places.isReweighing(list) && isCopied ? this.#next(list, { ownerWeights: list.nextWeights }) : list;
   }
 
   #next(list: FleetList, changes: Partial<FleetList>): FleetList {
@@ -145,6 +158,8 @@ class Model {
 
   #subscribes(list: FleetList, entry: FleetEntry): boolean {
     if (this.#shortcut === 'a draining cluster gets no subscriptions' && entry.state === 'draining') return false;
+    if (this.#shortcut === 'former weights are forgotten at once')
+      return places.getsSubscriptions(list, { ...entry, strayWeights: [] }, KEY);
     if (this.#shortcut !== 'a new owner is a rival at once') return places.getsSubscriptions(list, entry, KEY);
     return places.isPlace(list, entry, KEY) || entry.strayHashes.length > 0;
   }
@@ -170,7 +185,7 @@ class Model {
 
 /** Visits all states. `failure`: the first violation with the shortest way to it; empty if there is none. */
 export function explore(start: Start, shortcut?: Shortcut): { readonly states: number; readonly failure: string } {
-  const model = new Model(shortcut);
+  const model = new Model(shortcut, start === 'weighed');
   const keyOf = (world: World): string => Object.values(world).join(' ');
   const first = model.first(start);
   const ways = new Map([[keyOf(first), { world: first, way: 'start' }]]);

@@ -29,6 +29,7 @@ export const CALM: Partial<Knobs> = {
     brokerRate: 0,
     siteRate: 0,
     changeRate: 0,
+    weighRate: 0,
     forces: false,
     loses: false,
     mistakes: [],
@@ -81,6 +82,13 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
     ...{ isMeetingsOnly: true, callRate: 40 },
     ...{ cutRate: 1.5, faultMsMax: 4_000, delayMsMax: 80 },
   }),
+  refuted('a start goes elsewhere after it was sent', 1, /^(start|signal) twice/, {
+    callRate: 20,
+    cutRate: 3,
+    faultMsMax: 4_000,
+    delayMsMax: 80,
+  }),
+  refuted('new weights leave no former owners', 1, /^text held twice/, { weighRate: 2 }),
   refuted('the log has no era', 12, /^text held twice/, { changeRate: 4, callRate: 3 }),
   refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {

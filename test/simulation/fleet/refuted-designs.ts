@@ -5,13 +5,16 @@ import { messageCommands } from '../../../broker/src/core/engine/commands/messag
 import { messageSubscriptionCommands } from '../../../broker/src/core/engine/commands/message-subscription.ts';
 import { processInstanceCreationCommands } from '../../../broker/src/core/engine/commands/process-instance-creation.ts';
 import { processMessageSubscriptionCommands } from '../../../broker/src/core/engine/commands/process-message-subscription.ts';
+import { changeFleet } from '../../../broker/src/core/engine/fleet/change.ts';
 import { clusterIdOf } from '../../../broker/src/core/engine/fleet/membership.ts';
 import { partitionIn } from '../../../broker/src/core/engine/lifecycle/pairing.ts';
 import type { Processing, Processor } from '../../../broker/src/core/engine/processing.ts';
+import { withPlaces } from '../../../broker/src/core/protocol/message-places.ts';
 import { partitionOfMessage } from '../../../broker/src/core/protocol/partition-of-message.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { RecordOf, Rejection } from '../../../broker/src/core/protocol/record.ts';
-import type { ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
+import { claimedEra } from '../../../broker/src/core/protocol/text-owner.ts';
+import type { Value, ValueTypeName } from '../../../broker/src/core/protocol/value-types.ts';
 import { FleetClusters } from '../../../broker/src/shell/gateway/proxy/fleet-clusters.ts';
 import type { Refusal } from '../../../broker/src/shell/gateway/service/refusal.ts';
 import type { PlantedMember } from '../planted-member.ts';
@@ -76,7 +79,7 @@ const oneRowForAll = around<'PROCESS_MESSAGE_SUBSCRIPTION', 'CORRELATE'>(
 
 /** A proxy with an old list creates at a former owner, which a proxy with the new list has asked before. */
 const noEraInTheLog = around<'PROCESS_INSTANCE_CREATION', 'CREATE'>(processInstanceCreationCommands, 'CREATE', (p, command, sound) =>
-  sound(p, { ...command, value: { ...command.value, era: p.state.fleet.list?.era ?? 0 } }),
+  sound(p, { ...command, value: { ...command.value, era: p.state.fleet.list === undefined ? 0 : claimedEra(p.state.fleet.list) } }),
 );
 
 /** A message stays in a cluster in which no element subscribes any more. */
@@ -86,19 +89,29 @@ const unlistedStrays = around<'FLEET', 'PLACE'>(fleetCommands, 'PLACE', (p, comm
   return sound(p, { ...command, value: { ...command.value, list: { ...list, clusters } } });
 });
 
-/** The silent owner may have the message already. */
-const turnAfterSending = around<'FLEET_DELIVERY', 'RETRY'>(fleetDeliveryCommands, 'RETRY', (p, command, sound) => {
-  const { table } = p.state.fleetDeliveries;
-  const row = table.get(command.key);
-  const seen = row?.value.isFree === true ? { ...row, value: { ...row.value, isAsking: true } } : row;
-  const get = table.get.bind(table);
-  return withMethod(
-    table,
-    'get',
-    (key) => (key === command.key && p.records.length === 0 ? seen : get(key)),
-    () => sound(p, command),
-  );
+/** The new owner of an id does not ask the cluster that holds it. */
+const noFormerOwners = around<'FLEET', 'PLACE'>(fleetCommands, 'PLACE', (p, command, sound) => {
+  const { list } = p.state.fleet;
+  const { ownerWeights } = command.value.list;
+  if (list === undefined || `${ownerWeights}` === `${list.ownerWeights}`) return sound(p, command);
+  p.answer(changeFleet(p, { list: withPlaces(list, { ...list, ownerWeights, era: list.era + 1, version: list.version + 1 }) }));
+  return undefined;
 });
+
+/** The silent receiver may have the delivery already. */
+const turnAfterSending = (isMeant: (delivery: Value<'FLEET_DELIVERY'>) => boolean): PlantedMember =>
+  around<'FLEET_DELIVERY', 'RETRY'>(fleetDeliveryCommands, 'RETRY', (p, command, sound) => {
+    const { table } = p.state.fleetDeliveries;
+    const row = table.get(command.key);
+    const seen = row !== undefined && isMeant(row.value) ? { ...row, value: { ...row.value, isAsking: true } } : row;
+    const get = table.get.bind(table);
+    return withMethod(
+      table,
+      'get',
+      (key) => (key === command.key && p.records.length === 0 ? seen : get(key)),
+      () => sound(p, command),
+    );
+  });
 
 const { ofId } = FleetClusters.prototype;
 
@@ -114,6 +127,8 @@ export const refutedDesigns = {
   'a subscription has one row for all clusters': oneRowForAll,
   'the log has no era': noEraInTheLog,
   'a former place keeps its messages to itself': unlistedStrays,
-  'a thrown message goes to the deputy after it was sent to the owner': turnAfterSending,
+  'a thrown message goes to the deputy after it was sent to the owner': turnAfterSending(({ isFree }) => isFree),
+  'a start goes elsewhere after it was sent': turnAfterSending(({ kind }) => kind === 'START'),
+  'new weights leave no former owners': noFormerOwners,
   'a call steps aside to another cluster': [FleetClusters.prototype, 'ofId', { value: stepAside, configurable: true }],
 } as const satisfies Readonly<Record<string, PlantedMember>>;

@@ -24,7 +24,7 @@ export function runSeed(seed: number, fixed: Partial<Knobs> = {}): Promise<Outco
 }
 
 /** All proxies start at once, so they race to found the fleet. */
-export async function found({ world, fleet, knobs, clients, workers }: Actors): Promise<void> {
+export async function found({ world, fleet, knobs, clients, workers, operator }: Actors): Promise<void> {
   for (const broker of fleet.brokers) broker.start();
   await world.retry(() => fleet.unready(false));
   for (const proxy of fleet.proxies) proxy.start();
@@ -33,6 +33,8 @@ export async function found({ world, fleet, knobs, clients, workers }: Actors): 
   await world.retry(async () => ((await clients.deployPlain()) ? undefined : 'no deployment: the second one fails'));
   if (knobs.moveRate > 0)
     await world.retry(async () => ((await clients.deployModel(ROAM_MODEL)) ? undefined : 'no deployment: the third one fails'));
+  if (knobs.weighRate > 0)
+    await world.retry(async () => void (await Promise.all([...fleet.seeds].map((one) => operator.change('weight', one)))));
   const left = fleet.anyOf([undefined, ...WORKER_KINDS]);
   for (const kind of WORKER_KINDS) if (kind !== left) void workers.start(kind);
 }

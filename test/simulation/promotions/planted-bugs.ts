@@ -20,6 +20,7 @@ const CALM = {
   brokerRate: 0,
   siteRate: 0,
   strayShare: 0,
+  weighRate: 0,
   mistakes: [],
 };
 

@@ -46,6 +46,7 @@ export type Breach =
   | 'secondCopy'
   | 'outcomeAtCopy'
   | 'timerTwice'
+  | 'startTwice'
   | 'jobNotSent'
   | 'outcomeLost'
   | 'movingMessage'
@@ -56,11 +57,12 @@ export type Breach =
  * - `outage`: from that cut until the cluster has joined again.
  * - `givenUp`: from `clusters lost` until the cluster has joined again.
  * - `removed`: the part of that in which a list lacks the cluster.
+ * - `anyRemoved`: the part of `givenUp` in which a list lacks the cluster, or another one that it knew.
  * - `uncopied`: from the first deployment that a forced home lacks until all know of that home.
  * - `formerHome`: from the last copy of the due dates that a forced home has got until all know of it, in the other clusters.
  * - `dying`: the last moments of a broker, in which it has passed jobs on.
  */
-export type PeriodKind = 'lostSeconds' | 'outage' | 'givenUp' | 'removed' | 'uncopied' | 'formerHome' | 'dying';
+export type PeriodKind = 'lostSeconds' | 'outage' | 'givenUp' | 'removed' | 'anyRemoved' | 'uncopied' | 'formerHome' | 'dying';
 
 /** For one kind of breach in one kind of period. */
 export interface FleetExemption extends Exemption {
@@ -90,6 +92,11 @@ export const FLEET_EXEMPTIONS: readonly FleetExemption[] = [
   allow('secondCopy', 'givenUp', 'That target returns after the release | Nothing | Its copies run there'),
   allow('outcomeAtCopy', 'givenUp', 'If it takes the outcome of a job, the released instance runs that job again after its timeout'),
   allow('messageLost', 'removed', 'Its buffered messages, and those that were offered to it'),
+  allow(
+    'startTwice',
+    'anyRemoved',
+    'A timer or signal start between it and another cluster, if one of them is removed before the answer arrives',
+  ),
   allow('keyNotFound', 'removed', 'Its instances, whose keys get `NOT_FOUND`'),
   allow('deploymentLost', 'uncopied', 'Deployments, suspensions and job limits that only it has'),
   allow('timerTwice', 'formerHome', 'A timer start that it fired in its last moment. All of them while it is only cut off'),

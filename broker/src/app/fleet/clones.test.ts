@@ -1,7 +1,7 @@
 /** A copy of a cluster's data that runs at another address must not count as that cluster. */
 import { expect, test } from 'vitest';
 import { LinkService } from '../../gen/proto/millrace/fleet/v1/link.ts';
-import { LinkedClusters, model, running, spec, timed } from './linked-clusters.suite.ts';
+import { LinkedClusters, model, runningIn, spec, timed } from './linked-clusters.suite.ts';
 
 const subscriptions = (clusters: LinkedClusters, name: string): number =>
   [1, 2].reduce((sum, id) => sum + (clusters.state(name, id)?.messageSubscriptions.table.size ?? 0), 0);
@@ -44,13 +44,13 @@ test('a clone of the home uses up no timer starts, and brings neither deployment
   await clusters.ok(clusters.fleet('clone').setClusterWeight({ clusterId: 1, weight: 7 }, {}));
   expect(clusters.list('b')).toEqual(list);
   clusters.kill('a');
-  await clusters.until(() => running(clusters, 'clone', 'timed') === 2);
+  await clusters.until(() => runningIn(clusters, ['clone'], 'timed') === 2);
   await clusters.deploy('clone', model('message-catch.bpmn'));
   await clusters.scheduler.runFor(2_000);
   expect(clusters.definitions('b')).toEqual(definitions);
   clusters.kill('clone');
   await clusters.ok(clusters.fleet('b').forceHome({ clusterId: 1 }, {}));
-  await clusters.until(() => running(clusters, 'b', 'timed') > 0);
+  await clusters.until(() => runningIn(clusters, ['b'], 'timed') > 0);
 });
 
 test('a cluster at a new address is accepted when the list has it, and its former process no longer', async () => {

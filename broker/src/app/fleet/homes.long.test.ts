@@ -1,7 +1,7 @@
 /** Draining and removing clusters, and the ways in which a fleet gets another home. */
 import { expect, test } from 'vitest';
 import { reasonOfRecord } from '../../core/protocol/legacy-texts.ts';
-import { LinkedClusters, model, problemOf, running, spec, timed } from './linked-clusters.suite.ts';
+import { LinkedClusters, model, problemOf, runningIn, spec, timed } from './linked-clusters.suite.ts';
 
 const version = (count: number) => model('service-task.bpmn', (text) => `${text}<!-- ${count} -->`);
 
@@ -65,7 +65,7 @@ test('a draining home hands over: each due date fires once, and versions and key
   await clusters.until(() => clusters.list('c').homeId === 2);
   expect([...clusters.state('c').timers.table.entries()].map(([, { value }]) => value)).toEqual([before]);
   await clusters.scheduler.runFor(5_000);
-  expect(['a', 'b', 'c'].map((name) => running(clusters, name, 'timed'))).toEqual([2, 0, 3]);
+  expect([runningIn(clusters, ['a', 'c'], 'timed'), runningIn(clusters, ['b'], 'timed')]).toEqual([5, 0]);
   const [third] = (await clusters.deploy('c', version(3))).value.processesMetadata;
   expect(third?.version).toBe(3);
   expect(third?.processDefinitionKey).toBeGreaterThan(resourceKey);

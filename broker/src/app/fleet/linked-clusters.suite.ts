@@ -66,6 +66,11 @@ export function running(clusters: LinkedClusters, name: string, processId: strin
   return elements.instanceCount(definitions.latest('<default>', processId)?.value.processDefinitionKey ?? -1);
 }
 
+/** The same in both partitions of these clusters, over which the instances of start events spread. */
+export function runningIn(clusters: LinkedClusters, names: readonly string[], processId: string): number {
+  return names.reduce((sum, name) => sum + running(clusters, name, processId, 1) + running(clusters, name, processId, 2), 0);
+}
+
 export function spec(name: string, fields: Partial<ClusterSpec> = {}): ClusterSpec {
   return ClusterSpec.create({ addresses: [`${name}:1`], ...fields });
 }

@@ -5,7 +5,7 @@ import { counterOfKey, partitionOfKey } from '../../core/protocol/key.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
 import { status } from '../../core/protocol/status.ts';
 import { instanceMove } from '../../core/protocol/values/instance-move.ts';
-import { LinkedClusters, model, problemOf, running, spec, timed } from './linked-clusters.suite.ts';
+import { LinkedClusters, model, problemOf, running, runningIn, spec, timed } from './linked-clusters.suite.ts';
 
 const dueDates = (clusters: LinkedClusters, name: string): number[] =>
   [...clusters.state(name).timers.table.entries()].map(([, { value }]) => value.dueDate);
@@ -23,12 +23,13 @@ test.each([
   const clusters = await LinkedClusters.founded('a', 'b');
   await clusters.deploy('a', timed(timer(clusters.broker('a').platform.clock.nowMs())));
   await clusters.scheduler.runFor(2_200);
-  expect(running(clusters, 'a', 'timed')).toBe(before);
+  expect(runningIn(clusters, ['a', 'b'], 'timed')).toBe(before);
+  const inSurvivor = runningIn(clusters, ['b'], 'timed');
   const due = dueDates(clusters, 'a');
   await force(clusters, 'b', 1);
   expect(dueDates(clusters, 'b')).toEqual(due);
-  await clusters.scheduler.runFor(7_000);
-  expect(running(clusters, 'b', 'timed')).toBe(after);
+  await clusters.scheduler.runFor(9_000);
+  expect(runningIn(clusters, ['b'], 'timed')).toBe(inSurvivor + after);
 });
 
 test('a forced home that was cut off takes the due dates from a cluster that was not', async () => {
@@ -40,8 +41,7 @@ test('a forced home that was cut off takes the due dates from a cluster that was
   clusters.kill('a');
   clusters.cutOff.clear();
   await force(clusters, 'b', 1);
-  await clusters.scheduler.runFor(3_000);
-  expect(running(clusters, 'b', 'timed')).toBe(0);
+  expect(dueDates(clusters, 'b')).toEqual([]);
 });
 
 function move(clusters: LinkedClusters, name: string, from: number, key: number, clusterId: number, partitionId: number): void {

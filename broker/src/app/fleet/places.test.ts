@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { isPlaced } from '../../core/protocol/message-places.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
-import { scoresOf } from '../../core/protocol/text-owner.ts';
+import { orderOf } from '../../core/protocol/text-owner.ts';
 import { LinkService } from '../../gen/proto/millrace/fleet/v1/link.ts';
 import { LinkedClusters, model, spec } from './linked-clusters.suite.ts';
 
@@ -20,7 +20,7 @@ function settled(clusters: LinkedClusters, names: readonly string[]): Promise<nu
 
 test('a cluster that is added gets only the subscriptions of its keys, and a former place those for its messages', async () => {
   // The fleet grows by the owner and the deputy of the key.
-  const ids = [0, 1, 2, 3, 4].sort((one, other) => scoresOf('k')(other) - scoresOf('k')(one));
+  const ids = [0, 1, 2, 3, 4].sort(orderOf('k', []));
   const [owner = '', deputy = '', former = '', home = '', last = ''] = ids.map((id) => NAMES[id]);
   const clusters = new LinkedClusters();
   for (const id of ids) await clusters.start(NAMES[id] ?? '', { clusterId: String(id) });

@@ -1,7 +1,7 @@
 /** A cluster that restarts hears from the others before it does its overdue work. */
 import { expect, test } from 'vitest';
 import { extended, file, message, path, referring, tag } from '../../core/model/testing/bpmn-xml.ts';
-import { LinkedClusters, model, problemOf, running, spec } from './linked-clusters.suite.ts';
+import { LinkedClusters, model, problemOf, running, runningIn, spec } from './linked-clusters.suite.ts';
 
 const TIMER = '<bpmn:timerEventDefinition><bpmn:timeDuration>PT3S</bpmn:timeDuration></bpmn:timerEventDefinition>';
 
@@ -47,10 +47,10 @@ test('a former home does not fire the start timer that the forced one has taken 
   clusters.kill('a');
   await clusters.ok(clusters.fleet('b').forceHome({ clusterId: 1 }, {}));
   await clusters.ok(clusters.fleet('b').declareClusterLost({ clusterId: 0 }, {}));
-  await clusters.until(() => running(clusters, 'b', 'service-task') === 1);
+  await clusters.until(() => runningIn(clusters, ['b'], 'service-task') === 1);
   await clusters.start('a');
   await clusters.scheduler.runFor(10_000);
-  expect(running(clusters, 'a', 'service-task')).toBe(0);
+  expect(runningIn(clusters, ['a', 'b'], 'service-task')).toBe(1);
 });
 
 test('timers fire although another cluster stays silent', async () => {
@@ -60,8 +60,19 @@ test('timers fire although another cluster stays silent', async () => {
   await clusters.scheduler.runFor(4_000);
   await clusters.start('a');
   await clusters.scheduler.runFor(1_000);
-  expect(running(clusters, 'a', 'service-task')).toBe(0);
-  await clusters.until(() => running(clusters, 'a', 'service-task') === 1);
+  expect(clusters.state('a').timers.table.size).toBe(1);
+  await clusters.until(() => runningIn(clusters, ['a'], 'service-task') === 1);
+});
+
+test('a drained cluster is not removed while another one is down, which may have a start for it', async () => {
+  const clusters = await LinkedClusters.founded('a', 'b', 'c');
+  await clusters.until(() => clusters.list('a').hasPlaces);
+  await clusters.ok(clusters.fleet('a').drainCluster({ clusterId: 1 }, {}));
+  clusters.kill('c');
+  const remove = () => clusters.fleet('a').removeCluster({ clusterId: 1, confirmEmpty: false }, {});
+  expect(problemOf(await clusters.run(remove()))).toMatch(/does not say whether it has starts.*clusters lost 2/);
+  await clusters.ok(clusters.fleet('a').declareClusterLost({ clusterId: 2 }, {}));
+  await clusters.ok(remove());
 });
 
 test('a home at a new address enters it itself, and the others say so', async () => {

@@ -3,22 +3,17 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { definitions, extended, message, path, referring, tag } from '../model/testing/bpmn-xml.ts';
 import { entryOf } from '../protocol/fleet-list.ts';
+import { LEVELS } from '../protocol/levels.ts';
 import { PLACES_LEVEL, type PlaceFindings, placedEntries } from '../protocol/message-places.ts';
-import { HELD_HASHES_MAX, ownerOf, scoresOf } from '../protocol/text-owner.ts';
-import type { Value } from '../protocol/value-types.ts';
+import { formerOwnersOf, HELD_HASHES_MAX, orderOf, ownerOf } from '../protocol/text-owner.ts';
+import { type Value, valueTypes } from '../protocol/value-types.ts';
 import { MessagesLeft, type MessagesReport } from './messages-left.ts';
 import { EngineFleet } from './testing/engine-fleet.suite.ts';
 
 const DAY_MS = 86_400_000;
 const KEY = 'k';
 /** The ids of five clusters, the owner of `KEY` first. */
-const [OWNER, DEPUTY, THIRD, FOURTH, LAST] = [0, 1, 2, 3, 4].sort((one, other) => scoresOf(KEY)(other) - scoresOf(KEY)(one)) as [
-  number,
-  number,
-  number,
-  number,
-  number,
-];
+const [OWNER, DEPUTY, THIRD, FOURTH, LAST] = [0, 1, 2, 3, 4].sort(orderOf(KEY, [])) as [number, number, number, number, number];
 
 const PAY = definitions(
   message('paid', 'paid'),
@@ -310,4 +305,14 @@ test('each thrown message reaches one instance, whatever the network and the ope
     }),
     { numRuns: 12 },
   );
+});
+
+test('a list without places has no weights, which an earlier release could not read, and its former owners are still asked', () => {
+  const fleet = placedFleet();
+  const weights = [0, 1, 2, 3, 4].map((id) => Number(id === LAST));
+  fleet.decide({ nextWeights: weights, ownerWeights: weights });
+  fleet.decide({ hasPlaces: false });
+  const { list } = fleet;
+  expect(LEVELS.above(2, { valueType: 'FLEET', intent: 'ADOPT', value: valueTypes.FLEET.codec.complete({ list }) })).toBeUndefined();
+  expect([ownerOf(list, KEY), formerOwnersOf(list, KEY).includes(LAST)]).toEqual([OWNER, true]);
 });

@@ -1,11 +1,12 @@
 /** What the state of a partition says about a removal of partitions. It travels between brokers as JSON. */
 import { PARTITIONS_PER_CLUSTER, partitionNumber, partitionOfKey } from '../protocol/key.ts';
+import type { OpenRemoval } from './state/partition-removal.ts';
 import type { State } from './state/state.ts';
 
 export interface RemovalReport {
   readonly instances: number;
   readonly messages: number;
-  /** Whether it hashes correlation keys only over the partitions that stay, and asks no former one. */
+  /** Whether it hashes correlation keys only over the partitions that stay, asks no former one, and sends no start to one. */
   readonly isSettled: boolean;
   readonly isClosed: boolean;
   /** Whether a request from or to a partition that is removed has no answer yet. */
@@ -37,15 +38,19 @@ export function instanceCount({ definitions, elements }: State): number {
 /** `partition`: its number in keys. */
 export function removalReport(state: State, partition: number): RemovalReport {
   const { open } = state.removal;
-  const routing = state.routing.row;
   return {
     instances: instanceCount(state),
     messages: state.messages.table.size,
-    isSettled: open !== undefined && routing?.partitionCount === open.partitionCount && routing.previousCount === open.partitionCount,
+    isSettled: open !== undefined && isSettled(state, open),
     isClosed: open?.isClosed === true,
     hasOpenRequests: open !== undefined && hasOpenRequests(state, partition, open.partitionCount),
     lastKey: state.partition.lastKey,
   };
+}
+
+function isSettled({ routing: { row }, fleetDeliveries }: State, { partitionCount, previousCount }: OpenRemoval): boolean {
+  for (let id = partitionCount + 1; id <= previousCount; id++) if (fleetDeliveries.firstFor(id) !== undefined) return false;
+  return row?.partitionCount === partitionCount && row.previousCount === partitionCount;
 }
 
 function hasOpenRequests(state: State, partition: number, stayingCount: number): boolean {

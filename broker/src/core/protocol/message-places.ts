@@ -6,12 +6,22 @@
  * Only the *rivals* of a cluster count, a set with one bit for each cluster id. With fewer rivals it is a place of more keys, and
  * with none of all. Elements subscribe by a set that lacks new owners until the cluster has looked for its *strays*, the keys of
  * which it holds something although it is no place. It takes messages by a set that has former owners until the elements have subscribed.
+ *
+ * New weights come into force like a new cluster. Elements first subscribe by them, too. Then they decide who takes messages, and
+ * elements subscribe by the former ones in each cluster until it has looked for its strays.
  */
-import { entryOf, type FleetEntry, type FleetList, isLinked } from './fleet-list.ts';
-import { hashOf, ownerSet, scoresOf } from './text-owner.ts';
+import { CLUSTERS_MAX, entryOf, type FleetEntry, type FleetList, isLinked } from './fleet-list.ts';
+import { hashOf, orderOf, ownerSet } from './text-owner.ts';
+import { areSameWeights, type Weights } from './weighted-scores.ts';
 
 /** The feature level that all clusters of a fleet need for places. */
 export const PLACES_LEVEL = 3;
+
+/** Stands in a set of rivals for the weights in force, while others are to follow. Like a rival, they keep keys from a cluster. */
+export const PRESENT_WEIGHTS = 1 << CLUSTERS_MAX;
+
+/** A cluster that has not looked for its strays after so many changes of the weights gets all subscriptions. */
+const STRAY_WEIGHTS_MAX = 4;
 
 /** What a cluster has found under one version of the list. */
 export interface PlaceFindings {
@@ -22,21 +32,28 @@ export interface PlaceFindings {
   readonly copyingClusters: readonly number[];
 }
 
-export const PLACE_OF_ALL = { rivals: 0, formerRivals: 0, strayHashes: [], isUnsearched: false, placedAt: 0 } as const;
+export const PLACE_OF_ALL = { rivals: 0, formerRivals: 0, strayHashes: [], strayWeights: [], isUnsearched: false, placedAt: 0 } as const;
 
 /** Whether an element that waits for a key subscribes in a cluster. */
 export function getsSubscriptions(list: FleetList, entry: FleetEntry, key: string): boolean {
-  return isPlaceAmong(list, entry, entry.rivals, key) || (entry.strayHashes.length > 0 && entry.strayHashes.includes(hashOf(key)));
+  const isPlaceBy = (weights: Weights): boolean => isPlaceAmong(list, entry, entry.rivals, weights, key);
+  if (isPlaceBy(list.ownerWeights) || (isReweighing(list) && isPlaceBy(list.nextWeights)) || entry.strayWeights.some(isPlaceBy))
+    return true;
+  return entry.strayHashes.length > 0 && entry.strayHashes.includes(hashOf(key));
+}
+
+export function isReweighing({ ownerWeights, nextWeights }: FleetList): boolean {
+  return !areSameWeights(ownerWeights, nextWeights);
 }
 
 /** Whether a cluster is a place of a key among the present owners. */
 export function isPlace(list: FleetList, entry: FleetEntry, key: string): boolean {
-  return isPlaceAmong(list, entry, ownerSet(list), key);
+  return isPlaceAmong(list, entry, ownerSet(list), list.ownerWeights, key);
 }
 
 /** Whether a cluster takes new messages with a key. */
 export function takesMessages(list: FleetList, entry: FleetEntry, key: string): boolean {
-  return isPlaceAmong(list, entry, takingRivals(list, entry), key);
+  return isPlaceAmong(list, entry, takingRivals(list, entry), list.ownerWeights, key);
 }
 
 export function takingRivals(list: FleetList, entry: FleetEntry): number {
@@ -45,17 +62,24 @@ export function takingRivals(list: FleetList, entry: FleetEntry): number {
 
 /** Whether a cluster need not look for strays. */
 export function isPlaced(list: FleetList, entry: FleetEntry): boolean {
-  return !list.hasPlaces || (entry.rivals === rivalsIn(list, entry) && entry.strayHashes.length === 0 && !entry.isUnsearched);
+  return !list.hasPlaces || (!needsSearch(list, entry) && entry.strayHashes.length === 0);
+}
+
+function needsSearch(list: FleetList, entry: FleetEntry): boolean {
+  return entry.isUnsearched || entry.rivals !== rivalsIn(list, entry) || entry.strayWeights.length > 0;
 }
 
 /** Returns the list `after` a change, which has its version, with the rivals that follow from it. */
 export function withPlaces(before: FleetList, after: FleetList): FleetList {
   const hasOtherSites = after.clusters.some(({ id, site }) => (entryOf(before, id)?.site ?? site) !== site);
+  const replaced = areSameWeights(before.ownerWeights, after.ownerWeights) ? [] : [before.ownerWeights];
   const clusters = after.clusters.map((entry): FleetEntry => {
     if (!after.hasPlaces || entry.isForeign || entry.state === 'lost') return { ...entry, ...PLACE_OF_ALL };
     const known = entryOf(before, entry.id);
     const isNew = known === undefined || known.state === 'lost';
-    const rivals = isNew ? rivalsIn(after, entry) : decisive(entry.rivals & ownerSet(after));
+    const strayWeights = [...entry.strayWeights, ...replaced];
+    const kept = strayWeights.length > STRAY_WEIGHTS_MAX ? 0 : entry.rivals;
+    const rivals = isNew ? rivalsIn(after, entry) : decisive(kept & ownerSet(after));
     // It may have taken messages by itself, or by a list that this one does not follow from.
     const isUnknown = isNew || hasOtherSites || after.epoch !== before.epoch || known.joinedAt !== entry.joinedAt;
     const dropped = (known?.rivals ?? 0) & ~rivals;
@@ -65,6 +89,7 @@ export function withPlaces(before: FleetList, after: FleetList): FleetList {
       rivals,
       formerRivals: entry.formerRivals | dropped,
       strayHashes: rivals === 0 ? [] : entry.strayHashes,
+      strayWeights: rivals === 0 ? [] : strayWeights,
       isUnsearched: rivals !== 0 && (entry.isUnsearched || isUnknown),
       placedAt: dropped !== 0 || hasFoundStrays || hasOtherSites ? after.version : entry.placedAt,
     };
@@ -87,9 +112,8 @@ export function placedEntries(list: FleetList, findings: ReadonlyMap<number, Pla
 function afterSearch(list: FleetList, entry: FleetEntry, { strays, strayHashes }: PlaceFindings): Partial<FleetEntry> | undefined {
   if (strays === '' || isPlaced(list, entry)) return undefined;
   if (strays === 'many') return entry.isUnsearched ? { rivals: 0, isUnsearched: false } : undefined;
-  const rivals = rivalsIn(list, entry);
-  const isNews = entry.isUnsearched || entry.rivals !== rivals || strayHashes.length <= entry.strayHashes.length / 2;
-  return isNews ? { rivals, strayHashes, isUnsearched: false } : undefined;
+  const isNews = needsSearch(list, entry) || strayHashes.length <= entry.strayHashes.length / 2;
+  return isNews ? { rivals: rivalsIn(list, entry), strayHashes, strayWeights: [], isUnsearched: false } : undefined;
 }
 
 function rivalsIn(list: FleetList, { id }: FleetEntry): number {
@@ -102,12 +126,11 @@ function decisive(set: number): number {
 }
 
 /** Messages without a key go to any cluster. A rival that has left the list is at no site. */
-function isPlaceAmong({ clusters }: FleetList, own: FleetEntry, rivals: number, key: string): boolean {
+function isPlaceAmong({ clusters }: FleetList, own: FleetEntry, rivals: number, weights: Weights, key: string): boolean {
   if (rivals === 0 || key === '') return true;
-  const scoreOf = scoresOf(key);
-  const ownScore = scoreOf(own.id);
+  const order = orderOf(key, weights);
   let ahead = 0;
-  for (let id = 0; rivals >>> id > 0; id++) if ((rivals & (1 << id)) !== 0 && scoreOf(id) > ownScore) ahead |= 1 << id;
+  for (let id = 0; rivals >>> id > 0; id++) if ((rivals & (1 << id)) !== 0 && order(id, own.id) < 0) ahead |= 1 << id;
   if (decisive(ahead) === 0) return true;
   const site = clusters.find(({ id }) => (ahead & (1 << id)) !== 0)?.site ?? '';
   if (site === '' || site === own.site) return false;

@@ -2,13 +2,18 @@
 import { expect, test } from 'vitest';
 import { verdict, verdictOf } from './claim.ts';
 import { reasonOfText } from './legacy-texts.ts';
-import { formerOwnersOf, hashOf, ownerOf, settled, type TextHolders, withEra } from './text-owner.ts';
+import { claimedEra, formerOwnersOf, hashOf, ownerOf, settled, type TextHolders, withEra } from './text-owner.ts';
 
 const TEXTS = Array.from({ length: 4_000 }, (_, index) => `order-${index}`);
+const UNUSED = { formerSets: [], formerWeights: [], heldHashes: [], isForeign: false };
 
 function changed(before: TextHolders | undefined, ...states: readonly string[]): TextHolders {
-  const clusters = states.map((state, id) => ({ formerSets: [], heldHashes: [], ...before?.clusters[id], id, state, isForeign: false }));
-  return withEra(before, { era: before?.era ?? 1, clusters });
+  const clusters = states.map((state, id) => ({ ...UNUSED, ...before?.clusters[id], id, state }));
+  return withEra(before, { era: before?.era ?? 1, ownerWeights: before?.ownerWeights ?? [], clusters });
+}
+
+function weighed(before: TextHolders, ...ownerWeights: readonly number[]): TextHolders {
+  return withEra(before, { ...before, ownerWeights });
 }
 
 function allSettled(list: TextHolders): TextHolders {
@@ -76,6 +81,40 @@ test('after many changes, a cluster is still asked about what it owned first', (
   list = changed(list, 'draining', 'active');
   expect(list.clusters[0]?.formerSets.length).toBeLessThan(9);
   expect(TEXTS.every((text) => formerOwnersOf(list, text).includes(0))).toBe(true);
+});
+
+const THREE = allSettled(changed(undefined, 'active', 'active', 'active'));
+const ownersIn = (list: TextHolders): readonly number[] => TEXTS.map((text) => ownerOf(list, text));
+
+test('weighted owners never change from build to build', () => {
+  expect(hashOf(ownersIn(weighed(THREE, 7, 1_000_000, 300_000)).join())).toMatchInlineSnapshot(`72695499`);
+});
+
+test('clusters share the texts by weight, and equal weights change nothing', () => {
+  const owners = ownersIn(weighed(THREE, 100, 200, 500));
+  for (const [id, count] of [500, 1_000, 2_500].entries())
+    expect(Math.abs(owners.filter((one) => one === id).length - count)).toBeLessThan(80);
+  for (const weight of [0, 1, 1_000_000]) expect(ownersIn(weighed(THREE, weight, weight, weight))).toEqual(ownersIn(THREE));
+});
+
+test('with the weight 0, a cluster owns only the texts that name it, until it is the last one', () => {
+  const list = weighed(THREE, 0, 1, 0);
+  expect([new Set(ownersIn(list)), ownerOf(list, '@2:x')]).toEqual([new Set([1]), 2]);
+  expect(ownersIn(changed(list, 'active', 'draining', 'active'))).toEqual(ownersIn(changed(THREE, 'active', 'draining', 'active')));
+});
+
+test('a higher weight only draws texts, and exactly their former owners are asked, over several changes', () => {
+  const lists = [THREE, weighed(THREE, 100, 300)];
+  const even = ownersIn(THREE);
+  expect(ownersIn(lists[1] as TextHolders).filter((id, index) => id !== 1 && id !== even[index])).toEqual([]);
+  lists.push(changed(lists[1], 'draining', 'active', 'active'));
+  lists.push(weighed(lists[2] as TextHolders, 5, 1));
+  const last = weighed(lists[3] as TextHolders);
+  expect(last.era).toBe(THREE.era + 4);
+  const formersOf = (text: string): readonly number[] =>
+    [0, 1, 2].filter((id) => id !== ownerOf(last, text) && lists.some((list) => ownerOf(list, text) === id));
+  expect(TEXTS.map((text) => formerOwnersOf(last, text))).toEqual(TEXTS.map(formersOf));
+  expect([claimedEra(last) === last.era, claimedEra(allSettled(last)) === last.era]).toEqual([false, true]);
 });
 
 test('a verdict that a refusal only quotes is none', () => {

@@ -3,6 +3,7 @@
  * one cluster holds a text. Only its owner begins to hold it, and only after all former owners have said that they do
  * not. The hash must never change, or clusters with different builds disagree.
  */
+import { areSameWeights, compareScores, type Weights, weightOf } from './weighted-scores.ts';
 
 /** What the owner of a text depends on, of a cluster in the list. */
 export interface TextHolder {
@@ -14,13 +15,16 @@ export interface TextHolder {
    * one of them. {@link BEFORE_THE_FLEET} stands for the time when it was alone.
    */
   readonly formerSets: readonly number[];
+  /** The weights that each of those sets had. The ones beyond its end were equal. */
+  readonly formerWeights: readonly Weights[];
   /** It may also hold the texts with these results of {@link hashOf}. They replace the former sets once it has looked at all its texts. */
   readonly heldHashes: readonly number[];
 }
 
-/** What the owner of a text depends on, of the list. The era rises with each change of the set of owners. */
+/** What the owner of a text depends on, of the list. The era rises with each change of the set of owners or of their weights. */
 export interface TextHolders {
   readonly era: number;
+  readonly ownerWeights: Weights;
   readonly clusters: readonly TextHolder[];
 }
 
@@ -29,11 +33,21 @@ const BEFORE_THE_FLEET = 0;
 const FORMER_SETS_MAX = 8;
 /** A cluster that holds more texts of others keeps its former sets, because each copy of the list carries the hashes. */
 export const HELD_HASHES_MAX = 2_000;
+/** Far above every era, and below the limit of the contract. */
+const WEIGHTED_ERAS = 2 ** 30;
 const NAMED_CLUSTER = /^@(\d|1[0-5]):/;
 
 /** The id of the cluster that owns a text; -1 if no cluster is active. A text such as `@3:a7f2` belongs to cluster 3 while that is active. */
 export function ownerOf(list: TextHolders, text: string): number {
-  return ownerIn(ownerSet(list), text);
+  return ownerIn(ownerSet(list), list.ownerWeights, text);
+}
+
+/**
+ * The era that a proxy names in a claim. One of an earlier release gets the list without its weights, and would ask the wrong
+ * clusters. It names the plain era, so they refuse it.
+ */
+export function claimedEra({ era, ownerWeights, clusters }: TextHolders): number {
+  return ownerWeights.length > 0 || clusters.some(({ formerWeights }) => formerWeights.length > 0) ? era + WEIGHTED_ERAS : era;
 }
 
 /** The ids of the other clusters that may hold a text, ascending. A lost cluster holds nothing. */
@@ -56,23 +70,35 @@ export function textOfMessage(message: {
 /** Returns the list `after` a change with its era and former sets. `before`: undefined when the fleet is founded. */
 export function withEra<L extends TextHolders>(before: TextHolders | undefined, after: L): L {
   const ownersBefore = before === undefined ? 0 : ownerSet(before);
-  const isNewEra = before !== undefined && ownersBefore !== ownerSet(after);
+  const isNewEra = before !== undefined && (ownersBefore !== ownerSet(after) || !areSameWeights(before.ownerWeights, after.ownerWeights));
   const clusters = after.clusters.map((cluster) => {
     const { id, state, isForeign } = cluster;
     const known = before?.clusters.find((one) => one.id === id);
-    if (isForeign || state === 'lost') return { ...cluster, formerSets: [], heldHashes: [] };
-    if (known === undefined || known.state === 'lost') return { ...cluster, formerSets: [BEFORE_THE_FLEET] };
-    if (!isNewEra || !has(ownersBefore, id)) return cluster;
-    const formerSets = [...new Set([...cluster.formerSets, ownersBefore])];
-    return { ...cluster, formerSets: formerSets.length > FORMER_SETS_MAX ? [1 << id] : formerSets };
+    if (isForeign || state === 'lost') return { ...cluster, formerSets: [], formerWeights: [], heldHashes: [] };
+    if (known === undefined || known.state === 'lost') return { ...cluster, formerSets: [BEFORE_THE_FLEET], formerWeights: [] };
+    return isNewEra && has(ownersBefore, id) ? { ...cluster, ...withFormerSet(cluster, ownersBefore, before.ownerWeights) } : cluster;
   });
   return { ...after, era: isNewEra ? Math.max(after.era, before.era + 1) : after.era, clusters };
+}
+
+type FormerSets = Pick<TextHolder, 'formerSets' | 'formerWeights'>;
+
+function withFormerSet({ id, formerSets, formerWeights }: TextHolder, set: number, weights: Weights): FormerSets {
+  const known = formerSets.map((_, index) => formerWeights[index] ?? []);
+  if (known.some((one, index) => formerSets[index] === set && areSameWeights(one, weights))) return { formerSets, formerWeights };
+  if (formerSets.length >= FORMER_SETS_MAX) return formerOwnerOfAll(id);
+  return { formerSets: [...formerSets, set], formerWeights: weights.length === 0 ? formerWeights : [...known, weights] };
+}
+
+/** For a cluster that is asked about every text. */
+export function formerOwnerOfAll(clusterId: number): FormerSets {
+  return { formerSets: [1 << clusterId], formerWeights: [] };
 }
 
 /** Returns the list after all partitions of a cluster have found that, in `era`, they hold no texts of others but those with these hashes. */
 export function settled<L extends TextHolders>(list: L, clusterId: number, era: number, heldHashes: readonly number[] = []): L {
   if (era !== list.era) return list;
-  const clusters = list.clusters.map((cluster) => (cluster.id === clusterId ? { ...cluster, formerSets: [], heldHashes } : cluster));
+  const clusters = list.clusters.map((one) => (one.id === clusterId ? { ...one, formerSets: [], formerWeights: [], heldHashes } : one));
   return { ...list, clusters };
 }
 
@@ -86,17 +112,23 @@ export function sharesTexts({ state, formerSets, heldHashes }: TextHolder): bool
 }
 
 function mayHold(cluster: TextHolder, text: string): boolean {
-  const { id, formerSets, heldHashes } = cluster;
+  const { id, formerSets, formerWeights, heldHashes } = cluster;
   if (!sharesTexts(cluster)) return false;
   if (heldHashes.length > 0 && heldHashes.includes(hashOf(text))) return true;
-  return formerSets.some((set) => (set === BEFORE_THE_FLEET ? !NAMED_CLUSTER.test(text) : ownerIn(set, text) === id));
+  return formerSets.some((set, index) =>
+    set === BEFORE_THE_FLEET ? !NAMED_CLUSTER.test(text) : ownerIn(set, formerWeights[index] ?? [], text) === id,
+  );
 }
 
 /** One bit for the id of each cluster that owns texts. */
 export function ownerSet({ clusters }: TextHolders): number {
   let set = 0;
-  for (const { id, state, isForeign } of clusters) if (state === 'active' && !isForeign) set |= 1 << id;
+  for (const cluster of clusters) if (isOwnerOfTexts(cluster)) set |= 1 << cluster.id;
   return set;
+}
+
+export function isOwnerOfTexts({ state, isForeign }: TextHolder): boolean {
+  return state === 'active' && !isForeign;
 }
 
 function has(set: number, clusterId: number): boolean {
@@ -104,21 +136,21 @@ function has(set: number, clusterId: number): boolean {
 }
 
 /** Rendezvous hashing (Thaler and Ravishankar, 1998): a change of the set moves only texts of the clusters that come or go. */
-function ownerIn(set: number, text: string): number {
-  const scoreOf = scoresOf(text);
-  let [owner, highest] = [-1, -1];
-  for (let id = 0; set >>> id > 0; id++) {
-    const score = has(set, id) ? scoreOf(id) : -1;
-    if (score > highest) [owner, highest] = [id, score];
-  }
+function ownerIn(set: number, weights: Weights, text: string): number {
+  const order = orderOf(text, weights);
+  let owner = -1;
+  for (let id = 0; set >>> id > 0; id++) if (has(set, id) && (owner < 0 || order(id, owner) < 0)) owner = id;
   return owner;
 }
 
-/** Returns the score of each cluster for a text. No two are equal, and the cluster that the text names has the highest. */
-export function scoresOf(text: string): (clusterId: number) => number {
+/** Returns a function that sorts cluster ids for a text, the owner first. No two are level, and the one that the text names leads. */
+export function orderOf(text: string, weights: Weights): (oneId: number, otherId: number) => number {
   const named = Number(NAMED_CLUSTER.exec(text)?.[1] ?? -1);
   const hash = hashOf(text);
-  return (id) => (id === named ? 2 ** 32 : mix(hash ^ mix(id + 1)));
+  const scoreOf = (id: number): number => mix(hash ^ mix(id + 1));
+  return (one, other) =>
+    Number(other === named) - Number(one === named) ||
+    compareScores(scoreOf(other), weightOf(weights, other), scoreOf(one), weightOf(weights, one));
 }
 
 /** FNV-1a over code points, as a signed 32-bit number. Half of a surrogate pair counts as what encoders put in its place. */

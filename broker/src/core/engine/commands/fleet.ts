@@ -1,14 +1,15 @@
 /** Processors of FLEET. All but DISTRIBUTE run on the deployment partition, and answer with the last FLEET CHANGED. */
 import { entryOf, type FleetEntry, type FleetList, isNewerList } from '../../protocol/fleet-list.ts';
-import { withPlaces } from '../../protocol/message-places.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import { settled, withEra } from '../../protocol/text-owner.ts';
+import { settled } from '../../protocol/text-owner.ts';
 import { fleet } from '../../protocol/values/fleet.ts';
+import { DEFAULT_WEIGHT } from '../../protocol/weighted-scores.ts';
 import { definitionsDigest } from '../deployment/stored-deployments.ts';
 import { changeFleet, storeFleet } from '../fleet/change.ts';
-import { activated, drained, type EntryChange, lost, promoted, refuseRemoval, relocated, updated, weighed } from '../fleet/list-changes.ts';
+import { activated, drained, type EntryChange, lost, promoted, refuseRemoval, relocated, updated } from '../fleet/list-changes.ts';
 import { clusterIdOf, FORCED_SKIP, isHome, partKeys, refuseDecision, timelineOf } from '../fleet/membership.ts';
+import { following, withNextWeights } from '../fleet/next-list.ts';
 import { furthestOf, keepSchedule, scheduleOf } from '../fleet/schedule-copy.ts';
 import { giveUpHome, takeHome } from '../fleet/succession.ts';
 import { acknowledge, answerWhenDistributed, isProcessedDistribution, releaseCallers } from '../lifecycle/distribution.ts';
@@ -29,7 +30,7 @@ export const fleetCommands: Processors<'FLEET'> = {
   SCHEDULE: asMember(schedule),
   KEEP_ZONE: asMember((p, known, { keptZone }) => void (keptZone === known.keptZone || changeFleet(p, { keptZone }))),
   ADD: asHome(add),
-  WEIGH: asHome(changing(weighed)),
+  WEIGH: asHome(weigh),
   DRAIN: asHome(changing(drained)),
   ACTIVATE: asHome(changing(activated)),
   LOSE: asHome(changing(lost)),
@@ -166,7 +167,7 @@ function force(p: Processing, known: Fleet, asked: Fleet): Rejection | undefined
     forcedBy: clusterId,
     homeId: clusterId,
   };
-  const next = { list: withPlaces(skipped, withEra(skipped, forced)), succession: { ...taken, firstKey } };
+  const next = { list: following(skipped, forced), succession: { ...taken, firstKey } };
   changeFleet(p, { ...next, ...endedPairings(p, known, next.list), revision: firstKey, knownRevision: firstKey, isBehind: false });
   return undefined;
 }
@@ -189,11 +190,9 @@ function add(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | un
   const entry = entryOf(list, id);
   if (entry === undefined) {
     const state = isForeign ? 'active' : 'joining';
-    return decide(
-      p,
-      list,
-      withEntry(list, { ...cluster, identity: '', state, joinedAt: list.version + 1, formerSets: [], heldHashes: [] }),
-    );
+    const added = withEntry(list, { ...cluster, identity: '', state, joinedAt: list.version + 1, formerSets: [], heldHashes: [] });
+    const isWeighted = list.nextWeights.length > 0 || cluster.weight !== DEFAULT_WEIGHT;
+    return decide(p, list, isWeighted && !isForeign ? withNextWeights(added) : added);
   }
   const isSame = entry.identity === '' ? entry.addresses.some((one) => addresses.includes(one)) : entry.identity === cluster.identity;
   if (isSame && entry.isForeign === isForeign) return decide(p, list, withEntry(list, { ...entry, addresses, site }));
@@ -201,6 +200,13 @@ function add(p: Processing, { list }: Fleet, { cluster }: Fleet): Rejection | un
     'ALREADY_EXISTS',
     `Expected a new cluster id, but the clusters at ${entry.addresses[0]} and ${addresses[0]} both have the id ${id}: start the new one with another --cluster-id and an empty data folder, or add it as a foreign cluster`,
   );
+}
+
+function weigh(p: Processing, { list }: Fleet, { cluster: { id, weight } }: Fleet): Rejection | undefined {
+  const entry = entryOf(list, id);
+  if (entry === undefined) return unknownCluster(id);
+  const weighed = withEntry(list, { ...entry, weight });
+  return decide(p, list, entry.isForeign ? weighed : withNextWeights(weighed));
 }
 
 function changing(change: EntryChange): MemberProcessor {
@@ -213,7 +219,8 @@ function changing(change: EntryChange): MemberProcessor {
 
 function place(p: Processing, { list }: Fleet, asked: Fleet): undefined {
   const clusters = list.clusters.map((entry) => entryOf(asked.list, entry.id) ?? entry);
-  return decide(p, list, { ...list, clusters, hasPlaces: asked.list.hasPlaces });
+  const { hasPlaces, ownerWeights } = asked.list;
+  return decide(p, list, { ...list, clusters, hasPlaces, ownerWeights });
 }
 
 function remove(p: Processing, { list }: Fleet, { cluster, releasedMoves }: Fleet): Rejection | undefined {
@@ -237,7 +244,7 @@ function handOver(p: Processing, { list, succession, revision }: Fleet, asked: F
 /** Makes a list the next version, unless it says the same as the present one. */
 function decide(p: Processing, before: FleetList, after: FleetList): undefined {
   if (JSON.stringify(after) !== JSON.stringify(before))
-    changeFleet(p, { list: withPlaces(before, withEra(before, { ...after, version: before.version + 1 })) });
+    changeFleet(p, { list: following(before, { ...after, version: before.version + 1 }) });
 }
 
 function withEntry(list: FleetList, entry: FleetEntry): FleetList {

@@ -6,6 +6,7 @@ import { ownerOf } from '../../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { shortenHold } from '../enqueue/held-ids.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
+import { startInCluster, takesStart } from '../lifecycle/event-starts.ts';
 import {
   dispatchMessage,
   endQuestion,
@@ -13,6 +14,7 @@ import {
   queueDelivery,
   repeatDelivery,
   sendNextDelivery,
+  stopAsking,
 } from '../lifecycle/fleet-deliveries.ts';
 import { continueWith } from '../lifecycle/linked-clusters.ts';
 import { handOverNext } from '../lifecycle/messages.ts';
@@ -36,9 +38,16 @@ export const linkedClusterCommands: Processors<'LINKED_CLUSTER'> = {
 export const fleetDeliveryCommands: Processors<'FLEET_DELIVERY'> = {
   RECEIVE: receive,
   MOVE_BUFFER: moveBuffer,
-  ASK(p, { value: { sourceKey, pairing } }) {
+  ASK(p, { value }) {
+    const { sourceKey, pairing, kind } = value;
+    const answer = kind !== 'START' || takesStart(p, value) ? 'INVITE' : 'DECLINE';
     if (isOfPairing(p, sourceKey, pairing))
-      p.send(partitionIdOf(p.config, sourceKey), 'FLEET_DELIVERY', 'INVITE', counterOfKey(sourceKey), {});
+      p.send(partitionIdOf(p.config, sourceKey), 'FLEET_DELIVERY', answer, counterOfKey(sourceKey), {});
+    return undefined;
+  },
+  DECLINE(p, { key }) {
+    const delivery = p.state.fleetDeliveries.table.get(key)?.value;
+    if (delivery?.isAsking === true) stopAsking(p, key, delivery);
     return undefined;
   },
   INVITE(p, { key }) {
@@ -81,6 +90,7 @@ function receive(p: Processing, { value }: RecordOf<'FLEET_DELIVERY'>): Rejectio
   p.emit('FLEET_DELIVERY', 'RECEIVED', -1, { sourceKey, firstUnacknowledged });
   if (value.kind === 'SIGNAL')
     p.follow('SIGNAL', 'BROADCAST', -1, { signalName: name, variables, tenantId, isRelayed: true, startsNothing });
+  else if (value.kind === 'START') startInCluster(p, value);
   else if (decides(p, value.correlationKey)) arrive(p, value);
   else queueDelivery(p, partitionOf(p, value.correlationKey), { ...value, routedCount: p.routing.partitionCount });
   return undefined;
@@ -90,7 +100,7 @@ function receive(p: Processing, { value }: RecordOf<'FLEET_DELIVERY'>): Rejectio
 function isEarly(p: Processing, { kind, era, routedCount, revision, correlationKey }: Delivery): boolean {
   const fleet = p.state.fleet.value;
   if (era > (fleet?.list.era ?? 0) || revision > (fleet?.revision ?? 0) || routedCount > p.routing.partitionCount) return true;
-  if (kind === 'SIGNAL') return false;
+  if (kind !== 'MESSAGE') return false;
   // A new owner gets the subscriptions first.
   if (fleet !== undefined && !takesHere(p, correlationKey) && ownerOf(fleet.list, correlationKey) === clusterIdOf(p.config)) return true;
   return partitionOf(p, correlationKey) === p.config.partitionId && !decides(p, correlationKey);

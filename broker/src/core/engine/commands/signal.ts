@@ -7,9 +7,9 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
+import { spreadStart } from '../lifecycle/event-starts.ts';
 import { relaySignal } from '../lifecycle/fleet-deliveries.ts';
 import { redirectNewWork } from '../lifecycle/routing.ts';
-import { startByEvent } from '../lifecycle/start.ts';
 import { canTrigger } from '../lifecycle/trigger.ts';
 import { type Processing, type Processors, partitionIdOf } from '../processing.ts';
 import { refuseForFullQueue, reportFullQueue } from '../suspension/full-queues.ts';
@@ -100,7 +100,7 @@ function triggerCatch(p: Processing, subscriptionKey: number, { variables, start
   if (value === undefined) return;
   if (value.catchEventInstanceKey < 0) {
     const definition = p.state.definitions.get(value.processDefinitionKey);
-    if (definition !== undefined && !startsNothing) startByEvent(p, definition, value.catchEventId, variables);
+    if (definition !== undefined && !startsNothing) spreadStart(p, definition, value.catchEventId, variables);
     return;
   }
   const context = contextOf(p, value.catchEventInstanceKey);

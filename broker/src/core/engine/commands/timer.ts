@@ -3,8 +3,8 @@ import { nextDueMs } from '../../model/time/timer-value.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
+import { spreadStart } from '../lifecycle/event-starts.ts';
 import { settleByTimer } from '../lifecycle/journal.ts';
-import { startByEvent } from '../lifecycle/start.ts';
 import { timerOf } from '../lifecycle/subscription-kinds.ts';
 import { canTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -36,7 +36,7 @@ function startByTimer(p: Processing, command: RecordOf<'TIMER'>, timer: RecordOf
   const definition = p.state.definitions.get(timer.processDefinitionKey);
   if (definition === undefined) return cancelTimer(p, command);
   p.emit('TIMER', 'TRIGGERED', command.key, timer);
-  startByEvent(p, definition, timer.targetElementId, '{}');
+  spreadStart(p, definition, timer.targetElementId, '{}');
   repeatTimer(p, timer, -1);
   // The other clusters get the next due date at once.
   if (p.state.fleet.list !== undefined) p.effects.push({ kind: 'fleetChanged', isAwaited: false });

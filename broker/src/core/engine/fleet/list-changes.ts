@@ -1,11 +1,10 @@
 /** The rules by which the home changes one cluster of the list. Each returns the entry afterwards, or why it cannot. */
 import { type FleetEntry, type FleetList, ownersOf } from '../../protocol/fleet-list.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
+import { formerOwnerOfAll } from '../../protocol/text-owner.ts';
 
 /** `asked` is the entry of the command, with the members that its intent needs. */
 export type EntryChange = (entry: FleetEntry, asked: FleetEntry, list: FleetList) => FleetEntry | Rejection;
-
-export const weighed: EntryChange = (entry, { weight }) => ({ ...entry, weight });
 
 export const drained: EntryChange = (entry, _asked, list) => {
   if (entry.state === 'lost')
@@ -21,8 +20,7 @@ export const activated: EntryChange = (entry, { timeline }, list) => {
   // Somebody must own the ids.
   const state = isLastOwner(entry, list) ? 'active' : 'joining';
   // A backup may be older than any change of the owners, so the cluster is asked about all ids until it has looked at its own.
-  const formerSets = timeline === entry.timeline ? entry.formerSets : [1 << entry.id];
-  return { ...entry, state, timeline, formerSets, joinedAt: list.version + 1 };
+  return { ...entry, ...(timeline !== entry.timeline && formerOwnerOfAll(entry.id)), state, timeline, joinedAt: list.version + 1 };
 };
 
 /**
@@ -34,7 +32,8 @@ export function relocated(entry: FleetEntry, asked: FleetEntry, list: FleetList,
   if (identity !== entry.identity || timeline < entry.timeline) return refused(entry, 'relocate', 'another copy of it has taken its place');
   if (timeline === entry.timeline) return entry;
   if (entry.state !== 'lost' && completeSince <= entry.timeline) return { ...entry, timeline, addresses };
-  const rejoined = { ...(activated(entry, asked, list) as FleetEntry), addresses, formerSets: entry.formerSets };
+  const { formerSets, formerWeights } = entry;
+  const rejoined = { ...(activated(entry, asked, list) as FleetEntry), addresses, formerSets, formerWeights };
   return entry.state === 'draining' ? { ...rejoined, state: 'draining' } : rejoined;
 }
 

@@ -7,7 +7,7 @@ import { type Claim, verdict } from '../../protocol/claim.ts';
 import { entryOf, type FleetEntry, type FleetList } from '../../protocol/fleet-list.ts';
 import { noCreates } from '../../protocol/fleet-refusals.ts';
 import type { Rejection } from '../../protocol/record.ts';
-import { formerOwnersOf, ownerOf, sharesTexts } from '../../protocol/text-owner.ts';
+import { claimedEra, formerOwnersOf, ownerOf, sharesTexts } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
@@ -39,7 +39,8 @@ export function sharedList(p: Processing): FleetList | undefined {
 /** Refuses a claim of another era. */
 export function refuseEra(p: Processing, { era, claim }: Claim): Rejection | undefined {
   if (claim === 'NONE' || claim === 'IF_FREE' || claim === 'THROWN') return undefined;
-  const ownEra = p.state.fleet.list?.era ?? 0;
+  const { list } = p.state.fleet;
+  const ownEra = list === undefined ? 0 : claimedEra(list);
   return era === ownEra ? undefined : verdict(era < ownEra ? 'oldEra' : 'newEra', ownEra);
 }
 

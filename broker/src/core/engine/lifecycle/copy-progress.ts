@@ -1,6 +1,6 @@
 /** How far another cluster has the subscriptions of this partition. It only reads the state. */
 import { entryOf } from '../../protocol/fleet-list.ts';
-import { getsSubscriptions, takingRivals } from '../../protocol/message-places.ts';
+import { getsSubscriptions, isReweighing, PRESENT_WEIGHTS, takingRivals } from '../../protocol/message-places.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { State } from '../state/state.ts';
 
@@ -35,7 +35,8 @@ export function lacksSubscriptions(state: State, cluster: LinkedCluster, nowMs: 
   const { list } = state.fleet;
   const entry = list && entryOf(list, cluster.clusterId);
   // The home does not wait for a cluster that is silent.
-  if (list !== undefined && entry !== undefined && (uncopiedRivals(state, cluster) & ~takingRivals(list, entry)) !== 0) return true;
+  const standing = list && entry && takingRivals(list, entry) | (isReweighing(list) ? PRESENT_WEIGHTS : 0);
+  if (standing !== undefined && (uncopiedRivals(state, cluster) & ~standing) !== 0) return true;
   const oldest = state.processMessageSubscriptions.oldestUnopened(cluster.clusterId);
   return oldest !== undefined && (oldest.value.subscriptionKey <= cluster.lateKey || (oldest.request?.retries ?? 0) > 0);
 }

@@ -1,4 +1,4 @@
-/** Sends signals and messages to other clusters. Each is kept until a partition there has it, however long that takes. */
+/** Sends signals, messages and starts to other clusters. Each is kept until a partition there has it, however long that takes. */
 import { entryOf, type FleetEntry } from '../../protocol/fleet-list.ts';
 import { clustersAway, wireKey } from '../../protocol/key.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
@@ -9,6 +9,7 @@ import type { Processing } from '../processing.ts';
 import { isKept } from '../state/linked-clusters.ts';
 import { LINK_BACKOFF, type SendAttempts } from '../state/resending.ts';
 import { isDraining, sharedList } from './claims.ts';
+import { startHere, startInFleet } from './event-starts.ts';
 import { KEEPING_LEVEL, mayPairAgain, pairingWith, partitionIn } from './pairing.ts';
 import { hasPlaces, nextPlaceOf } from './places.ts';
 
@@ -28,7 +29,8 @@ export function relaySignal(p: Processing, { signalName: name, variables, tenant
   const { list } = p.state.fleet;
   if (list === undefined) return true;
   const ownId = clusterIdOf(p.config);
-  const starterId = isDraining(p) ? ownerOf(list, name) : ownId;
+  // With places, each start finds an active cluster by itself.
+  const starterId = isDraining(p) && !hasPlaces(p) ? ownerOf(list, name) : ownId;
   for (const { id } of list.clusters) {
     if (pairingWith(p, id) === 0 && !mayPairAgain(p, id)) continue;
     const start = id === starterId ? { revision: p.state.fleet.value?.revision ?? 0 } : { startsNothing: true };
@@ -37,7 +39,7 @@ export function relaySignal(p: Processing, { signalName: name, variables, tenant
   return starterId === ownId;
 }
 
-function signalPartitionOf(p: Processing, clusterId: number): number {
+export function signalPartitionOf(p: Processing, clusterId: number): number {
   return partitionIn(clusterId - clusterIdOf(p.config), SIGNAL_PARTITION_ID);
 }
 
@@ -90,8 +92,8 @@ export function queueDelivery(p: Processing, partitionId: number, delivery: Part
   const { fleetDeliveries } = p.state;
   const pairing = pairingWith(p, receiverOf(p, { partitionId }));
   p.emit('FLEET_DELIVERY', 'QUEUED', key, { ...delivery, partitionId, pairing, sourceKey: -1n, firstUnacknowledged: 0 });
-  if (fleetDeliveries.keptFor(partitionId) > KEPT_SIGNALS_MAX)
-    p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', fleetDeliveries.firstKept(partitionId) ?? key, { partitionId });
+  const dropped = fleetDeliveries.keptFor(partitionId) > KEPT_SIGNALS_MAX ? fleetDeliveries.firstKeptSignal(partitionId) : undefined;
+  if (dropped !== undefined) p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', dropped, { partitionId });
   // A question needs no room, because what fills it may wait for a cluster that is down.
   if (delivery.isAsking === true) sendDelivery(p, key);
   else sendNextDelivery(p, partitionId);
@@ -121,22 +123,25 @@ export function keepsDeliveries(p: Processing, clusterId: number): boolean {
 
 /** Repeats a delivery. A restored cluster may have fewer partitions than it had. */
 export function repeatDelivery(p: Processing, key: number, delivery: Delivery, { sentAtMs }: SendAttempts): void {
-  if (delivery.isAsking && p.nowMs - sentAtMs >= LINK_BACKOFF.firstMs) return stopAsking(p, key, delivery);
+  // A start is as good elsewhere, so its question is not repeated.
+  if (delivery.isAsking && (delivery.kind === 'START' || p.nowMs - sentAtMs >= LINK_BACKOFF.firstMs)) return stopAsking(p, key, delivery);
   const routedCount = delivery.pairing > 0 ? receiverEntry(p, delivery)?.routedCount : undefined;
   if (routedCount && routedCount < delivery.routedCount) abandonDelivery(p, key, delivery);
   else sendDelivery(p, key);
 }
 
-/** The receiver is silent, and certainly does not have the message. */
-function stopAsking(p: Processing, key: number, delivery: Delivery): void {
-  if (delivery.isFree) abandonDelivery(p, key, { ...delivery, asked: [...delivery.asked, receiverOf(p, delivery)] });
+/** The receiver is silent or has declined, and certainly does not have the delivery. */
+export function stopAsking(p: Processing, key: number, delivery: Delivery): void {
+  if (delivery.isFree || delivery.kind === 'START')
+    abandonDelivery(p, key, { ...delivery, asked: [...delivery.asked, receiverOf(p, delivery)] });
   else endQuestion(p, key, delivery);
 }
 
-/** Lets a message take its turn among the deliveries for its partition. */
+/** Lets a message take its turn among the deliveries for its partition. A start needs no turn, because its receiver has just answered. */
 export function endQuestion(p: Processing, key: number, delivery: Delivery): void {
   p.emit('FLEET_DELIVERY', 'QUEUED', key, { ...delivery, isAsking: false });
-  sendNextDelivery(p, delivery.partitionId);
+  if (delivery.kind === 'START') sendDelivery(p, key);
+  else sendNextDelivery(p, delivery.partitionId);
 }
 
 function sendDelivery(p: Processing, key: number): void {
@@ -153,26 +158,32 @@ function sendDelivery(p: Processing, key: number): void {
   const sourceKey = wireKey(p.config.partition, key);
   // Without places, the receiver may have a lower feature level.
   const isFree = value.isFree && hasPlaces(p);
+  const { kind, pairing, processDefinitionKey } = value;
+  // A forced home counts revisions anew, so a start names the present one.
+  const revision = kind === 'START' && pairing > 0 ? (p.state.fleet.value?.revision ?? 0) : value.revision;
   if (!value.isAsking)
-    p.send(partitionId, 'FLEET_DELIVERY', 'RECEIVE', -1, { ...value, isFree, messageKey: -1, sourceKey, firstUnacknowledged });
-  else if (hasPlaces(p)) p.send(partitionId, 'FLEET_DELIVERY', 'ASK', -1, { sourceKey, pairing: value.pairing });
+    p.send(partitionId, 'FLEET_DELIVERY', 'RECEIVE', -1, { ...value, isFree, revision, messageKey: -1, sourceKey, firstUnacknowledged });
+  else if (hasPlaces(p) || kind === 'START')
+    p.send(partitionId, 'FLEET_DELIVERY', 'ASK', -1, { sourceKey, pairing, kind, processDefinitionKey, revision });
 }
 
 /**
- * Handles a delivery whose pairing is over. A signal waits for the next one. So does a message, if its cluster has only been
- * restored or promoted.
+ * Handles a delivery whose pairing is over. A signal waits for the next one, and a start that its receiver may have. So does a
+ * message, if its cluster has only been restored or promoted.
  */
 export function unpairDelivery(p: Processing, key: number, delivery: Delivery): void {
+  if (delivery.kind === 'START' && delivery.isAsking) return stopAsking(p, key, delivery);
   const entry = receiverEntry(p, delivery);
-  const waits = delivery.kind === 'SIGNAL' || (entry !== undefined && sharesTexts(entry) && pairingWith(p, entry.id) > 0);
+  const waits = delivery.kind !== 'MESSAGE' || (entry !== undefined && sharesTexts(entry) && pairingWith(p, entry.id) > 0);
   if (waits && mayPairAgain(p, receiverOf(p, delivery))) queueDelivery(p, delivery.partitionId, delivery, key);
   else abandonDelivery(p, key, delivery);
 }
 
-/** Ends a delivery. A message goes to the clusters that are left. */
+/** Ends a delivery. A message or a start goes to the clusters that are left. */
 function abandonDelivery(p: Processing, key: number, delivery: Delivery): void {
   p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', key, { partitionId: delivery.partitionId });
   if (delivery.kind === 'MESSAGE') dispatchMessage(p, delivery);
+  if (delivery.kind === 'START') (clustersAway(delivery.partitionId) === 0 ? startHere : startInFleet)(p, delivery);
   // The cluster may have joined again, and newer deliveries may wait behind this one.
   const next = p.state.fleetDeliveries.firstUnsent(delivery.partitionId);
   if (next !== undefined && p.state.fleetDeliveries.table.get(next)?.value.pairing !== delivery.pairing)

@@ -2,6 +2,7 @@
 
 import { CLUSTERS_MAX, entryOf } from '../../protocol/fleet-list.ts';
 import { clusterOfKey } from '../../protocol/key.ts';
+import { PRESENT_WEIGHTS } from '../../protocol/message-places.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { repeatReturns } from '../move/returned-jobs.ts';
@@ -47,19 +48,22 @@ export function followFleet(p: Processing, left?: LinkedCluster): void {
 /** Returns what changes when a cluster gets other keys. Copies that it needs no more end with their waits. */
 function followKeys(p: Processing, known: LinkedCluster): Partial<LinkedCluster> | undefined {
   const next = placingOf(p, known.clusterId);
-  if (next.rivals === known.rivals && next.placing === known.placing) return undefined;
-  if (known.rivals === 0 || next.placing === known.placing) return next;
-  const formerRivals = uncopiedRivals(p.state, known) | (known.rivals & ~next.rivals);
+  const isReweighed = next.weighing !== known.weighing;
+  const hasFurtherKeys = isReweighed || next.placing !== known.placing;
+  if (next.rivals === known.rivals && !hasFurtherKeys) return undefined;
+  if (known.rivals === 0 || !hasFurtherKeys) return next;
+  const formerRivals = uncopiedRivals(p.state, known) | (known.rivals & ~next.rivals) | (isReweighed ? PRESENT_WEIGHTS : 0);
   const isWidening = known.phase === 'LINKED' || known.isWidening;
   return { ...next, ...BEGINNING, phase: 'COPYING', fromKey: -1, skippedKey: -1, formerRivals, isWidening };
 }
 
 /** Lists of different epochs can have the same version. */
-function placingOf(p: Processing, clusterId: number): Pick<LinkedCluster, 'rivals' | 'placing'> {
+function placingOf(p: Processing, clusterId: number): Pick<LinkedCluster, 'rivals' | 'placing' | 'weighing'> {
   const { list } = p.state.fleet;
   const entry = list?.hasPlaces === true ? entryOf(list, clusterId) : undefined;
-  if (list === undefined || entry === undefined || entry.rivals === 0) return { rivals: 0, placing: '' };
-  return { rivals: entry.rivals, placing: `${list.epoch} ${list.forcedBy} ${entry.placedAt}` };
+  const weighing = list?.nextWeights.join() ?? '';
+  if (list === undefined || entry === undefined || entry.rivals === 0) return { rivals: 0, placing: '', weighing };
+  return { rivals: entry.rivals, placing: `${list.epoch} ${list.forcedBy} ${entry.placedAt}`, weighing };
 }
 
 function pair(p: Processing, cluster: Pick<LinkedCluster, 'clusterId' | 'pairing' | 'timelines'>, isRolledBack: boolean): void {

@@ -1,7 +1,7 @@
 /** The places of a correlation key, as processors ask for them. See `protocol/message-places.ts`. */
 import { entryOf } from '../../protocol/fleet-list.ts';
 import { takesMessages } from '../../protocol/message-places.ts';
-import { scoresOf } from '../../protocol/text-owner.ts';
+import { orderOf } from '../../protocol/text-owner.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import type { Processing } from '../processing.ts';
 import { lacksSubscriptions } from './copy-progress.ts';
@@ -29,10 +29,10 @@ export function nextPlaceOf(p: Processing, correlationKey: string, asked: readon
     const cluster = p.state.linkedClusters.get(id);
     return cluster !== undefined && pairingWith(p, id) > 0 && !lacksSubscriptions(p.state, cluster, p.nowMs);
   };
-  const scoreOf = scoresOf(correlationKey);
+  const order = orderOf(correlationKey, list?.ownerWeights ?? []);
   const [first] = (list?.clusters ?? [])
     .filter(({ id, state }) => state === 'active' && !asked.includes(id) && (id === ownId || isInformed(id)))
     .filter((entry) => list !== undefined && takesMessages(list, entry, correlationKey))
-    .sort((one, other) => scoreOf(other.id) - scoreOf(one.id));
+    .sort((one, other) => order(one.id, other.id));
   return first?.id ?? (!asked.includes(ownId) && takesHere(p, correlationKey) ? ownId : undefined);
 }

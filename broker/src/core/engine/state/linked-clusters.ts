@@ -71,8 +71,12 @@ export interface FleetDeliveryRow {
 }
 
 /** Whether a delivery waits for a lost cluster, or for the return of the own one. No signal goes to the own cluster. */
-export function isKept({ kind, pairing }: Value<'FLEET_DELIVERY'>): boolean {
-  return kind === 'SIGNAL' && pairing === 0;
+export function isKept({ kind, pairing, partitionId }: Value<'FLEET_DELIVERY'>): boolean {
+  return pairing === 0 && (kind === 'SIGNAL' || (kind === 'START' && clustersAway(partitionId) !== 0));
+}
+
+function isKeptSignal(value: Value<'FLEET_DELIVERY'>): boolean {
+  return value.kind === 'SIGNAL' && isKept(value);
 }
 
 /** See the value type FLEET_DELIVERY. */
@@ -85,6 +89,7 @@ export class FleetDeliveries {
   readonly #underWay;
   readonly #owedByCluster;
   readonly #kept;
+  readonly #keptSignals;
   #keptCount = 0;
 
   constructor(undoLog: UndoLog) {
@@ -100,12 +105,14 @@ export class FleetDeliveries {
     this.#underWay = indexBy(this.table, ({ value, sent }) => (sent === undefined || value.isAsking ? undefined : value.partitionId));
     this.#owedByCluster = indexBy(this.table, ({ value }) => (value.startsNothing ? undefined : clustersAway(value.partitionId)));
     this.#kept = indexBy(this.table, ({ value }) => (isKept(value) ? value.partitionId : undefined));
+    this.#keptSignals = indexBy(this.table, ({ value }) => (isKeptSignal(value) ? value.partitionId : undefined));
     this.table.watch((_key, before, after) => {
-      this.#keptCount += Number(after !== undefined && isKept(after.value)) - Number(before !== undefined && isKept(before.value));
+      this.#keptCount +=
+        Number(after !== undefined && isKeptSignal(after.value)) - Number(before !== undefined && isKeptSignal(before.value));
     });
   }
 
-  /** The number of deliveries without those that are kept, which must delay nothing. */
+  /** The number of deliveries without the signals that are kept, which must delay nothing. A kept start must not leave with its cluster. */
   get pendingCount(): number {
     return this.table.size - this.#keptCount;
   }
@@ -114,8 +121,8 @@ export class FleetDeliveries {
     return this.#kept.count(partitionId);
   }
 
-  firstKept(partitionId: number): number | undefined {
-    return this.#kept.first(partitionId);
+  firstKeptSignal(partitionId: number): number | undefined {
+    return this.#keptSignals.first(partitionId);
   }
 
   /** The lowest key that a partition has not acknowledged. */
@@ -131,7 +138,7 @@ export class FleetDeliveries {
     return this.#underWay.count(partitionId);
   }
 
-  /** Whether a message, or a signal that starts instances, is on its way to a cluster. `distance`: the id of the other cluster minus that of this one. */
+  /** Whether a message, a start, or a signal that starts instances, is on its way to a cluster. `distance`: the id of the other cluster minus that of this one. */
   owes(distance: number): boolean {
     return this.#owedByCluster.has(distance);
   }

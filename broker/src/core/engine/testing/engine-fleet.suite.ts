@@ -4,14 +4,13 @@ import { readFileSync } from 'node:fs';
 import type { CommandIntent } from '../../protocol/command-intents.ts';
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
 import { clustersAway, partitionNumber } from '../../protocol/key.ts';
-import { withPlaces } from '../../protocol/message-places.ts';
 import type { AnyCommand, AnyRecord } from '../../protocol/record.ts';
 import { redirectedTo } from '../../protocol/redirection.ts';
-import { withEra } from '../../protocol/text-owner.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import { clusterEntry, clusterList, FLEET_LEVEL } from '../../protocol/values/fleet.ts';
 import { definitionsDigest } from '../deployment/stored-deployments.ts';
 import { Engine } from '../engine.ts';
+import { following } from '../fleet/next-list.ts';
 
 /** After how many seconds each copy of a command arrives; 0 for the next {@link EngineFleet.deliver}. Empty: it is lost. */
 export type Network = (command: AnyCommand, from: number, to: number) => readonly number[];
@@ -91,7 +90,7 @@ export class EngineFleet {
 
   /** Makes the next list, and tells all clusters but those in `untold`. */
   decide(changes: Partial<FleetList>, untold: readonly number[] = []): void {
-    this.list = withPlaces(this.list, withEra(this.list, { ...this.list, ...changes, version: this.list.version + 1 }));
+    this.list = following(this.list, { ...this.list, ...changes, version: this.list.version + 1 });
     for (const clusterId of this.#firstCounts.keys()) if (!untold.includes(clusterId)) this.tell(clusterId);
   }
 

@@ -35,6 +35,10 @@ export const clusterEntry = shape({
   isUnsearched: since(3, flag()),
   /** The version of the list in which it has last got further keys. */
   placedAt: since(3, int()),
+  /** The weights that each of the `formerSets` had. Those beyond its end were equal. */
+  formerWeights: since(3, list(list(int()))),
+  /** Elements also subscribe for the keys of which it is a place by these, until it has looked for its strays. */
+  strayWeights: since(3, list(list(int()))),
 });
 
 /** See `ClusterList` in `fleet.proto`. */
@@ -49,6 +53,10 @@ export const clusterList = shape({
   clusters: list(clusterEntry),
   /** All clusters have the feature level for `message-places.ts`. */
   hasPlaces: since(3, flag()),
+  /** The weights by which clusters own texts and are places. See `weighted-scores.ts`. Empty without places. */
+  ownerWeights: since(3, list(int())),
+  /** They become the `ownerWeights` when elements have subscribed by them, too. */
+  nextWeights: since(3, list(int())),
 });
 
 /**
@@ -79,7 +87,8 @@ const scheduledProcess = shape({
  * - ADD, WEIGH, DRAIN, ACTIVATE, LOSE and REMOVE are what operators ask the home about `cluster`. FORCE goes to the new home.
  * - RELOCATE tells the home of the promoted standby of `cluster`, which has lost nothing since the `timeline`.
  * - UPDATE, PROMOTE, SETTLE, PLACE and HAND_OVER are what the home does by itself when the other clusters are ready for it.
- *   These and REMOVE name the `listVersion` for which that was seen. The `list` of PLACE has `hasPlaces` and the entries that change.
+ *   These and REMOVE name the `listVersion` for which that was seen. The `list` of PLACE has `hasPlaces`, the `ownerWeights`
+ *   and the entries that change.
  * - RELEASE answers the deployments up to `revision`. DISTRIBUTE brings a change to the other partitions.
  * - SCHEDULE brings another cluster the `schedule` of the home. FORCE has the furthest one that the caller has found.
  * - MOVES_RELEASED names the `releasedMoves` of a partition by their wire keys. REMOVE hands those of its cluster to the home.

@@ -1,5 +1,5 @@
 /** Records of what a partition exchanges with the other clusters of its fleet: subscriptions, signals and messages. */
-import { documentText, flag, int, key, list, remoteKey, since, text, word } from '../field.ts';
+import { definitionKey, documentText, flag, int, key, list, remoteKey, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /**
@@ -42,13 +42,15 @@ export const linkedCluster = valueType({
     widenedKey: since(3, key()),
     /** Of COPYING: it lacks only the subscriptions for its new keys. */
     isWidening: since(3, flag()),
+    /** The `nextWeights` of the list, as a text. */
+    weighing: since(3, text()),
   },
 });
 
 /**
- * FLEET_DELIVERY: a signal or a message on its way to `partitionId`, which is counted from the sender's cluster. The sender
+ * FLEET_DELIVERY: a signal, a message or a start on its way to `partitionId`, which is counted from the sender's cluster. The sender
  * keeps it until the receiver has it, and the receiver may send it on. `sourceKey` and `firstUnacknowledged`: see SIGNAL.
- * From level 3, a signal with the `pairing` 0 is kept for the time when both clusters are members again.
+ * From level 3, a signal or a start with the `pairing` 0 is kept for the time when both clusters are members again.
  *
  * A message goes to the former owners of its text, and then to the owner. `asked`: the clusters that did not hold the text in
  * `era`. `onlyProcessId`: a cluster has the message already, but may not start this process (HAND_OVER, HANDED_OVER).
@@ -56,6 +58,9 @@ export const linkedCluster = valueType({
  *
  * A message that `isFree` may stay in any place of its key, and `asked` has those that were silent. While one `isAsking`, its sender
  * only ASKs whether the receiver is there, and sends it after the INVITE. Until then it can go elsewhere, and cannot count twice.
+ *
+ * A START is one instance of `processDefinitionKey`, a version of `onlyProcessId`, at the start event `name`. It asks in the same way,
+ * and the receiver may DECLINE. See `lifecycle/event-starts.ts`.
  *
  * MOVE_BUFFER: a draining cluster sends some of its buffered messages away. Each of them `isMoved`, and `processIds` have had it.
  * The first sender keeps its row `messageKey` until the acknowledgement.
@@ -77,14 +82,15 @@ export const fleetDelivery = valueType({
     BUFFER_MOVING: 10,
     ASK: 11,
     INVITE: 12,
+    DECLINE: 13,
   },
-  intentLevels: { ASK: 3, INVITE: 3 },
+  intentLevels: { ASK: 3, INVITE: 3, DECLINE: 3 },
   fields: {
     partitionId: int(),
     pairing: int(),
     sourceKey: remoteKey(),
     firstUnacknowledged: int(),
-    kind: word(['MESSAGE', 'SIGNAL'], 'MESSAGE'),
+    kind: word(['MESSAGE', 'SIGNAL', 'START'], 'MESSAGE', { START: 3 }),
     name: text(),
     variables: documentText(),
     tenantId: text('<default>'),
@@ -102,5 +108,6 @@ export const fleetDelivery = valueType({
     messageKey: key(),
     isFree: since(3, flag()),
     isAsking: since(3, flag()),
+    processDefinitionKey: since(3, definitionKey()),
   },
 });

@@ -11,8 +11,12 @@ const STATES = {
 } as const;
 
 /** The contract leaves out how far the places of messages are settled: only the clusters act on that. */
-export function listMessage({ clusters, hasPlaces: _, ...numbers }: FleetList): ClusterList {
-  return { ...numbers, clusters: clusters.map(entryMessage) };
+export function listMessage({ clusters, hasPlaces: _, nextWeights: __, ownerWeights, ...numbers }: FleetList): ClusterList {
+  return {
+    ...numbers,
+    ...(ownerWeights.length > 0 && { ownerWeights: { weights: [...ownerWeights] } }),
+    clusters: clusters.map(entryMessage),
+  };
 }
 
 function entryMessage({ id, identity, site, weight, partitionCount, joinedAt, ...entry }: FleetEntry): ClusterEntry {
@@ -21,6 +25,7 @@ function entryMessage({ id, identity, site, weight, partitionCount, joinedAt, ..
     timeline: BigInt(entry.timeline),
     addresses: [...entry.addresses],
     formerSets: [...entry.formerSets],
+    ...(entry.formerWeights.length > 0 && { formerWeights: { eras: entry.formerWeights.map((weights) => ({ weights: [...weights] })) } }),
     heldHashes: [...entry.heldHashes],
     state: STATES[entry.state],
     foreign: entry.isForeign,
@@ -29,11 +34,13 @@ function entryMessage({ id, identity, site, weight, partitionCount, joinedAt, ..
 }
 
 export function listOfMessage({ clusters, ...rest }: ClusterList): FleetList {
-  return { ...rest, clusters: clusters.map(entryOfMessage), hasPlaces: false };
+  const ownerWeights = rest.ownerWeights?.weights ?? [];
+  return { ...rest, clusters: clusters.map(entryOfMessage), hasPlaces: false, ownerWeights, nextWeights: ownerWeights };
 }
 
 function entryOfMessage({ timeline, state, foreign, routedPartitionCount, ...rest }: ClusterEntry): FleetEntry {
   // A state of a later release gets no new work.
   const name = (Object.keys(STATES) as FleetEntry['state'][]).find((known) => STATES[known] === state) ?? 'draining';
-  return { ...rest, ...PLACE_OF_ALL, timeline: Number(timeline), state: name, isForeign: foreign, routedCount: routedPartitionCount };
+  const converted = { timeline: Number(timeline), formerWeights: rest.formerWeights?.eras.map(({ weights }) => weights) ?? [] };
+  return { ...rest, ...PLACE_OF_ALL, ...converted, state: name, isForeign: foreign, routedCount: routedPartitionCount };
 }

@@ -1,6 +1,6 @@
 /** The conditions of a removal and of a forced home that no single log can see. */
 import type { ClusterRemainder } from '@millrace/proto/v1/fleet';
-import { entryOf, type FleetEntry } from '../../../core/protocol/fleet-list.ts';
+import { entryOf, type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Inspection } from '../service/cluster-link.ts';
@@ -43,11 +43,23 @@ export function refuseRemoval(survey: Survey, entry: FleetEntry, isConfirmedEmpt
   if (listVersion !== list.version) return refuse(status.ABORTED, `${nameOf(entry)} does not have the newest list yet: try again`);
   const sender = survey.members().find((other) => other.seen.owedClusters.includes(id));
   if (sender !== undefined) return refuse(status.ABORTED, `${nameOf(sender.entry)} still has messages for cluster ${id}: try again`);
+  const silent = list.hasPlaces ? list.clusters.find((other) => isLinked(other) && !reportsStarts(survey, other)) : undefined;
+  if (silent !== undefined)
+    return refuse(
+      status.UNAVAILABLE,
+      `${nameOf(silent)} does not say whether it has starts under way to cluster ${id}: bring it back, or give it up with 'millrace clusters lost ${silent.id}'`,
+    );
   if (id !== list.homeId) return undefined;
   return refuse(
     status.ABORTED,
     `${nameOf(entry)} is the home, and hands over when an active cluster answers and has all deployments: try again then`,
   );
+}
+
+/** A start without an acknowledgement would begin again elsewhere after the removal. Starts leave from partition 1. */
+function reportsStarts(survey: Survey, entry: FleetEntry): boolean {
+  const seen = survey.member(entry);
+  return !isProblem(seen) && !seen.report.silentPartitions.includes(1);
 }
 
 /** Why a cluster should not be made the home by force. */

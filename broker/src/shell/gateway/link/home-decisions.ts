@@ -1,6 +1,6 @@
 /** What the home changes in the list by itself, from what the clusters report. */
 import { type FleetEntry, type FleetList, isLinked, isNewerList, pairingIn } from '../../../core/protocol/fleet-list.ts';
-import { PLACES_LEVEL, placedEntries } from '../../../core/protocol/message-places.ts';
+import { isReweighing, PLACES_LEVEL, placedEntries } from '../../../core/protocol/message-places.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Fleet, Inspection } from '../service/cluster-link.ts';
 import { changeCommand, fleetCommand } from './member-cluster.ts';
@@ -41,11 +41,20 @@ export function nextChange({ list, revision }: Fleet, seen: ReadonlyMap<number, 
 function nextPlacing(list: FleetList, current: ReadonlyMap<number, Inspection>): AnyCommand | undefined {
   if (list.hasPlaces) {
     const changed = current.has(list.homeId) ? placedEntries(list, current) : [];
-    return changed.length === 0 ? undefined : placeCommand(list, true, changed);
+    if (changed.length > 0) return placeCommand(list, true, changed);
+    return isReweighing(list) && mayReweigh(list, current) ? placeCommand({ ...list, ownerWeights: list.nextWeights }, true) : undefined;
   }
   const members = list.clusters.filter(({ isForeign }) => !isForeign);
   const isAble = members.length > 1 && members.every(({ id }) => (current.get(id)?.report.level ?? 0) >= PLACES_LEVEL);
   return isAble ? placeCommand(list, true) : undefined;
+}
+
+/** After the change, every cluster is a former owner. One that is down would stop calls whose ids it does not even hold. */
+function mayReweigh(list: FleetList, current: ReadonlyMap<number, Inspection>): boolean {
+  return list.clusters.filter(isLinked).every(({ id }) => {
+    const seen = current.get(id);
+    return seen?.report.silentPartitions.length === 0 && seen.copyingClusters.length === 0;
+  });
 }
 
 function placeCommand(list: FleetList, hasPlaces: boolean, clusters: readonly FleetEntry[] = []): AnyCommand {

@@ -1,7 +1,8 @@
 /**
  * Holds commands for other clusters back until the archive has the steps that sent them. A standby that lacked a step of a move
  * would run an instance that has left, or not know one that has come; `test/simulation/promotions/model.ts` shows both. One that
- * lacked the receipt of a message or a signal would never get it, because its sender keeps it only until the acknowledgement.
+ * lacked the receipt of a message or a signal would never get it, because its sender keeps it only until the acknowledgement. One
+ * that lacked a start which has left would fire its timer or take its signal again.
  */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -45,7 +46,7 @@ export class OutputCommit {
   /** Calls `send` when the command may leave the cluster, or never. */
   release(command: AnyCommand, send: () => void): void {
     const isMove = isOfMove(command);
-    if (!isMove && !isAcknowledgement(command)) return send();
+    if (!isMove && !isAcknowledgement(command) && !isStart(command)) return send();
     if (!isMove && isLong(this.#outage)) send();
     else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(send);
     this.#isWanted = true;
@@ -122,6 +123,10 @@ function isLong(outage: Outage | undefined): boolean {
 /** A subscription with a former key is readdressed. */
 function isOfMove(command: AnyCommand): boolean {
   return command.valueType === 'INSTANCE_MOVE' || (command.valueType === 'MESSAGE_SUBSCRIPTION' && command.value.formerKey >= 0n);
+}
+
+function isStart({ valueType, intent, value }: AnyCommand): boolean {
+  return valueType === 'FLEET_DELIVERY' && intent === 'RECEIVE' && value.kind === 'START';
 }
 
 /** The request to close a subscription also answers the offer of the message that it names. */

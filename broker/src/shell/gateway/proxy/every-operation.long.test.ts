@@ -17,6 +17,7 @@ import type { Broker } from '../../../app/broker.ts';
 import { partitionNumber, wireKey } from '../../../core/protocol/key.ts';
 import { status } from '../../../core/protocol/status.ts';
 import { ownerOf } from '../../../core/protocol/text-owner.ts';
+import { clusterEntry, clusterList } from '../../../core/protocol/values/fleet.ts';
 import { scheduleText } from '../../../core/protocol/values/schedule.ts';
 import { hashPassword } from '../../api/access/password.ts';
 import { operationOf } from '../../api/grpc/guarded-services.ts';
@@ -46,7 +47,7 @@ const PART_OF: Readonly<Record<string, string>> = {
 const ABSENT_KEY = wireKey(partitionNumber(1, 1), 999_999);
 const ABSENT_DEFINITION = wireKey(partitionNumber(0, 1), 999_999);
 /** A cluster refuses the ids of schedules that belong to another one. */
-const OWNERS = { era: 1, clusters: [0, 1].map((id) => ({ id, state: 'active', isForeign: false, formerSets: [], heldHashes: [] })) };
+const OWNERS = clusterList.complete({ clusters: [0, 1].map((id) => clusterEntry.complete({ id, state: 'active' })) });
 const OWN_ID = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].find((id) => ownerOf(OWNERS, scheduleText(id)) === 1);
 
 type Method = MethodDefinition<object, object>;

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { type Verdict, verdict } from '../../../../core/protocol/claim.ts';
 import type { FleetEntry, FleetList } from '../../../../core/protocol/fleet-list.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { scoresOf } from '../../../../core/protocol/text-owner.ts';
+import { orderOf } from '../../../../core/protocol/text-owner.ts';
 import { clusterEntry, clusterList } from '../../../../core/protocol/values/fleet.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
 import { createSimPlatform } from '../../../platform/simulated/sim-platform.ts';
@@ -201,7 +201,7 @@ test('a correlation says NOT_FOUND only while all clusters answer', async () => 
 
 test('a message goes to the deputy of its key, and to any cluster only while one is below feature level 3', async () => {
   const fleet = new Fleet([{}, { site: 'west' }, { site: 'west' }, { site: 'west' }]);
-  const [deputy = -1] = [1, 2, 3].sort((one, other) => scoresOf(TEXT)(other) - scoresOf(TEXT)(one));
+  const [deputy = -1] = [1, 2, 3].sort(orderOf(TEXT, []));
   fleet.reports.push(...fleet.all.map(() => ({ level: 3 })));
   fleet.silent.add(0);
   expect(await fleet.publish()).toEqual({ id: deputy });

@@ -8,7 +8,7 @@ import { type FleetList, ownersOf } from '../../../../core/protocol/fleet-list.t
 import { isPlace, PLACES_LEVEL } from '../../../../core/protocol/message-places.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
+import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/text-owner.ts';
 import { Backoff } from '../../../platform/backoff.ts';
 import type { Random } from '../../../platform/random.ts';
 import { sleep, type Timers } from '../../../platform/timers.ts';
@@ -93,7 +93,7 @@ export class TextCall<Request, Response> {
         outcome = early(`cluster ${cluster.id} ${lack}, so the message could miss its instance. If that lasts, see 'millrace clusters'`);
         continue;
       }
-      outcome = await this.#ask(cluster, { era: list.era, claim: 'IF_FREE' });
+      outcome = await this.#ask(cluster, { era: claimedEra(list), claim: 'IF_FREE' });
       if (outcome.verdict === 'needsOwner') return first ?? (await this.#sendBound(list));
       if (!isUntouched(outcome)) break;
       cluster.counts.failOvers++;
@@ -126,7 +126,7 @@ export class TextCall<Request, Response> {
 
   async #sendBound(list: FleetList): Promise<Outcome<Response>> {
     const formers = formerOwnersOf(list, this.#subject.text);
-    const outcomes = formers.length === 0 ? [] : await this.#askFormerOwners(formers, list.era);
+    const outcomes = formers.length === 0 ? [] : await this.#askFormerOwners(formers, claimedEra(list));
     const decisive = outcomes.find(isHeld) ?? outcomes.find(({ verdict }) => verdict !== 'notHeld' && verdict !== 'locked');
     return decisive ?? (await this.#askOwner(list, outcomes.some(({ verdict }) => verdict === 'locked') ? 'AS_OWNER_LOCKED' : 'AS_OWNER'));
   }
@@ -160,7 +160,7 @@ export class TextCall<Request, Response> {
     if (owner.unavailable !== undefined) return { result: unknowable(`cluster ${owner.id} owns`, owner.id, owner.unavailable) };
     const lack = lackOf(clusters, owner, this.#subject);
     if (lack !== undefined) return early(`cluster ${owner.id} owns the id or correlation key of this call, and ${lack}`);
-    return await this.#ask(owner, { era: list.era, claim });
+    return await this.#ask(owner, { era: claimedEra(list), claim });
   }
 
   #ask(cluster: ProxiedCluster, claim: Claim): Promise<Outcome<Response>> {

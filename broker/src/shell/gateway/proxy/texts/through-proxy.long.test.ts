@@ -83,6 +83,6 @@ test('while a cluster is down, its ids are refused and other messages are taken;
   await fleet.startCluster(1);
   await expect.poll(() => statesOf('signal-catch'), PATIENT).toEqual(['1 COMPLETED']);
   await expect.poll(() => statesOf('message-catch'), PATIENT).toContain('1 COMPLETED');
-  expect(await statesOf('signal-start')).toEqual(['0 COMPLETED']);
+  await expect.poll(() => statesOf('signal-start'), PATIENT).toEqual([expect.stringMatching(/^[01] COMPLETED$/)]);
   expect(await createIn(1, 'message-catch', '@1:k')).toBe(waiting);
 }, 120_000);

@@ -10,7 +10,8 @@ interface FleetCluster {
   readonly report: { readonly level: number } | undefined;
 }
 
-export const ZERO_WEIGHT = "it still gets the instances whose business or request ids it owns, unless you 'drain' it";
+export const ZERO_WEIGHT =
+  "it still gets the instances whose business or request ids it owns, unless you 'drain' it. From feature level 3, it gives those ids up once all clusters answer";
 
 const bullet = (line: string): string => `- ${line}`;
 

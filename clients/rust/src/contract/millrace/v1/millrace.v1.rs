@@ -1077,15 +1077,25 @@ pub struct ClusterList {
     /// The cluster id in the keys of definitions and deployments that clients see. It is that of the first home for ever.
     #[prost(int32, tag="6")]
     pub key_cluster_id: i32,
-    /// Rises when the set of active clusters that are not foreign changes. These own request, business and message ids.
+    /// Rises when the set of active clusters that are not foreign changes, or `owner_weights`. These own request, business and message ids.
     #[prost(int32, tag="7")]
     pub era: i32,
     /// Ordered by id.
     #[prost(message, repeated, tag="8")]
     pub clusters: ::prost::alloc::vec::Vec<ClusterEntry>,
+    /// The weights by which the clusters own ids and correlation keys. Absent: they own equal parts.
+    #[prost(message, optional, tag="9")]
+    pub owner_weights: ::core::option::Option<OwnerWeights>,
+}
+/// The weights of the clusters in one era.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OwnerWeights {
+    /// By cluster id. A cluster beyond the end has 100.
+    #[prost(int32, repeated, tag="1")]
+    pub weights: ::prost::alloc::vec::Vec<i32>,
 }
 /// One cluster in the list.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ClusterEntry {
     /// From 0 to 15. It is part of the cluster's keys.
     #[prost(int32, tag="1")]
@@ -1126,6 +1136,16 @@ pub struct ClusterEntry {
     /// Hashes of the ids that it may still hold besides those, although another cluster owns them.
     #[prost(sfixed32, repeated, tag="13")]
     pub held_hashes: ::prost::alloc::vec::Vec<i32>,
+    /// The weights that `former_sets` had. Absent: they were equal.
+    #[prost(message, optional, tag="14")]
+    pub former_weights: ::core::option::Option<FormerWeights>,
+}
+/// The weights of earlier eras.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FormerWeights {
+    /// In the order of `former_sets`. Those beyond the end were equal.
+    #[prost(message, repeated, tag="1")]
+    pub eras: ::prost::alloc::vec::Vec<OwnerWeights>,
 }
 /// What a cluster says of itself. Counts are sums over the partitions that have answered.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1329,7 +1349,7 @@ pub struct SetClusterWeightRequest {
     /// The cluster.
     #[prost(int32, tag="1")]
     pub cluster_id: i32,
-    /// From 0 to 1,000,000. With 0 it still gets the creates whose ids it owns.
+    /// From 0 to 1,000,000. With 0 it still gets the creates whose ids name it, and below feature level 3 all whose ids it owns.
     #[prost(int32, tag="2")]
     pub weight: i32,
 }

@@ -20,7 +20,7 @@ CLUSTER_STATE_DRAINING: ClusterState
 CLUSTER_STATE_LOST: ClusterState
 
 class ClusterList(_message.Message):
-    __slots__ = ("fleet_id", "epoch", "forced_by", "version", "home_id", "key_cluster_id", "era", "clusters")
+    __slots__ = ("fleet_id", "epoch", "forced_by", "version", "home_id", "key_cluster_id", "era", "clusters", "owner_weights")
     FLEET_ID_FIELD_NUMBER: _ClassVar[int]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
     FORCED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -29,6 +29,7 @@ class ClusterList(_message.Message):
     KEY_CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     ERA_FIELD_NUMBER: _ClassVar[int]
     CLUSTERS_FIELD_NUMBER: _ClassVar[int]
+    OWNER_WEIGHTS_FIELD_NUMBER: _ClassVar[int]
     fleet_id: str
     epoch: int
     forced_by: int
@@ -37,10 +38,17 @@ class ClusterList(_message.Message):
     key_cluster_id: int
     era: int
     clusters: _containers.RepeatedCompositeFieldContainer[ClusterEntry]
-    def __init__(self, fleet_id: _Optional[str] = ..., epoch: _Optional[int] = ..., forced_by: _Optional[int] = ..., version: _Optional[int] = ..., home_id: _Optional[int] = ..., key_cluster_id: _Optional[int] = ..., era: _Optional[int] = ..., clusters: _Optional[_Iterable[_Union[ClusterEntry, _Mapping]]] = ...) -> None: ...
+    owner_weights: OwnerWeights
+    def __init__(self, fleet_id: _Optional[str] = ..., epoch: _Optional[int] = ..., forced_by: _Optional[int] = ..., version: _Optional[int] = ..., home_id: _Optional[int] = ..., key_cluster_id: _Optional[int] = ..., era: _Optional[int] = ..., clusters: _Optional[_Iterable[_Union[ClusterEntry, _Mapping]]] = ..., owner_weights: _Optional[_Union[OwnerWeights, _Mapping]] = ...) -> None: ...
+
+class OwnerWeights(_message.Message):
+    __slots__ = ("weights",)
+    WEIGHTS_FIELD_NUMBER: _ClassVar[int]
+    weights: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, weights: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class ClusterEntry(_message.Message):
-    __slots__ = ("id", "identity", "timeline", "addresses", "site", "weight", "state", "foreign", "partition_count", "routed_partition_count", "joined_at", "former_sets", "held_hashes")
+    __slots__ = ("id", "identity", "timeline", "addresses", "site", "weight", "state", "foreign", "partition_count", "routed_partition_count", "joined_at", "former_sets", "held_hashes", "former_weights")
     ID_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     TIMELINE_FIELD_NUMBER: _ClassVar[int]
@@ -54,6 +62,7 @@ class ClusterEntry(_message.Message):
     JOINED_AT_FIELD_NUMBER: _ClassVar[int]
     FORMER_SETS_FIELD_NUMBER: _ClassVar[int]
     HELD_HASHES_FIELD_NUMBER: _ClassVar[int]
+    FORMER_WEIGHTS_FIELD_NUMBER: _ClassVar[int]
     id: int
     identity: str
     timeline: int
@@ -67,7 +76,14 @@ class ClusterEntry(_message.Message):
     joined_at: int
     former_sets: _containers.RepeatedScalarFieldContainer[int]
     held_hashes: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., site: _Optional[str] = ..., weight: _Optional[int] = ..., state: _Optional[_Union[ClusterState, str]] = ..., foreign: bool = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., joined_at: _Optional[int] = ..., former_sets: _Optional[_Iterable[int]] = ..., held_hashes: _Optional[_Iterable[int]] = ...) -> None: ...
+    former_weights: FormerWeights
+    def __init__(self, id: _Optional[int] = ..., identity: _Optional[str] = ..., timeline: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., site: _Optional[str] = ..., weight: _Optional[int] = ..., state: _Optional[_Union[ClusterState, str]] = ..., foreign: bool = ..., partition_count: _Optional[int] = ..., routed_partition_count: _Optional[int] = ..., joined_at: _Optional[int] = ..., former_sets: _Optional[_Iterable[int]] = ..., held_hashes: _Optional[_Iterable[int]] = ..., former_weights: _Optional[_Union[FormerWeights, _Mapping]] = ...) -> None: ...
+
+class FormerWeights(_message.Message):
+    __slots__ = ("eras",)
+    ERAS_FIELD_NUMBER: _ClassVar[int]
+    eras: _containers.RepeatedCompositeFieldContainer[OwnerWeights]
+    def __init__(self, eras: _Optional[_Iterable[_Union[OwnerWeights, _Mapping]]] = ...) -> None: ...
 
 class ClusterReport(_message.Message):
     __slots__ = ("cluster_id", "identity", "timeline", "level", "partition_count", "routed_partition_count", "silent_partitions", "list_version", "revision", "instances_per_second", "backlog", "left", "problems", "settled_era", "uninformed_clusters", "utilization")
