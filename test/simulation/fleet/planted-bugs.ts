@@ -66,9 +66,9 @@ const takeLostForUnwritten: typeof forward = function (this: ClusterRoute, rpc, 
 };
 
 export const plantedBugs: readonly PlantedFleetBug[] = [
-  refuted('a message is copied to every cluster', 3, /^message twice/, {}),
+  refuted('a message is copied to every cluster', 5, /^message twice/, {}),
   refuted('each cluster is asked, and one keeps the message', 3, /^message lost/, {}),
-  refuted('a subscription has one row for all clusters', 11, /^message lost/, {
+  refuted('a subscription has one row for all clusters', 14, /^message lost/, {
     isMeetingsOnly: true,
     callRate: 20,
     cutRate: 1,
@@ -78,19 +78,19 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
     ...{ clusters: 4, founders: 1, proxies: 1 },
     ...{ isMeetingsOnly: true, callRate: 20, changeRate: 3 },
   }),
-  refuted('a thrown message goes to the deputy after it was sent to the owner', 9, /^message twice/, {
+  refuted('a thrown message goes to the deputy after it was sent to the owner', 15, /^message twice/, {
     ...{ isMeetingsOnly: true, callRate: 40 },
     ...{ cutRate: 1.5, faultMsMax: 4_000, delayMsMax: 80 },
   }),
-  refuted('a start goes elsewhere after it was sent', 1, /^(start|signal) twice/, {
+  refuted('a start goes elsewhere after it was sent', 16, /^(start|signal) twice/, {
     callRate: 20,
     cutRate: 3,
     faultMsMax: 4_000,
     delayMsMax: 80,
   }),
   refuted('new weights leave no former owners', 1, /^text held twice/, { weighRate: 2 }),
-  refuted('the log has no era', 12, /^text held twice/, { changeRate: 4, callRate: 3 }),
-  refuted('a call steps aside to another cluster', 1, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
+  refuted('the log has no era', 14, /^text held twice/, { changeRate: 4, callRate: 3 }),
+  refuted('a call steps aside to another cluster', 3, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {
     name: 'a create that may have been written is repeated at a second cluster',
     seed: 4,
@@ -118,7 +118,7 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   reported('the target of a released move returns with its copies', 9, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
   reported('a cluster with another time zone is added', 1, /^two time zones/, { mistakes: ['otherTimeZone'] }),
   reported('a message overtakes its subscription', 2, /^message lost/, { delayMsMax: 80 }),
-  reported('a cluster believes the clone of another', 13, /^message lost/, CLONED),
+  reported('a cluster believes the clone of another', 19, /^message lost/, CLONED),
 ];
 
 export function runPlanted({ member, knobs }: PlantedFleetBug, seed: number): Promise<Outcome> {

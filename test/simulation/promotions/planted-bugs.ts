@@ -69,7 +69,7 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'nobody asks a promoted cluster about its ids while it joins again',
-    seed: 21,
+    seed: 24,
     breaks: /^text held twice/,
     occasion: 'isolated',
     knobs: BUSY,

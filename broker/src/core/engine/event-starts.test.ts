@@ -112,9 +112,9 @@ test('a start that waits for a lost cluster goes elsewhere when that is removed'
   fleet.network = losing('RECEIVE');
   broadcast(fleet);
   for (const state of ['lost', 'removed'] as const) {
-    expect([places(fleet), fleet.engine(0).state.fleetDeliveries.pendingCount]).toEqual([[], 1]);
     fleet.change({ 1: state }, [1]);
     fleet.pass(5);
+    if (state === 'lost') expect([places(fleet), fleet.engine(0).state.fleetDeliveries.pendingCount]).toEqual([[], 1]);
   }
   expect([places(fleet), deliveries(fleet)]).toEqual([['0.1'], 0]);
 });

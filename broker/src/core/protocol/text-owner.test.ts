@@ -104,12 +104,12 @@ test('with the weight 0, a cluster owns only the texts that name it, until it is
 });
 
 test('a higher weight only draws texts, and exactly their former owners are asked, over several changes', () => {
-  const lists = [THREE, weighed(THREE, 100, 300)];
+  const heavier = weighed(THREE, 100, 300);
   const even = ownersIn(THREE);
-  expect(ownersIn(lists[1] as TextHolders).filter((id, index) => id !== 1 && id !== even[index])).toEqual([]);
-  lists.push(changed(lists[1], 'draining', 'active', 'active'));
-  lists.push(weighed(lists[2] as TextHolders, 5, 1));
-  const last = weighed(lists[3] as TextHolders);
+  expect(ownersIn(heavier).filter((id, index) => id !== 1 && id !== even[index])).toEqual([]);
+  const drained = changed(heavier, 'draining', 'active', 'active');
+  const lighter = weighed(drained, 5, 1);
+  const [lists, last] = [[THREE, heavier, drained, lighter], weighed(lighter)];
   expect(last.era).toBe(THREE.era + 4);
   const formersOf = (text: string): readonly number[] =>
     [0, 1, 2].filter((id) => id !== ownerOf(last, text) && lists.some((list) => ownerOf(list, text) === id));

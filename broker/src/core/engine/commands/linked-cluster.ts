@@ -6,7 +6,7 @@ import { ownerOf } from '../../protocol/text-owner.ts';
 import { type Value, valueTypes } from '../../protocol/value-types.ts';
 import { shortenHold } from '../enqueue/held-ids.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
-import { startInCluster, takesStart } from '../lifecycle/event-starts.ts';
+import { startElsewhere, startInCluster, takesStart } from '../lifecycle/event-starts.ts';
 import {
   dispatchMessage,
   endQuestion,
@@ -45,6 +45,7 @@ export const fleetDeliveryCommands: Processors<'FLEET_DELIVERY'> = {
       p.send(partitionIdOf(p.config, sourceKey), 'FLEET_DELIVERY', answer, counterOfKey(sourceKey), {});
     return undefined;
   },
+  START_ELSEWHERE: (p, { value }) => void startElsewhere(p, value),
   DECLINE(p, { key }) {
     const delivery = p.state.fleetDeliveries.table.get(key)?.value;
     if (delivery?.isAsking === true) stopAsking(p, key, delivery);

@@ -3,6 +3,7 @@
  * weight, and partition 1 of that cluster draws a partition. Each step is a FLEET_DELIVERY that asks first, so a start goes elsewhere
  * only while its receiver certainly does not have it.
  */
+import { clustersAway } from '../../protocol/key.ts';
 import { isOwnerOfTexts } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
@@ -28,8 +29,14 @@ export function spreadStart(p: Processing, { value }: ProcessRow, startEventId: 
   startInFleet(p, { processDefinitionKey, tenantId, onlyProcessId, name: startEventId, variables, asked: [] });
 }
 
+/** For a start that its receiver has not taken. */
+export function startElsewhere(p: Processing, delivery: Delivery): void {
+  if (clustersAway(delivery.partitionId) === 0) startHere(p, delivery);
+  else startInFleet(p, delivery);
+}
+
 /** Leaves out the clusters that were `asked`. */
-export function startInFleet(p: Processing, start: Start): void {
+function startInFleet(p: Processing, start: Start): void {
   const clusterId = hasPlaces(p) && start.asked.length < ASKED_CLUSTERS_MAX ? drawCluster(p, start.asked) : undefined;
   if (clusterId === undefined || clusterId === clusterIdOf(p.config)) startInCluster(p, start);
   else ask(p, signalPartitionOf(p, clusterId), start);
@@ -64,7 +71,7 @@ export function takesStart(p: Processing, { processDefinitionKey, revision }: De
 }
 
 /** If the version was deleted while the start was under way, the latest one takes its place, provided that it has the event. */
-export function startHere(p: Processing, { processDefinitionKey, tenantId, onlyProcessId, name, variables }: Start): void {
+function startHere(p: Processing, { processDefinitionKey, tenantId, onlyProcessId, name, variables }: Start): void {
   const named = p.state.definitions.get(processDefinitionKey);
   const definition = named?.state === 'ACTIVE' ? named : p.state.definitions.latest(tenantId, onlyProcessId);
   const events = definition && p.models.process(definition.value.processDefinitionKey).root.startEvents;

@@ -9,7 +9,6 @@ import type { Processing } from '../processing.ts';
 import { isKept } from '../state/linked-clusters.ts';
 import { LINK_BACKOFF, type SendAttempts } from '../state/resending.ts';
 import { isDraining, sharedList } from './claims.ts';
-import { startHere, startInFleet } from './event-starts.ts';
 import { KEEPING_LEVEL, mayPairAgain, pairingWith, partitionIn } from './pairing.ts';
 import { hasPlaces, nextPlaceOf } from './places.ts';
 
@@ -125,9 +124,16 @@ export function keepsDeliveries(p: Processing, clusterId: number): boolean {
 export function repeatDelivery(p: Processing, key: number, delivery: Delivery, { sentAtMs }: SendAttempts): void {
   // A start is as good elsewhere, so its question is not repeated.
   if (delivery.isAsking && (delivery.kind === 'START' || p.nowMs - sentAtMs >= LINK_BACKOFF.firstMs)) return stopAsking(p, key, delivery);
+  if (hasSkippedPairing(p, delivery)) return unpairDelivery(p, key, delivery);
   const routedCount = delivery.pairing > 0 ? receiverEntry(p, delivery)?.routedCount : undefined;
   if (routedCount && routedCount < delivery.routedCount) abandonDelivery(p, key, delivery);
   else sendDelivery(p, key);
+}
+
+/** A pairing that begins and ends while the rows of the one before are deleted has no row of its own, so no slice finds its deliveries. */
+function hasSkippedPairing(p: Processing, delivery: Delivery): boolean {
+  const clusterId = receiverOf(p, delivery);
+  return ![0, pairingWith(p, clusterId), p.state.linkedClusters.get(clusterId)?.pairing].includes(delivery.pairing);
 }
 
 /** The receiver is silent or has declined, and certainly does not have the delivery. */
@@ -183,7 +189,7 @@ export function unpairDelivery(p: Processing, key: number, delivery: Delivery): 
 function abandonDelivery(p: Processing, key: number, delivery: Delivery): void {
   p.emit('FLEET_DELIVERY', 'ACKNOWLEDGED', key, { partitionId: delivery.partitionId });
   if (delivery.kind === 'MESSAGE') dispatchMessage(p, delivery);
-  if (delivery.kind === 'START') (clustersAway(delivery.partitionId) === 0 ? startHere : startInFleet)(p, delivery);
+  if (delivery.kind === 'START') p.followWhole('FLEET_DELIVERY', 'START_ELSEWHERE', -1, delivery);
   // The cluster may have joined again, and newer deliveries may wait behind this one.
   const next = p.state.fleetDeliveries.firstUnsent(delivery.partitionId);
   if (next !== undefined && p.state.fleetDeliveries.table.get(next)?.value.pairing !== delivery.pairing)
