@@ -4,11 +4,21 @@ import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import { databasePath } from '../../broker/src/shell/downstream/read-model/copy/database-files.ts';
 import { SqlDatabase } from '../../broker/src/shell/downstream/read-model/database.ts';
 import { ReadModelWriter } from '../../broker/src/shell/downstream/read-model/read-model-writer.ts';
+import { INDEXED_START, PACKED_VALUES, PACKED_VARIABLES } from '../../broker/src/shell/downstream/read-model/variable-packs.ts';
 import { openPartition } from '../../broker/src/shell/partition/replica/open-partition.ts';
 import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 
 /** The tables with their rows. */
 export type Tables = Readonly<Record<string, readonly object[]>>;
+
+const COLUMNS = 'key, instance, scope, name, value, plain, digest, long_value, former';
+/** Which variables are packed depends on where transactions end, so both forms are compared as one. */
+const OF_VARIABLES = ['variable', 'variable_pack', 'packed_value'];
+const VARIABLES = Object.entries({
+  variables: `SELECT ${COLUMNS} FROM variable UNION ALL SELECT ${COLUMNS} FROM ${PACKED_VARIABLES}`,
+  values: `SELECT instance, name, ${INDEXED_START} FROM variable v WHERE scope = instance
+    UNION ALL SELECT m.value, w.name, w.start FROM ${PACKED_VALUES}`,
+});
 
 /** The broker must have stopped. Its log must have everything since the first record. */
 export async function readModels(dataFolder: string, scratch: string): Promise<{ readonly kept: Tables; readonly anew: Tables }> {
@@ -50,5 +60,6 @@ export async function readModels(dataFolder: string, scratch: string): Promise<{
 
 function tablesOf(database: SqlDatabase): Tables {
   const names = database.all("SELECT name FROM sqlite_schema WHERE type = 'table' AND name != 'meta'").map(({ name }) => String(name));
-  return Object.fromEntries(names.map((name) => [name, database.all(`SELECT * FROM ${name} ORDER BY 1, 2`)]));
+  const selects = [...names.filter((name) => !OF_VARIABLES.includes(name)).map((name) => [name, `SELECT * FROM ${name}`]), ...VARIABLES];
+  return Object.fromEntries(selects.map(([name, select]) => [name, database.all(`${select} ORDER BY 1, 2`)]));
 }

@@ -107,12 +107,13 @@ async function inspect(database: Database, acknowledged: ReadonlySet<string>): P
   const rows = (text: string): Promise<readonly SqlRow[]> => database.read(rowsOf(text));
   const count = async (sql: string): Promise<number> => Number((await rows(`SELECT count(*) AS count FROM (${sql}) found`))[0]?.['count']);
   const known = new Set((await rows('SELECT key FROM instance')).map(({ key }) => String((1n << 51n) + BigInt(Number(key)))));
+  const packed = '(SELECT coalesce(sum(size), 0) FROM variable_pack p WHERE p.instance = i.key)';
   return {
     instances: known.size,
     missing: [...acknowledged].filter((key) => !known.has(key)).length,
     incomplete: await count(`SELECT 1 FROM instance i WHERE i.state != 1
       OR (SELECT count(*) FROM element e WHERE e.instance = i.key AND e.state = 1) != 3
-      OR (SELECT count(*) FROM variable v WHERE v.instance = i.key) != 3`),
+      OR (SELECT count(*) FROM variable v WHERE v.instance = i.key) + ${packed} != 3`),
     miscounted: await count(`SELECT 1 FROM element_count c WHERE c.activated != c.completed
       OR c.completed != (SELECT count(*) FROM element e WHERE e.definition = c.definition AND e.element = c.element)`),
   };

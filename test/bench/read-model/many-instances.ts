@@ -15,6 +15,8 @@ const KEYS: Readonly<Record<string, readonly string[]>> = {
   instance: ['key', 'parent', 'parent_element', 'root'],
   element: ['key', 'instance', 'scope', 'incident'],
   variable: ['key', 'instance', 'scope'],
+  variable_pack: ['key', 'instance', 'written'],
+  packed_value: ['written'],
   job: ['key', 'instance', 'element_instance'],
   incident: ['key', 'instance', 'element_instance', 'job'],
 };
@@ -44,8 +46,11 @@ export async function copyInstances(dataFolder: string, times: number): Promise<
   for (const { name } of indexes) database.exec(`DROP INDEX ${String(name)}`);
   for (const [table, keys] of Object.entries(KEYS)) {
     const columns = database.all(`PRAGMA table_info(${table})`).map(({ name }) => String(name));
+    // An older build lacks some tables.
+    if (columns.length === 0) continue;
     const values = columns.map((column) => {
       if (keys.includes(column)) return `o.${column} + n.value * ${distance}`;
+      if (column === 'instances') return `(SELECT json_group_array(m.value + n.value * ${distance}) FROM json_each(o.instances) m)`;
       if (TIMES.has(column)) return `o.${column} - n.value * ${AGE_MS}`;
       return column === 'business' ? `o.business || '-' || n.value` : `o.${column}`;
     });

@@ -32,6 +32,8 @@ export interface Dialect {
   readonly locking: string;
   /** Whether a search needs to know how many rows have a value, because the database does not estimate it. */
   readonly needsFrequentValues: boolean;
+  /** Whether it uses `variable-packs.ts`, whose statements are those of SQLite. They save the broker's own CPU only there. */
+  readonly packsVariables: boolean;
   /** Name of the function that returns where a text contains another one, or 0. */
   readonly indexOf: string;
   /** Returns a table `m` whose column `value` has the items of a JSON list. */

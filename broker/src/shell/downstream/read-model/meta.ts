@@ -25,6 +25,8 @@ export const SUMS_INCOMPLETE_UNTIL = 'sums-incomplete-until';
 export const HAS_JOB_PHASES = 'has-job-phases';
 /** There from the upgrade that adds the column for the former values of a variable. */
 export const HAS_FORMER_VALUES = 'has-former-values';
+/** There from the upgrade that adds the tables of `variable-packs.ts`. */
+export const HAS_VARIABLE_PACKS = 'has-variable-packs';
 /** There from an erasure until the history is in new files. */
 export const NEEDS_REWRITE = 'needs-rewrite';
 

@@ -38,6 +38,7 @@ export const postgresDialect: Dialect = {
   usedBytes: USED_BYTES,
   locking: ' FOR UPDATE',
   needsFrequentValues: false,
+  packsVariables: false,
   indexOf: 'strpos',
   items: (list) => `json_array_elements_text(CAST(${list} AS json)) m (value)`,
   lines: (text) => `unnest(string_to_array(${text}, chr(10))) WITH ORDINALITY f (value, key)`,

@@ -11,6 +11,7 @@ import {
   HAS_JOB_PROGRESS,
   HAS_LONG_VALUES,
   HAS_TIME_SUMS,
+  HAS_VARIABLE_PACKS,
   NEEDS_REWRITE,
   noteSumsIncomplete,
   POSITION,
@@ -194,7 +195,7 @@ export class ReadModelWriter {
     this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
     this.#tables.variables.former.isKept = known.has(HAS_FORMER_VALUES);
     // An earlier build of this level has projected the record that raised it.
-    if (known.has(HAS_JOB_PROGRESS) && !known.has(HAS_TIME_SUMS)) this.#tables.level = 3;
+    if (known.has(HAS_JOB_PROGRESS) && !known.has(HAS_VARIABLE_PACKS)) this.#tables.level = 3;
     const isSnapshot = snapshot !== 'no';
     if (isSnapshot) this.#tables.sums.clear();
     // A snapshot is a state, and has no term.

@@ -7,6 +7,7 @@ import { releaseLongValues } from './long-values.ts';
 import { COMPLETE_SINCE, HAS_LONG_VALUES, readNumber, remember, remembered } from './meta.ts';
 import { tablesOfInstance } from './schema.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from './statements.ts';
+import { deletePacks, hasPacks } from './variable-packs.ts';
 
 /** How much history is kept. */
 export interface Retention {
@@ -103,6 +104,8 @@ function* deleteInstances(dialect: Dialect, until: number): Statements<boolean> 
   if (lastEndedMs > ((yield* readNumber(COMPLETE_SINCE)) ?? 0)) yield remember(COMPLETE_SINCE, lastEndedMs);
   const marks = yield* remembered();
   if (marks.has(HAS_LONG_VALUES)) yield releaseLongValues({ text: isAmong(dialect, 'instance'), parameters: [JSON.stringify(deleted)] });
+  if (hasPacks(dialect, marks))
+    yield* deletePacks({ text: `SELECT m.value FROM ${dialect.items('?')}`, parameters: [JSON.stringify(deleted)] });
   for (const table of tablesOfInstance(marks)) yield deleteRows(dialect, table, 'instance', deleted);
   yield deleteRows(dialect, 'instance', 'key', deleted);
   return roots.length > 0;

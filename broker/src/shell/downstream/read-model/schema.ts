@@ -8,7 +8,15 @@
 import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import type { Dialect, RowChange } from './dialect.ts';
 import { comparedForms } from './json-value.ts';
-import { HAS_FORMER_VALUES, HAS_JOB_PHASES, HAS_JOB_PROGRESS, HAS_JOURNALS, HAS_LONG_VALUES, HAS_TIME_SUMS } from './meta.ts';
+import {
+  HAS_FORMER_VALUES,
+  HAS_JOB_PHASES,
+  HAS_JOB_PROGRESS,
+  HAS_JOURNALS,
+  HAS_LONG_VALUES,
+  HAS_TIME_SUMS,
+  HAS_VARIABLE_PACKS,
+} from './meta.ts';
 import { change, query, type Statements } from './statements.ts';
 
 /**
@@ -215,6 +223,18 @@ CREATE INDEX time_sum_of_series ON time_sum (series, ends);
 INSERT INTO meta VALUES ('${HAS_TIME_SUMS}', '1');
 `;
 
+const VARIABLE_PACKS_SCRIPT = `
+CREATE TABLE variable_pack (key INTEGER PRIMARY KEY, instance INTEGER, written INTEGER, size INTEGER,
+  name0 TEXT, name1 TEXT, name2 TEXT, name3 TEXT, name4 TEXT, name5 TEXT, name6 TEXT, name7 TEXT,
+  digest0 TEXT, digest1 TEXT, digest2 TEXT, digest3 TEXT, digest4 TEXT, digest5 TEXT, digest6 TEXT, digest7 TEXT,
+  value0 TEXT, value1 TEXT, value2 TEXT, value3 TEXT, value4 TEXT, value5 TEXT, value6 TEXT, value7 TEXT);
+CREATE INDEX variable_pack_of_instance ON variable_pack (instance);
+CREATE TABLE variable_slot (slot INTEGER PRIMARY KEY);
+INSERT INTO variable_slot VALUES (0), (1), (2), (3), (4), (5), (6), (7);
+CREATE TABLE packed_value (name TEXT, start TEXT, written INTEGER, instances TEXT, PRIMARY KEY (name, start, written)) WITHOUT ROWID;
+INSERT INTO meta VALUES ('${HAS_VARIABLE_PACKS}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -237,6 +257,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 3, script: FORMER_VALUES_SCRIPT },
   { level: 3, script: JOB_PHASES_SCRIPT },
   { level: 3, script: TIME_SUMS_SCRIPT },
+  { level: 3, script: VARIABLE_PACKS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

@@ -16,6 +16,7 @@ export const sqliteDialect: Dialect = {
     FROM pragma_page_count, pragma_freelist_count, pragma_page_size`,
   locking: '',
   needsFrequentValues: true,
+  packsVariables: true,
   indexOf: 'instr',
   items: (list) => `json_each(${list}) m`,
   lines: (text) => `json_each('["' || replace(${text}, char(10), '","') || '"]') f`,

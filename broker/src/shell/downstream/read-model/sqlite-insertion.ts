@@ -11,6 +11,9 @@ const GROUPS_COMPARED = 64;
 /** A smaller group saves fewer values than its own statement costs. With hundreds of processes, most groups have one row. */
 const GROUP_ROWS_MIN = 4;
 
+/** Texts of statements that a table keeps. Packs of variables can have thousands of shapes. */
+const TEXTS_MAX = 1_000;
+
 /** Numbers of rows in one statement. Each call of the driver costs as much as some rows, but a longer statement takes time to compile, and memory. */
 const ROWS_PER_STATEMENT = [16, 4, 1];
 /** So many rows at once come only under a load at which longer statements pay: they save 6 to 9 % of the history's time. */
@@ -37,7 +40,7 @@ export class SqliteInsertion {
   readonly #table: string;
   readonly #columns: Columns;
   readonly #access: RowAccess;
-  /** The texts, by the number of rows and by what is not handed over. A table has some dozens. */
+  /** The texts, by the number of rows and by what is not handed over. Most tables have some dozens. */
   readonly #texts = new Map<string, string>();
 
   constructor(table: string, columns: Columns) {
@@ -103,6 +106,7 @@ export class SqliteInsertion {
 
   #textOf(group: Group, count: number): string {
     const name = `${count} ${group.nulls} ${group.repeats}`;
+    if (this.#texts.size > TEXTS_MAX) this.#texts.clear();
     let text = this.#texts.get(name);
     if (text === undefined) this.#texts.set(name, (text = insertionOf(this.#table, this.#columns, group, count)));
     return text;

@@ -6,6 +6,7 @@ import { releaseLongValues } from '../long-values.ts';
 import { HAS_SUSPENSIONS, NEEDS_REWRITE, remember } from '../meta.ts';
 import { tablesOfInstance } from '../schema.ts';
 import { change, type Statement } from '../statements.ts';
+import { deletePacks, hasPacks } from '../variable-packs.ts';
 import type { Projection } from './projection.ts';
 
 /** A finished instance, and all that it called. */
@@ -21,6 +22,9 @@ export const historyDeletions: Projection<'HISTORY_DELETION'> = {
   DELETED(tables, { value: { processInstanceKey } }) {
     if (tables.variables.sharesValues)
       tables.add(releaseLongValues({ text: `instance IN (${FINISHED_TREE})`, parameters: [processInstanceKey] }));
+    tables.addFor((dialect) =>
+      hasPacks(dialect, tables.marks) ? deletePacks({ text: FINISHED_TREE, parameters: [processInstanceKey] }) : [],
+    );
     for (const table of [...tablesOfInstance(tables.marks), ...(tables.marks.has(HAS_SUSPENSIONS) ? ['suspension'] : [])])
       tables.add(change(`DELETE FROM ${table} WHERE instance IN (${FINISHED_TREE})`, [processInstanceKey]));
     tables.add(change(`DELETE FROM instance WHERE key IN (${FINISHED_TREE})`, [processInstanceKey]));

@@ -54,6 +54,11 @@ export class FormerValues {
     if (lost.length > 0) this.#lost.set(key, lost);
   }
 
+  /** Whether a variable of this transaction has lost ids. */
+  has(key: number): boolean {
+    return this.#lost.has(key);
+  }
+
   /** Call it while the database has the former values. */
   *read(dialect: Dialect): Statements<void> {
     if (!this.isKept || this.#firstValues.size === 0) return;

@@ -3,6 +3,7 @@ import type { Dialect } from '../dialect.ts';
 import { HAS_TIME_SUMS } from '../meta.ts';
 import type { SqlValue, Statement, Statements } from '../statements.ts';
 import { TimeSums } from '../time-sums/time-sums.ts';
+import { hasPacks } from '../variable-packs.ts';
 import { ElementCounts, type ElementPlace } from './element-counts.ts';
 import { Lookups } from './lookups.ts';
 import { MovedRows } from './moved-rows.ts';
@@ -202,6 +203,7 @@ export class Tables {
   *write(dialect: Dialect, isSnapshot = false): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
     this.#keepStarts();
+    if (this.#ended.size > 0 && hasPacks(dialect, this.marks)) yield* this.variables.writeFinal(dialect, this.#ended, true);
     this.#ended = new Set();
     yield* this.#addedFirst.splice(0);
     if (!this.marks.has(HAS_TIME_SUMS)) this.sums.clear();
@@ -226,7 +228,8 @@ export class Tables {
     yield* this.#lookups.inherit(this, dialect);
     yield* this.instances.writeFinal(dialect, (row) => row.ended !== null);
     yield* this.elements.writeFinal(dialect, (row) => ended.has(row.instance));
-    for (const buffer of [this.jobs, this.variables]) yield* buffer.writeFinal(dialect, (row) => ended.has(row['instance'] as number));
+    yield* this.jobs.writeFinal(dialect, (row) => ended.has(row['instance'] as number));
+    yield* this.variables.writeFinal(dialect, ended, hasPacks(dialect, this.marks));
   }
 
   /** Forgets the changes, because their transaction was not possible. */

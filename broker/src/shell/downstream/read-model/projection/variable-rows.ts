@@ -3,9 +3,10 @@ import { hash } from 'node:crypto';
 import { type Columns, type Dialect, isAmong } from '../dialect.ts';
 import { comparedForms } from '../json-value.ts';
 import { indexedPart, LONG_VALUE_MIN, releaseLongValues } from '../long-values.ts';
-import { change, query, type SqlRow, type Statements } from '../statements.ts';
+import { change, query, type SqlRow, type Statement, type Statements } from '../statements.ts';
 import { FormerValues } from './former-values.ts';
 import { KnownForms } from './known-forms.ts';
+import { type PackedVariable, packInsertions } from './pack-rows.ts';
 import { splitRows } from './row-buffer.ts';
 
 /** Most long values whose rows are remembered. A copy of an older one gets a row of its own, which the next copies share. */
@@ -16,6 +17,7 @@ const SHARING_COLUMNS: Columns = { ...COLUMNS, own: [...COLUMNS.own, 'long_value
 const VALUE_COLUMNS: Columns = { own: ['key', 'value'], common: [] };
 
 type Row = SqlRow & { value: string };
+type NewRow = Row & PackedVariable;
 
 interface RecentValue {
   readonly key: number;
@@ -29,7 +31,7 @@ export class VariableRows {
   /** Whether the database has the table of `long-values.ts`. */
   sharesValues = false;
   readonly former = new FormerValues();
-  #created = new Map<number, Row>();
+  #created = new Map<number, NewRow>();
   #changed = new Map<number, Row>();
   #deleted: number[] = [];
   /** By SHA-256, the oldest first. An index of hashes in the database would write a further page for each value. */
@@ -68,18 +70,25 @@ export class VariableRows {
     if (this.sharesValues && replaced.length > 0)
       yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
     if (this.#deleted.length > 0) yield change(`DELETE FROM variable WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify(this.#deleted)]);
-    yield* this.#insert(dialect, [...this.#created.values()]);
+    const created = [...this.#created.values()];
+    yield* this.#complete(dialect, created);
+    yield* this.#insert(dialect, created);
     yield* this.#complete(dialect, [...this.#changed.values()]);
     if (this.#changed.size > 0) yield* dialect.update('variable', [...this.#changed]);
     yield* this.former.write(dialect);
     this.clear();
   }
 
-  /** See `RowBuffer.writeFinal`. */
-  writeFinal(dialect: Dialect, isFinal: (row: SqlRow) => boolean): Statements<void> {
-    const { taken, left } = splitRows(this.#created, isFinal);
+  /** Writes the new variables of instances that have ended. No event follows for them, and a packed one could not change. */
+  *writeFinal(dialect: Dialect, ended: ReadonlySet<number>, packs: boolean): Statements<void> {
+    const { taken, left } = splitRows(this.#created, (row) => ended.has(row.instance));
     this.#created = left;
-    return this.#insert(dialect, taken);
+    yield* this.#complete(dialect, taken);
+    const packed: NewRow[] = [];
+    const single: NewRow[] = [];
+    for (const row of taken) (packs && this.#fitsPack(row) ? packed : single).push(row);
+    yield* packInsertions(dialect, packed);
+    yield* this.#insert(dialect, single);
   }
 
   clear(): void {
@@ -89,9 +98,13 @@ export class VariableRows {
     this.former.clear();
   }
 
-  *#insert(dialect: Dialect, rows: readonly Row[]): Statements<void> {
-    yield* this.#complete(dialect, rows);
-    yield* dialect.insert('variable', this.sharesValues ? SHARING_COLUMNS : COLUMNS, rows);
+  /** A pack lacks the columns for all else. */
+  #fitsPack({ key, instance, scope, plain, long_value }: NewRow): boolean {
+    return scope === instance && plain === null && long_value === null && !this.former.has(key);
+  }
+
+  #insert(dialect: Dialect, rows: readonly Row[]): Iterable<Statement> {
+    return dialect.insert('variable', this.sharesValues ? SHARING_COLUMNS : COLUMNS, rows);
   }
 
   /** Fills in the columns that derive from the value. */

@@ -14,6 +14,8 @@ export interface FilterContext {
   readonly dialect: Dialect;
   /** See `frequentValues`. */
   readonly frequent: ReadonlySet<string>;
+  /** See `variable-packs.ts`. */
+  readonly hasPacks: boolean;
 }
 
 /** The condition of a filter. */

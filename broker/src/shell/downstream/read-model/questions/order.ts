@@ -85,7 +85,7 @@ function sortedSql({ name, field }: NamedField, sql: string): string {
 
 /**
  * Returns the text behind ORDER BY. `isBackward`: from the end to the beginning. `hasKeys`: the condition names the
- * keys, so that the rows need no other index.
+ * keys, so that the rows need no other index. `keys`: columns that give the order of the keys.
  */
 export function orderSql(
   { nullOrder }: Dialect,
@@ -93,16 +93,26 @@ export function orderSql(
   { columns, isDescending }: Order,
   isBackward: boolean,
   hasKeys: boolean,
+  keys: readonly string[] = [sources[collection].key],
 ): string {
-  const { time, key } = sources[collection];
-  const directionOf = (isDown: boolean): 'ASC' | 'DESC' => (isDown === isBackward ? 'ASC' : 'DESC');
+  const { time } = sources[collection];
   const parts = columns.map(({ sql, isNullable, isDescending: isDown }) => {
-    const direction = directionOf(isDown);
+    const direction = directionOf(isDown, isBackward);
     return `${sql} ${direction}${isNullable ? nullOrder(direction) : ''}`;
   });
   // Indexes have the time, and keys have the same order.
-  if (time !== undefined && columns.length === 0 && !hasKeys) parts.push(`${time} ${directionOf(isDescending)}`);
-  return [...parts, `${key} ${directionOf(isDescending)}`].join(', ');
+  if (time !== undefined && columns.length === 0 && !hasKeys) parts.push(`${time} ${directionOf(isDescending, isBackward)}`);
+  return [...parts, ...keys.map((key) => `${key} ${directionOf(isDescending, isBackward)}`)].join(', ');
+}
+
+/** The same for selected rows, which have their place in the columns `order0`, `order1`, ... and `place`. */
+export function selectedOrderSql({ columns, isDescending }: Order, isBackward: boolean): string {
+  const parts = columns.map((column, index) => `order${index} ${directionOf(column.isDescending, isBackward)}`);
+  return [...parts, `place ${directionOf(isDescending, isBackward)}`].join(', ');
+}
+
+function directionOf(isDescending: boolean, isBackward: boolean): 'ASC' | 'DESC' {
+  return isDescending === isBackward ? 'ASC' : 'DESC';
 }
 
 /** Returns the condition for items of a partition behind a place, or before it. */

@@ -6,12 +6,14 @@ import type { Dialect } from '../dialect.ts';
 import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import { hasPacks, PACKED_VARIABLES } from '../variable-packs.ts';
 import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
-import { among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
+import { ALL, among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
 import { filterSql } from './filter-sql.ts';
 import type { Condition } from './grouped-counts.ts';
 import { withLaterColumns } from './later-columns.ts';
-import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor } from './order.ts';
+import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor, selectedOrderSql } from './order.ts';
+import { packsFrom, packsOfFilter, packsWithKeys } from './pack-sql.ts';
 import { statistics } from './statistics.ts';
 import { withSuspensions } from './suspension-sql.ts';
 import type { Answers, Question } from './thread-messages.ts';
@@ -48,8 +50,16 @@ export interface PartialPage {
   readonly hasMore: boolean;
 }
 
+/** What a question may see, and where. */
+interface Scope {
+  readonly visible: QuestionOptions['visible'];
+  readonly hasPacks: boolean;
+}
+
 /** How rows are read. */
 interface Selection {
+  /** Which packs are read beside the table of variables. Default: none. */
+  readonly packs?: Sql | undefined;
   readonly isBackward?: boolean;
   /** Whether long values of variables are cut. */
   readonly isCut?: boolean;
@@ -73,30 +83,30 @@ export class PartitionQuestions {
     visible: QuestionOptions['visible'],
   ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
     const known = yield* remembered();
-    const statements = withLaterColumns(this.#answer(question, visible), known);
+    const statements = withLaterColumns(this.#answer(question, { visible, hasPacks: hasPacks(this.#dialect, known) }), known);
     const answer = yield* withSuspensions(statements, known.has(HAS_SUSPENSIONS), this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }
 
-  #answer(question: Question, visible: QuestionOptions['visible']): Statements<Answers[keyof Answers] | QuestionProblem> {
-    if (question.kind === 'search') return this.#search(question, visible);
-    if (question.kind === 'items') return this.#items(question, visible);
-    if (question.kind === 'get') return this.#get(question.collection, question.key, visible);
-    if (question.kind === 'file') return this.#deployedFile(question.key, visible);
-    const condition: Condition = (collection, filter) => this.#condition(collection, filter, visible);
+  #answer(question: Question, scope: Scope): Statements<Answers[keyof Answers] | QuestionProblem> {
+    if (question.kind === 'search') return this.#search(question, scope);
+    if (question.kind === 'items') return this.#items(question, scope);
+    if (question.kind === 'get') return this.#get(question.collection, question.key, scope);
+    if (question.kind === 'file') return this.#deployedFile(question.key, scope);
+    const condition: Condition = (collection, filter) => this.#condition(collection, filter, scope);
     return statistics[question.name](this.#numbers, question.about as never, condition);
   }
 
   /** Returns the first items behind the cursor of a search, and counts all matches. */
   *#search(
     { collection, search, defersLarge }: Extract<Question, { kind: 'search' }>,
-    visible: QuestionOptions['visible'],
+    scope: Scope,
   ): Statements<PartialPage | QuestionProblem> {
     const order = orderOf(collection, search.sort);
     if (isProblem<QuestionProblem>(order)) return order;
     const range = rangeOf(search.page);
     if (isProblem<QuestionProblem>(range)) return range;
-    const filter = yield* this.#condition(collection, search.filter, visible);
+    const filter = yield* this.#condition(collection, search.filter, scope);
     if (isProblem<QuestionProblem>(filter)) return filter;
     const cursor = search.page?.after ?? search.page?.before;
     const isBackward = search.page?.before !== undefined;
@@ -107,32 +117,35 @@ export class PartitionQuestions {
     // A power of two, because it is part of the statement, and statements are kept.
     const itemBytesMax =
       defersLarge === true ? Math.max(SMALL_ITEM_BYTES, 2 ** Math.floor(Math.log2(INLINE_BYTES_MAX / (limit + 1)))) : undefined;
-    const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax };
+    const packs = readsPacks(collection, scope) ? yield* packsOfFilter(this.#numbers, search.filter) : undefined;
+    const isByKey = order.columns.length === 0 && place?.partition === this.#numbers.number;
+    const bound = isByKey ? packsFrom(place.key, order.isDescending !== isBackward) : ALL;
+    const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax, packs: packs && joined('AND', [packs, bound]) };
     const items = yield* this.#select(collection, order, joined('AND', parts), limit, selection);
-    return { items, ...(yield* this.#count(collection, filter)) };
+    return { items, ...(yield* this.#count(collection, filter, packs)) };
   }
 
-  *#items(
-    { collection, keys, fullValues }: Extract<Question, { kind: 'items' }>,
-    visible: QuestionOptions['visible'],
-  ): Statements<Answers['items']> {
+  *#items({ collection, keys, fullValues }: Extract<Question, { kind: 'items' }>, scope: Scope): Statements<Answers['items']> {
+    const { visible } = scope;
+    const packs = readsPacks(collection, scope) ? packsWithKeys(keys) : undefined;
     const parts = [
       among(this.#dialect, sources[collection].key, keys),
       ...(visible === undefined ? [] : [visibleSql(collection, visible)]),
     ];
-    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, { isCut: !fullValues });
+    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, { isCut: !fullValues, packs });
   }
 
-  *#get(collection: CollectionName, key: string, visible: QuestionOptions['visible']): Statements<PlacedItem['item'] | QuestionProblem> {
+  *#get(collection: CollectionName, key: string, scope: Scope): Statements<PlacedItem['item'] | QuestionProblem> {
     const [keyField = ''] = Object.keys(collections[collection]);
-    const filter = yield* this.#condition(collection, { [keyField]: key }, visible);
+    const filter = yield* this.#condition(collection, { [keyField]: key }, scope);
     if (isProblem<QuestionProblem>(filter)) return filter;
-    const [found] = yield* this.#select(collection, BY_KEY, filter, 1);
+    const packs = readsPacks(collection, scope) ? yield* packsOfFilter(this.#numbers, { [keyField]: key }) : undefined;
+    const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { packs });
     return found?.item;
   }
 
-  *#deployedFile(key: string, visible: QuestionOptions['visible']): Statements<Answers['file']> {
-    const counter = yield* this.#condition('forms', { formKey: key }, visible);
+  *#deployedFile(key: string, scope: Scope): Statements<Answers['file']> {
+    const counter = yield* this.#condition('forms', { formKey: key }, scope);
     if (isProblem(counter)) return undefined;
     const [row] = yield query(`SELECT x.name, x.content FROM file x WHERE ${counter.text}`, counter.parameters);
     if (row === undefined) return undefined;
@@ -143,26 +156,36 @@ export class PartitionQuestions {
   *#condition(
     collection: CollectionName,
     filter: LooseFilter | undefined,
-    visible: QuestionOptions['visible'],
+    { visible, hasPacks }: Scope,
   ): Statements<FilterSql | QuestionProblem> {
     const { needsFrequentValues } = this.#dialect;
-    const frequent = needsFrequentValues ? yield* frequentValues(filter) : new Set<string>();
-    const own = filterSql({ collection, numbers: this.#numbers, dialect: this.#dialect, frequent }, filter);
+    const frequent = needsFrequentValues ? yield* frequentValues(hasPacks, filter) : new Set<string>();
+    const own = filterSql({ collection, numbers: this.#numbers, dialect: this.#dialect, frequent, hasPacks }, filter);
     return visible === undefined ? own : joined('AND', [own, visibleSql(collection, visible)]);
   }
 
   *#select(collection: CollectionName, order: Order, condition: Sql, limit: number, selection: Selection = {}): Statements<PlacedItem[]> {
     const { from, key } = sources[collection];
-    const { isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
+    const { packs, isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
     const selected = [
       ...selectedColumns(collection, selection),
       ...order.columns.map(({ sql }, index) => `${sql} AS order${index}`),
       `${key} AS place`,
     ];
     const hasKeys = condition.text.includes(`${key} IN (`);
-    const orderText = orderSql(this.#dialect, collection, order, isBackward, hasKeys);
-    const text = `SELECT ${selected.join(', ')} FROM ${from} WHERE ${condition.text} ORDER BY ${orderText} LIMIT ?`;
-    const rows = yield this.#query(text, [...condition.parameters, limit]);
+    const first = (tables: string, { text, parameters }: Sql, keys?: readonly string[]): Sql => ({
+      text: `SELECT ${selected.join(', ')} FROM ${tables} WHERE ${text}
+        ORDER BY ${orderSql(this.#dialect, collection, order, isBackward, hasKeys, keys)} LIMIT ?`,
+      parameters: [...parameters, limit],
+    });
+    const own = first(from, condition);
+    const packed = packs && first(inPacks(from), joined('AND', [packs, condition]), ['x.pack', 'x.slot']);
+    const rows = yield packed === undefined
+      ? this.#query(own.text, own.parameters)
+      : this.#query(
+          `SELECT * FROM (${own.text}) UNION ALL SELECT * FROM (${packed.text}) ORDER BY ${selectedOrderSql(order, isBackward)} LIMIT ?`,
+          [...own.parameters, ...packed.parameters, limit],
+        );
     const fields = Object.keys(sources[collection].columns).flatMap((name) => {
       const field = namedField(collection, name);
       return field === undefined ? [] : [[name, field] as const];
@@ -177,11 +200,17 @@ export class PartitionQuestions {
     });
   }
 
-  *#count(collection: CollectionName, { text, parameters, keys }: FilterSql): Statements<Pick<PartialPage, 'count' | 'hasMore'>> {
+  *#count(
+    collection: CollectionName,
+    { text, parameters, keys }: FilterSql,
+    packs: Sql | undefined,
+  ): Statements<Pick<PartialPage, 'count' | 'hasMore'>> {
     const max = text.includes('EXISTS (') ? COSTLY_TOTAL_MAX : TOTAL_MAX;
-    const matches = keys ?? `SELECT 1 FROM ${neededTables(collection, text)} WHERE ${text}`;
-    const sql = `SELECT count(*) AS count FROM (${matches} LIMIT ${max + 1}) found`;
-    const [found] = yield this.#query(sql, parameters);
+    const tables = neededTables(collection, text);
+    const matches = keys ?? `SELECT 1 FROM ${tables} WHERE ${text}`;
+    const packed = packs === undefined ? '' : `UNION ALL SELECT 1 FROM ${inPacks(tables)} WHERE ${packs.text} AND ${text}`;
+    const sql = `SELECT count(*) AS count FROM (${matches} ${packed} LIMIT ${max + 1}) found`;
+    const [found] = yield this.#query(sql, packs === undefined ? parameters : [...parameters, ...packs.parameters, ...parameters]);
     const count = Number(found?.['count']);
     return { count: Math.min(count, max), hasMore: count > max };
   }
@@ -195,6 +224,15 @@ export class PartitionQuestions {
       parameters,
     );
   }
+}
+
+function readsPacks(collection: CollectionName, { hasPacks }: Scope): boolean {
+  return hasPacks && collection === 'variables';
+}
+
+/** Returns the tables of a question about variables, with the packed ones in place of the others. */
+function inPacks(tables: string): string {
+  return tables.replace('variable x', `${PACKED_VARIABLES} x`);
 }
 
 /** Returns the SQL of all fields of an item, and of its size as `bytes`. */

@@ -3,6 +3,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { INDEXED_CHARACTERS, indexedPart } from '../long-values.ts';
 import type { QuestionProblem, VariableFilter } from '../questions.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
+import { PACKED_VALUES, PACKED_VARIABLES } from '../variable-packs.ts';
 import { type FilterContext, isObject, joined, type LooseFilter, not, type Result, type Test, testsOf, within } from './conditions.ts';
 import { jsonSql, operandForms } from './json-sql.ts';
 import { invalid } from './values.ts';
@@ -18,18 +19,25 @@ export function variablesSql(context: FilterContext, owner: string, column: 'ins
   if (filters === undefined) return [];
   if (!Array.isArray(filters) || !filters.every(isVariableFilter))
     return [invalid('the variables of a filter are not a list of names and values: use [{"name": "total", "value": "12"}]')];
+  // The scope of a packed variable is its instance, never a task.
+  const withPacks = context.hasPacks && column === 'instance';
+  const tables = withPacks ? ['variable', PACKED_VARIABLES] : ['variable'];
   return filters.map(({ name, value }) => {
     const tests = testsOf(NAME, value);
     if (isProblem<QuestionProblem>(tests)) return tests;
     const equal = equalScalar(tests);
     // Begins with the variables if few have the value, and with the instances if many have it.
     if (equal !== undefined && !context.frequent.has(JSON.stringify([name, equal]))) {
-      const { text, parameters } = withValue(column, name, equal);
+      const { text, parameters } = withValue(column, name, equal, withPacks);
       const keys = `SELECT DISTINCT ${column} FROM (${text}) w`;
       return { text: `${owner} IN (${keys})`, parameters, ...(owner === 'x.key' && { keys }) };
     }
     const isNamed = { text: `v.${column} = ${owner} AND v.name = ?`, parameters: [name] };
-    const has = (conditions: readonly Result[]): Result => within('SELECT 1 FROM variable v', joined('AND', [isNamed, ...conditions]));
+    const has = (conditions: readonly Result[]): Result =>
+      joined(
+        'OR',
+        tables.map((table) => within(`SELECT 1 FROM ${table} v`, joined('AND', [isNamed, ...conditions]))),
+      );
     const onValue = tests.flatMap((test) => (test.operator === '$exists' ? [] : [jsonSql(context.dialect, NAME, 'v.:value', test)]));
     if (!tests.some((test) => test.operator === '$exists' && !test.exists)) return has(onValue);
     return joined('AND', [not(has([])), ...(onValue.length === 0 ? [] : [has(onValue)])]);
@@ -41,38 +49,44 @@ function isVariableFilter(value: unknown): value is VariableFilter {
 }
 
 /** Returns the plain form of the one value that a variable must have. Undefined: the indexes do not help. */
-function equalScalar([test, ...others]: readonly Test[]): string | undefined {
+export function equalScalar([test, ...others]: readonly Test[]): string | undefined {
   if (test?.operator !== '$in' || test.values.length > 1 || others.length > 0) return undefined;
   const { plain, digest } = operandForms(test.values[0] ?? null);
   return digest === null ? plain : undefined;
 }
 
-/** Selects a column of the variables with a value: those that are spelled plainly, and the others. Each has an index. */
-function withValue(column: string, name: string, plain: string): Sql {
+/** Selects a column of the variables with a value: those that are spelled plainly, the others, and packed ones. Each has an index. */
+function withValue(column: string, name: string, plain: string, withPacks: boolean): Sql {
   const start = indexedPart(plain);
   // The index has short values whole, so the rows are not read.
   const isWhole = start.length < INDEXED_CHARACTERS;
   const select = (form: string, whole = form): string =>
     `SELECT v.${column} FROM variable v WHERE v.name = ? AND substr(v.${form}, 1, ${INDEXED_CHARACTERS}) = ?${isWhole ? '' : ` AND v.${whole} = ?`}`;
   const parameters = [name, start.join(''), ...(isWhole ? [] : [plain])];
-  return {
-    text: `${select('value', ':value')} UNION ALL ${select('plain')} AND v.plain IS NOT NULL`,
-    parameters: [...parameters, ...parameters],
-  };
+  const packed = isWhole
+    ? `SELECT m.value FROM ${PACKED_VALUES} WHERE w.name = ? AND w.start = ?`
+    : `SELECT m.value FROM ${PACKED_VALUES} CROSS JOIN ${PACKED_VARIABLES} v
+      WHERE w.name = ? AND w.start = ? AND v.instance = m.value AND v.name = w.name AND v.value = ?`;
+  const selects = [select('value', ':value'), `${select('plain')} AND v.plain IS NOT NULL`, ...(withPacks ? [packed] : [])];
+  return { text: selects.join(' UNION ALL '), parameters: selects.flatMap(() => parameters) };
 }
 
 /** Returns the variables of a filter, each with its value, that very many instances have. */
-export function* frequentValues(filter: LooseFilter = {}): Statements<ReadonlySet<string>> {
+export function* frequentValues(withPacks: boolean, filter: LooseFilter = {}): Statements<ReadonlySet<string>> {
   const frequent = new Set<string>();
   for (const { name, value } of variableFilters(filter)) {
     const tests = testsOf(NAME, value);
     const equal = isProblem(tests) ? undefined : equalScalar(tests);
     if (equal === undefined) continue;
-    const { text, parameters } = withValue('instance', name, equal);
-    const [found] = yield query(`SELECT count(*) AS count FROM (${text} LIMIT ${FREQUENT_MATCHES}) found`, parameters);
-    if (Number(found?.['count']) >= FREQUENT_MATCHES) frequent.add(JSON.stringify([name, equal]));
+    if (yield* isFrequent(withValue('instance', name, equal, withPacks))) frequent.add(JSON.stringify([name, equal]));
   }
   return frequent;
+}
+
+/** Whether a SELECT has very many rows. */
+export function* isFrequent({ text, parameters }: Sql): Statements<boolean> {
+  const [found] = yield query(`SELECT count(*) AS count FROM (${text} LIMIT ${FREQUENT_MATCHES}) found`, parameters);
+  return Number(found?.['count']) >= FREQUENT_MATCHES;
 }
 
 function variableFilters(filter: unknown): readonly VariableFilter[] {

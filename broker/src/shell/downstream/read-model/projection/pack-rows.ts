@@ -1,0 +1,127 @@
+/** Makes the rows of `variable-packs.ts` for one write. */
+import type { Columns, Dialect } from '../dialect.ts';
+import { INDEXED_CHARACTERS, indexedPart, LONG_VALUE_MIN } from '../long-values.ts';
+import { change, type SqlRow, type SqlValue, type Statement } from '../statements.ts';
+import { PACK_SIZE_MAX, SLOTS } from '../variable-packs.ts';
+
+/** Most UTF-16 units of the values in a pack. Larger rows would leave much of their pages empty. */
+const PACK_LENGTH_MAX = LONG_VALUE_MIN;
+
+const columnsOf = (name: string): readonly string[] => SLOTS.map((slot) => `${name}${slot}`);
+const [NAMES, DIGESTS, VALUES] = [columnsOf('name'), columnsOf('digest'), columnsOf('value')];
+const COLUMNS: Columns = { own: ['key', 'instance', ...DIGESTS, ...VALUES], common: ['size', ...NAMES, 'written'] };
+const NONE = { key: null, instance: null, name: null, value: null, digest: null };
+const SURROGATE = /[\ud800-\udfff]/;
+
+/** A variable whose scope is its instance, and whose value is spelled plainly. */
+export interface PackedVariable {
+  readonly key: number;
+  readonly instance: number;
+  readonly name: string;
+  readonly value: string;
+  readonly digest: string | null;
+}
+
+/** `variables`: in the order of their creation. */
+export function* packInsertions(dialect: Dialect, variables: readonly PackedVariable[]): Iterable<Statement> {
+  // No other write has this key.
+  const written = variables[0]?.key;
+  if (written === undefined) return;
+  const packs = runsOf(variables).map((run) => packOf(run, written));
+  yield* dialect.insert('variable_pack', COLUMNS, packs);
+  for (const [name, byStart] of instancesByValue(variables))
+    for (const piece of dialect.pieces([...byStart])) {
+      const parameters: SqlValue[] = [name, written];
+      for (const [start, instances] of piece) parameters.push(start, `[${instances}]`);
+      yield change(valueInsertion(piece.length), parameters);
+    }
+}
+
+function runsOf(variables: readonly PackedVariable[]): readonly (readonly PackedVariable[])[] {
+  const runs: PackedVariable[][] = [];
+  let run: PackedVariable[] = [];
+  let length = 0;
+  for (const variable of variables) {
+    const last = run.at(-1);
+    length += variable.value.length;
+    const follows = last?.instance === variable.instance && last.key + 1 === variable.key;
+    if (follows && run.length < PACK_SIZE_MAX && length <= PACK_LENGTH_MAX) run.push(variable);
+    else {
+      runs.push((run = [variable]));
+      length = variable.value.length;
+    }
+  }
+  return runs;
+}
+
+/** Written out, because members that are added by their names cost several times as much. */
+function packOf(run: readonly PackedVariable[], written: number): SqlRow {
+  const [a = NONE, b = NONE, c = NONE, d = NONE, e = NONE, f = NONE, g = NONE, h = NONE] = run;
+  return {
+    key: a.key,
+    instance: a.instance,
+    written,
+    size: run.length,
+    name0: a.name,
+    digest0: a.digest,
+    value0: a.value,
+    name1: b.name,
+    digest1: b.digest,
+    value1: b.value,
+    name2: c.name,
+    digest2: c.digest,
+    value2: c.value,
+    name3: d.name,
+    digest3: d.digest,
+    value3: d.value,
+    name4: e.name,
+    digest4: e.digest,
+    value4: e.value,
+    name5: f.name,
+    digest5: f.digest,
+    value5: f.value,
+    name6: g.name,
+    digest6: g.digest,
+    value6: g.value,
+    name7: h.name,
+    digest7: h.digest,
+    value7: h.value,
+  };
+}
+
+/** The keys of the instances with commas between them, by name and by `INDEXED_START`. */
+function instancesByValue(variables: readonly PackedVariable[]): ReadonlyMap<string, ReadonlyMap<string, string>> {
+  const byName = new Map<string, Map<string, string>>();
+  for (const { instance, name, value, digest } of variables) {
+    let byStart = byName.get(name);
+    if (byStart === undefined) byName.set(name, (byStart = new Map()));
+    const start = digest === null ? startOf(value) : '';
+    const before = byStart.get(start);
+    byStart.set(start, before === undefined ? String(instance) : `${before},${instance}`);
+  }
+  return byName;
+}
+
+function startOf(value: string): string {
+  if (value.length <= INDEXED_CHARACTERS) return value;
+  const start = value.slice(0, INDEXED_CHARACTERS);
+  return SURROGATE.test(start) ? indexedPart(value).join('') : start;
+}
+
+/** Different texts can be stored alike: see `readable`. */
+const JOIN_LISTS = "ON CONFLICT DO UPDATE SET instances = rtrim(instances, ']') || ',' || ltrim(excluded.instances, '[')";
+
+/** The texts by their numbers of rows, of which a dialect has few. */
+const valueInsertions = new Map<number, string>();
+
+function valueInsertion(count: number): string {
+  let text = valueInsertions.get(count);
+  if (text === undefined) {
+    const rows = Array.from({ length: count }, (_, index) => `(?1,?2,?${2 * index + 3},?${2 * index + 4})`);
+    valueInsertions.set(
+      count,
+      (text = `INSERT INTO packed_value (name, written, start, instances) VALUES ${rows.join(',')} ${JOIN_LISTS}`),
+    );
+  }
+  return text;
+}
