@@ -34,6 +34,8 @@ export interface PartitionLoopParts {
   readonly requests: Requests;
   readonly clock: LogClock;
   monotonicMs(): number;
+  /** See `Platform.processorWaitMs`. Default: rounds are never spaced. */
+  readonly processorWaitMs?: (() => number) | undefined;
   readonly random: Random;
   readonly timers: Timers;
   readonly pieces: Pieces;
