@@ -13,7 +13,7 @@ export type Tables = Readonly<Record<string, readonly object[]>>;
 
 const COLUMNS = 'key, instance, scope, name, value, plain, digest, long_value, former';
 /** Which variables are packed depends on where transactions end, so both forms are compared as one. */
-const OF_VARIABLES = ['variable', 'variable_pack', 'packed_value'];
+const OF_VARIABLES = ['variable', 'variable_pack', 'variable_slot', 'packed_value'];
 const VARIABLES = Object.entries({
   variables: `SELECT ${COLUMNS} FROM variable UNION ALL SELECT ${COLUMNS} FROM ${PACKED_VARIABLES}`,
   values: `SELECT instance, name, ${INDEXED_START} FROM variable v WHERE scope = instance
