@@ -6,7 +6,7 @@ import type { Period } from './excuses.ts';
 import type { Evidence } from './invariants.ts';
 import { isCompletedAtCopy } from './move-invariants.ts';
 import type { SimFleet } from './sim-fleet.ts';
-import type { SimProcess } from './sim-process.ts';
+import { runningSince, type SimProcess } from './sim-process.ts';
 
 /** Longest way of a job from its activation through a gateway to a proxy, in milliseconds. */
 const PASSING_MS_MAX = 100;
@@ -15,20 +15,15 @@ const SILENT_PROXY_MS_MAX = 6_000;
 
 type Broker = Pick<SimProcess, 'killedAtMs' | 'freezes'>;
 
-/** A process that stands still waits for nothing, so that time does not count. */
-function runningSince({ freezes }: Broker, untilMs: number, spanMs: number): number {
-  let fromMs = untilMs - spanMs;
-  for (const freeze of freezes.toReversed())
-    if (freeze.fromMs <= untilMs && freeze.untilMs >= fromMs) fromMs -= Math.min(freeze.untilMs, untilMs) - freeze.fromMs;
-  return fromMs;
-}
-
-/** Nobody knows which jobs had left a broker that dies: those that its gateway was passing on, and more if no broker survives. */
+/** Nobody knows which jobs had left a broker that dies: those that its gateway was passing on, and more if no other broker runs. */
 export function dyingPeriods({ id: clusterId, brokers }: { readonly id: number; readonly brokers: readonly Broker[] }): readonly Period[] {
   return brokers.flatMap((broker) =>
     broker.killedAtMs.map((untilMs): Period => {
       const fromMs = runningSince(broker, untilMs, SILENT_PROXY_MS_MAX);
-      const diesWhole = brokers.every(({ killedAtMs }) => killedAtMs.some((atMs) => atMs >= fromMs && atMs <= untilMs));
+      const isAbsent = ({ killedAtMs, freezes }: Broker): boolean =>
+        killedAtMs.some((atMs) => atMs >= fromMs && atMs <= untilMs) ||
+        freezes.some((one) => one.fromMs <= untilMs && one.untilMs > untilMs);
+      const diesWhole = brokers.every(isAbsent);
       return { kind: 'dying', clusterId, fromMs: diesWhole ? fromMs : runningSince(broker, untilMs, PASSING_MS_MAX), untilMs };
     }),
   );
