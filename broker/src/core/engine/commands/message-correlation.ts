@@ -6,7 +6,7 @@ import { verdict } from '../../protocol/claim.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat, answerStartedInstance, notCorrelatedText } from '../lifecycle/answers.ts';
-import { isDraining, processesStartedBy, refuseMessage, refuseOtherPlace, startsHere } from '../lifecycle/claims.ts';
+import { hasStartLock, isDraining, processesStartedBy, refuseMessage, refuseOtherPlace, startsHere } from '../lifecycle/claims.ts';
 import { offerToStartEvents, offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -21,6 +21,8 @@ function correlate(p: Processing, command: RecordOf<'MESSAGE_CORRELATION'>): Rej
   const refused =
     redirectMessage(p, correlationKey) ??
     refuseMessage(p, command.value) ??
+    // Elements subscribe where a start lock is. Otherwise the gateway of a caller that is no proxy asks a place.
+    (hasStartLock(p, command.value) ? undefined : refuseOtherPlace(p, correlationKey)) ??
     refuseForFullQueue(p, 'MESSAGE', tenantId, name, correlationKey);
   if (refused !== undefined) return refused;
   const messageKey = p.nextKey();
@@ -43,5 +45,5 @@ function notCorrelated(p: Processing, value: RecordOf<'MESSAGE_CORRELATION'>['va
   const { length } = startsHere(p, value) ? [] : processesStartedBy(p, value);
   if (length > 0 && isDraining(p)) return refuseCreate(p) ?? notFound;
   // A former owner has the lock of one process.
-  return length > 1 ? verdict('undecided') : (refuseOtherPlace(p, value.correlationKey) ?? notFound);
+  return length > 1 ? verdict('undecided') : notFound;
 }

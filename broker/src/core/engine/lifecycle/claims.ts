@@ -50,12 +50,15 @@ export function refuseMessage(p: Processing, message: Message & { readonly timeT
   if (claim === 'NONE' || claim === 'THROWN') return undefined;
   const refused = refuseEra(p, message);
   if (refused !== undefined) return refused;
-  const processIds = processesStartedBy(p, message);
-  if (claim === 'IF_HELD')
-    return verdict(processIds.some((id) => p.state.messageStarts.isLocked(message.tenantId, id, correlationKey)) ? 'locked' : 'notHeld');
-  if (claim === 'IF_FREE' && correlationKey !== '' && processIds.length > 0) return verdict('needsOwner');
+  if (claim === 'IF_HELD') return verdict(hasStartLock(p, message) ? 'locked' : 'notHeld');
+  if (claim === 'IF_FREE' && correlationKey !== '' && processesStartedBy(p, message).length > 0) return verdict('needsOwner');
   // A cluster that lacks deployments does not know what the message starts.
   return refuseCreate(p) ?? refuseOtherPlace(p, correlationKey) ?? refuseWhileReopening(p, message.timeToLive ?? 0);
+}
+
+/** Whether an instance of a process that the message starts has its correlation key in this partition. */
+export function hasStartLock(p: Processing, message: Message): boolean {
+  return processesStartedBy(p, message).some((id) => p.state.messageStarts.isLocked(message.tenantId, id, message.correlationKey));
 }
 
 /** Proxies of earlier releases know this reason, and try the next cluster. */

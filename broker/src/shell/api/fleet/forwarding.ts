@@ -113,6 +113,7 @@ class ForwardSession {
       caller: named ?? (isUndelivered(rpc.operation, request) ? undefined : callerOf(this.#call)),
       actor: command.actor === '' ? undefined : command.actor,
       claim: claim === 'NONE' ? undefined : { era, claim },
+      isForwarded: true,
       answer: (result, written) => this.#answer(id, isProblem<Refusal>(result) ? result : codec.response.write(result), written),
     });
     return undefined;

@@ -2,8 +2,10 @@
 
 import { entryOf, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
+import { takesMessages } from '../../../core/protocol/message-places.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { orderOf } from '../../../core/protocol/text-owner.ts';
 import type { Channel } from '../fleet/channel.ts';
 import type { DefinitionKeys } from '../fleet/definition-keys.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
@@ -37,6 +39,15 @@ export class MovedCommands {
     return new Map((await this.#otherEntries()).map((entry) => [entry.id, this.#clusters.remote(entry).channel]));
   }
 
+  /** The ids of the active clusters that take the messages of a key, the owner first. None if this cluster takes them. */
+  async placesOf(correlationKey: string): Promise<readonly number[]> {
+    const list = await this.#list();
+    const places = list?.clusters.filter((entry) => isLinked(entry) && takesMessages(list, entry, correlationKey)) ?? [];
+    if (places.some(({ id }) => id === this.#clusters.own.id)) return [];
+    const ids = places.filter(({ state }) => state === 'active').map(({ id }) => id);
+    return ids.sort(orderOf(correlationKey, list?.ownerWeights ?? []));
+  }
+
   async #otherEntries(): Promise<FleetList['clusters']> {
     const entries = (await this.#list())?.clusters ?? [];
     return entries.filter((entry) => (isLinked(entry) || entry.state === 'lost') && entry.id !== this.#clusters.own.id);
@@ -62,8 +73,9 @@ export class MovedCommands {
     const answer = isProblem(response) ? undefined : response.answers[0];
     if (answer !== undefined) return passAnswer(answer, outgoing.answered);
     const cause = isProblem(response) ? response.problem : 'its broker is stopping';
-    const problem = `cluster ${clusterId}, which has the instance now: ${cause}; the command may still take effect`;
-    answered(refuse(status.UNAVAILABLE, problem), undefined);
+    const isUnwritten = isProblem(response) && response.isUnwritten;
+    const problem = `cluster ${clusterId}, which must run the command: ${cause}${isUnwritten ? '' : '; it may still take effect'}`;
+    answered({ ...refuse(status.UNAVAILABLE, problem), isUnwritten }, undefined);
   }
 
   /** The caller may name a definition by the key of either cluster. */

@@ -24,9 +24,10 @@ export interface ClusterLink {
     refuse(sender: LinkSenderId | undefined): Promise<Refusal | undefined>;
     refuseCommand(sender: LinkSenderId | undefined, command: AnyCommand): Promise<Refusal | undefined>;
   };
-  /** Reaches the instances that have moved to other clusters. */
+  /** Reaches the instances that have moved to other clusters, and those that wait there for a message. */
   readonly moved: {
     others(): Promise<readonly (readonly [number, Locate])[]>;
+    placesOf(correlationKey: string): Promise<readonly number[]>;
     forward<Request, Response>(
       clusterId: number,
       rpc: CommandRpc<Request, Response>,

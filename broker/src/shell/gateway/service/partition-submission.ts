@@ -15,6 +15,7 @@ import { followsMoves, keysOf } from './moved-keys.ts';
 import { followRedirections, isRedirection } from './redirects.ts';
 import { type Refusal, recordOrRefusal, refuse } from './refusal.ts';
 import { Submission } from './submission.ts';
+import type { WrittenCommand } from './submit.ts';
 
 const LATE_REASON = 'the partition has not received the latest deployments yet: repeat the call';
 
@@ -142,8 +143,25 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     if (this.#waitsForDefinitions(command, partition, answer)) return;
     const written = answer.kind === 'record' ? { partitionNumber: partition.number, position: answer.position } : undefined;
     const missed = withoutRemark(answer);
-    if (missed === undefined) this.end(this.#result(partition, answer), written);
-    else void this.follow(this.#result(partition, missed), written);
+    if (missed !== undefined) void this.follow(this.#result(partition, missed), written);
+    else if (needsOtherPlace(answer) && this.asker.isForwarded !== true) void this.#toPlaces(this.#result(partition, answer), written);
+    else this.end(this.#result(partition, answer), written);
+  }
+
+  /** Passes a correlation on to the first place of its key that can be reached. `refused` is the answer if there is none. */
+  async #toPlaces(refused: Response | Refusal, written: WrittenCommand | undefined): Promise<void> {
+    const moved = this.context.link?.moved;
+    const places = (await moved?.placesOf(this.rpc.textOf?.(this.request) ?? '')) ?? [];
+    const ask = (index: number, last: Response | Refusal, at: WrittenCommand | undefined): void => {
+      const clusterId = places[index];
+      if (clusterId === undefined || this.isOver) return this.end(last, at);
+      void moved?.forward(clusterId, this.rpc, this.request, this, (result, there) => {
+        if (isProblem<Refusal>(result) && (result.isUnwritten === true || result.reason?.name === 'NO_NEW_INSTANCES'))
+          ask(index + 1, result, there);
+        else this.end(result, there);
+      });
+    };
+    ask(0, refused, written);
   }
 
   /** Keys of a partition that is gone, or of several partitions, may be former keys of one instance. */
@@ -196,6 +214,15 @@ function withoutRemark(answer: Answer): Answer | undefined {
   const { record } = answer;
   if (reasonOfRecord(record)?.name !== 'MAY_HAVE_MOVED') return undefined;
   return { ...answer, record: { ...record, rejectionReason: withoutMoveRemark(record.rejectionReason), typedReason: undefined } };
+}
+
+function needsOtherPlace(answer: Answer): boolean {
+  return (
+    answer.kind === 'record' &&
+    answer.record.valueType === 'MESSAGE_CORRELATION' &&
+    answer.record.recordType === 'COMMAND_REJECTION' &&
+    reasonOfRecord(answer.record)?.name === 'NO_NEW_INSTANCES'
+  );
 }
 
 function withActor(command: AnyCommand, actor: string | undefined): AnyCommand {

@@ -28,6 +28,8 @@ export type Answered<Response> = (result: Response | Refusal, written: WrittenCo
 
 /** Who gives a command, and where its answer goes. */
 export interface CommandCaller<Response> extends ForwardOptions {
+  /** Whether a proxy or another cluster has chosen this cluster. */
+  readonly isForwarded?: boolean;
   /** Called when the command is valid, with the longest time until the answer, ms. */
   waits?(timeoutMs: number): void;
   /** Called once for each command. `written` says where it is in the log. `index`: see {@link Submit}. */
