@@ -106,10 +106,13 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
   if (isProblem(refused)) return refused;
   // What is due starts with the former settings.
   before?.advance();
+  const hasOtherTimes = old?.cron !== settings.cron || old.timeZone !== settings.timeZone || old.everyMs !== settings.everyMs;
+  // Other times would leave out the one that waits for its jitter, and a shorter jitter would make it a missed one.
+  if (hasOtherTimes || settings.jitterMs < old.jitterMs) before?.endJitter();
   const draft = new ScheduleDraft(p, before?.key ?? p.nextKey(), { ...asked, progress: before?.progress ?? asked.progress });
   if (draft.next(p.nowMs) === Number.POSITIVE_INFINITY)
     return rejection('INVALID_ARGUMENT', `Expected a cron expression that matches a date, but '${settings.cron}' matches none`);
-  if (old?.cron !== settings.cron || old.timeZone !== settings.timeZone || old.everyMs !== settings.everyMs) draft.continueAfter(p.nowMs);
+  if (hasOtherTimes) draft.continueAfter(p.nowMs);
   draft.progress.changedAtMs = p.nowMs;
   draft.save();
   return answer(p, draft.key, { isChanged: true });

@@ -79,6 +79,15 @@ export class ScheduleDraft {
     this.startWaiting();
   }
 
+  /** Must follow {@link advance}. Takes a time that has passed, and that jitter still holds back, as due. */
+  endJitter(): void {
+    const { progress } = this;
+    const { isPaused, nextMs } = progress;
+    if (isPaused || nextMs < 0 || nextMs > this.#p.nowMs || areSchedulesHeld(this.#p)) return;
+    this.continueAfter(nextMs);
+    if (!this.has(nextMs) && !this.offer(nextMs)) progress.skipped++;
+  }
+
   /** Puts missed times off once, and returns true, if another cluster may have started them. */
   postpone(): boolean {
     const { progress } = this;

@@ -112,6 +112,24 @@ test('jitter spreads schedules, and loses no time although it is longer than the
   expect(range(1, 3).map((minute) => fleet.started().filter((time) => time === minute).length)).toEqual([20, 20, 20]);
 });
 
+test.each([
+  [{ cron: '0 0,2,9 * * *' }, [120], [120]],
+  [{ timeZone: 'Europe/London' }, [120], [120]],
+  [{ cron: '', everyMs: 600 * MINUTE_MS }, [120], [120]],
+  [{ jitterMs: 0 }, [120], [120]],
+  [{ variables: '{"a":1}' }, [], [120]],
+  [{ cron: '0 0 30 2 *' }, [], [120]],
+])('a time that waits for its jitter starts once after the change %j', (change, atOnce, later) => {
+  const settings = { processId: 'instant', cron: '0 2 * * *', jitterMs: 360 * MINUTE_MS, missed: 'SKIP' } as const;
+  fleet.set(settings);
+  fleet.jumpTo(122);
+  expect(fleet.started()).toEqual([]);
+  fleet.set({ ...settings, ...change });
+  expect(fleet.started()).toEqual(atOnce);
+  fleet.runTo(480);
+  expect(fleet.started()).toEqual(later);
+});
+
 test('the same settings write nothing, and no settings end a pause', () => {
   fleet.set({ variables: '{"a":1,"b":2}' });
   fleet.give('PAUSE');
