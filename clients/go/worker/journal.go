@@ -96,16 +96,40 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 		h.progress.Lock()
 		defer h.progress.Unlock()
 	}
-	err = h.fenced(func(delivery *gatewaypb.ActivatedJob) (err error) {
-		sent = delivery
-		answer, err = h.session.writeJournal(ctx, delivery, request)
-		return err
-	})
+	for _, part := range partsOf(request) {
+		err = h.fenced(func(delivery *gatewaypb.ActivatedJob) (err error) {
+			sent = delivery
+			answer, err = h.session.writeJournal(ctx, delivery, part)
+			return err
+		})
+		if err != nil {
+			break
+		}
+	}
 	if errors.Is(err, millrace.Unimplemented) {
 		h.session.noJournalUntil.Store(time.Now().Add(noJournalMemory).UnixMilli())
 		err = errNoJournal
 	}
 	return answer, sent, err
+}
+
+// partBytesMax is the most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB.
+const partBytesMax = 1_000_000
+
+// partsOf splits a write. Only the last part parks, and its answer has all that has settled beyond Known.
+func partsOf(request *millracepb.WriteJournalRequest) []*millracepb.WriteJournalRequest {
+	part, size := &millracepb.WriteJournalRequest{Known: request.Known}, 0
+	var parts []*millracepb.WriteJournalRequest
+	for _, entry := range request.Entries {
+		more := proto.Size(entry)
+		if size > 0 && size+more > partBytesMax {
+			parts = append(parts, part)
+			part, size = &millracepb.WriteJournalRequest{Known: request.Known}, 0
+		}
+		part.Entries, size = append(part.Entries, entry), size+more
+	}
+	part.Park = request.Park
+	return append(parts, part)
 }
 
 func (s *session) writeJournal(ctx context.Context, delivery *gatewaypb.ActivatedJob, request *millracepb.WriteJournalRequest) (*millracepb.WriteJournalResponse, error) {

@@ -26,7 +26,7 @@ var stepTests = map[string]func(*rig){
 	"caught-parking": testCaughtParking, "parked-early": testParkedEarly, "messages": testMessages, "calls": testCalls,
 	"caught-failure": testCaughtFailure, "uncaught-failure": testUncaughtFailure, "tries": testTries, "lost-answer": testLostAnswer,
 	"no-journal": testNoJournal, "drain": testDrainBetweenSteps, "race-with-goroutines": testRaceWithGoroutines,
-	"race-won-by-goroutines": testRaceWonByGoroutines,
+	"race-won-by-goroutines": testRaceWonByGoroutines, "large-calls": testLargeCalls,
 }
 
 func (r *rig) publish(name string) error {
@@ -257,6 +257,36 @@ func testCalls(r *rig) {
 		return is([]any{job.Charged, process.Charged, refused.Code}), nil
 	})
 	r.expectResult(key, "[5 6 CARD_REFUSED]")
+}
+
+func testLargeCalls(r *rig) {
+	type text struct{ Text string }
+	measure := millrace.JobDefinition[text, receipt]{Type: "measure"}
+	worker.HandleJob(r.worker, measure, func(_ context.Context, _ *worker.Job, _ text) (receipt, error) {
+		return receipt{Charged: 1}, nil
+	})
+	// The calls gather behind the first write.
+	var begun atomic.Int32
+	r.tap = func(request any, send func() error) error {
+		if _, isWrite := request.(*millracepb.WriteJournalRequest); isWrite && begun.Add(1) == 1 {
+			time.Sleep(200 * time.Millisecond)
+		}
+		return send()
+	}
+	key := r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		var branches sync.WaitGroup
+		errs := make([]error, 12)
+		for index := range errs {
+			branches.Add(1)
+			go func() {
+				defer branches.Done()
+				_, errs[index] = worker.Call(ctx, fmt.Sprint("part-", index), measure, text{strings.Repeat("x", 450_000)})
+			}()
+		}
+		branches.Wait()
+		return is("all"), errors.Join(errs...)
+	})
+	r.expectResult(key, "all")
 }
 
 func testCaughtFailure(r *rig) {

@@ -21,6 +21,8 @@ export const JOURNAL_HEADER = 'millrace:journal';
 
 /** Longest that one try of a write may take, in milliseconds. */
 const WRITE_MS_MAX = 10_000;
+/** Most characters of the values in one request, unless it has only one entry. Each has up to 3 bytes, and a gateway takes 4 MiB. */
+const PART_LENGTH_MAX = 1_000_000;
 /** How long the worker tries to wake a job that it has parked too early, in milliseconds. */
 const RESUME_MS_MAX = 600_000;
 /** The broker accepts no longer park delay, in milliseconds. */
@@ -183,21 +185,27 @@ export class Journal {
     const { job, lease, timing, codec, channel } = this.#parts;
     // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
     const known = this.settled.length;
-    const entries = codec ? await this.#encode(plain, codec) : plain;
+    let entries = codec ? await this.#encode(plain, codec) : plain;
     if (entries === undefined) return;
     // A parked job takes no checkpoints.
     if (park) await this.#parts.flush();
-    for (let tries = 0; !this.isClosed; tries += 1) {
+    for (let tries = 0; !this.isClosed; ) {
       const nowMs = timing.now();
       lease.expire(nowMs);
       if (lease.lost && lease.lost.why !== 'closing') return;
       const leaseToken = lease.token ?? '';
-      const request = { jobKey: job.key, leaseToken, known, entries, park };
+      const part = firstPartOf(entries);
+      const request = { jobKey: job.key, leaseToken, known, entries: part, park: park && part === entries };
       try {
         const limitMs = Math.min(WRITE_MS_MAX, lease.deadline() - nowMs);
         // A repeat is a call of its own: the stream may be the reason for it.
         const streamed = tries === 0 ? channel?.writeJournal(request, { deadlineMs: Math.max(1, limitMs) }) : undefined;
         const written = (streamed && (await streamed)) ?? (await this.#call(request, limitMs));
+        // The answer to the last part has all that has settled beyond `known`.
+        if (part !== entries) {
+          entries = entries.slice(part.length);
+          continue;
+        }
         if (!codec) return this.#accept(written, leaseToken);
         if (written.settled.length > 0) await this.#decodeAndAdd(written.settled, codec);
         return this.#accept({ ...written, settled: [] }, leaseToken);
@@ -208,6 +216,7 @@ export class Journal {
         // If the job has come again meanwhile, the next try has its new token.
         if (errorClass === 'gone') lease.refused(leaseToken);
         else await this.#backOff(tries, lease.deadline());
+        tries += 1;
       }
     }
   }
@@ -240,6 +249,16 @@ export class Journal {
     if (isUnsupported) unsupportedAtMs.set(gateway, timing.now());
     this.refusal = new NonRetryable(isUnsupported ? NO_JOURNAL : `The broker refused to write the journal: ${messageOf(error)}`);
   }
+}
+
+/** The entries of the next request: the same array if they all fit. */
+function firstPartOf(entries: readonly NewJournalEntry[]): readonly NewJournalEntry[] {
+  let length = 0;
+  const end = entries.findIndex((entry, at) => {
+    length += (entry.kind === 'call' ? entry.variables : entry.kind === 'step' ? entry.value : undefined)?.length ?? 0;
+    return at > 0 && length > PART_LENGTH_MAX;
+  });
+  return end < 0 ? entries : entries.slice(0, end);
 }
 
 function classOf(error: unknown): ReturnType<typeof classifyError> {

@@ -17,6 +17,7 @@ const SHORT: Duration = Duration::from_millis(50);
 
 pub async fn run(client: &Client) {
     join!(replay(client), branches(client), races(client), wait_before_step(client), calls(client), unconfirmed_step(client));
+    large_calls(client).await;
 }
 
 #[derive(Serialize, Deserialize)]
@@ -132,6 +133,19 @@ async fn calls(client: &Client) {
         Ok(json!({ "got": [one?, refused.unwrap_err().bpmn_code(), process?["echo"]] }))
     });
     assert_eq!(case.await.result().await, json!({ "got": [{ "echo": 1 }, "REFUSED", 2] }));
+}
+
+/// Calls that are made together need not fit into one request.
+async fn large_calls(client: &Client) {
+    let measure = |job: Job<Value>| async move { Ok(json!({ "length": job.variables["text"].as_str().map(str::len) })) };
+    start(Worker::new(client.clone()).handle("measure", measure));
+    let case = Case::start(client, "large-calls", |job, _| async move {
+        let call =
+            |name: &'static str, length: usize| job.call(name, NewJob::of("measure").variables(&json!({ "text": "x".repeat(length) })));
+        let (a, b, c, d) = join!(call("a", 2_200_000), call("b", 1), call("c", 2), call("d", 2_200_001));
+        Ok(json!({ "got": [a?["length"], b?["length"], c?["length"], d?["length"]] }))
+    });
+    assert_eq!(case.await.result().await, json!({ "got": [2_200_000, 1, 2, 2_200_001] }));
 }
 
 /// A step that was cut off runs again in another worker, with the same key. One that was confirmed does not.

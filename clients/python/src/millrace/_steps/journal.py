@@ -35,6 +35,8 @@ _WRITE = Method(pb, "Journal", "WriteJournal", pb.WriteJournalRequest, pb.WriteJ
 
 _WRITE_MAX = 10.0
 """Longest time of one try of a write, in seconds."""
+_PART_MAX = 1_000_000
+"""Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB."""
 _RESUME_MAX = 600.0
 """How long the worker tries to wake a job that it has parked too early, in seconds."""
 _PARK_DELAY_MAX = 3_600.0
@@ -157,7 +159,7 @@ class Journal:
         if request.park:
             await self._held.flush()  # A parked job takes no checkpoints.
         if await self._encode(request):
-            await self._repeat(request)
+            await self._write_parts(request)
         self.writing = None
         self.on_change()
         if self.is_parked:
@@ -188,28 +190,43 @@ class Journal:
     def _fail(self, error: MillraceError) -> None:
         self.refusal = of_error(codec_failure(error), self._held.wire.retries, self._held.backoff)
 
-    async def _repeat(self, request: pb.WriteJournalRequest) -> None:
+    async def _write_parts(self, request: pb.WriteJournalRequest) -> None:
+        """Only the last part parks. Its answer has all that has settled beyond `known`."""
+        first = size = 0
+        for at, entry in enumerate(request.entries):
+            size += entry.ByteSize()
+            if size > _PART_MAX and at > first:
+                part = pb.WriteJournalRequest(
+                    job_key=request.job_key, known=request.known, entries=request.entries[first:at]
+                )
+                if await self._repeat(part) is None:
+                    return
+                first, size = at, entry.ByteSize()
+        del request.entries[:first]
+        if (answer := await self._repeat(request)) is not None:
+            await self._decode(answer)
+            self._accept(answer, request.lease_token)
+
+    async def _repeat(self, request: pb.WriteJournalRequest) -> pb.WriteJournalResponse | None:
+        """Return None if the request is refused, or the job is lost."""
         held, runner, backoff = self._held, self._held.runner, Backoff()
         while held.phase is Phase.WORKING and held.lost in {None, "closing"}:
             left = held.deadline - runner.now()
             if left <= 0:
                 runner.lose(held, "ended")
-                return
+                break
             request.lease_token = held.wire.jobLeaseToken
             try:
-                answer = await self._send(request, min(_WRITE_MAX, left))
+                return await self._send(request, min(_WRITE_MAX, left))
             except MillraceError as error:
                 if is_refusal(error):
                     self._refuse(error)
-                    return
+                    break
                 if error.code != "NOT_FOUND":
                     await asyncio.sleep(min(backoff.next(), held.deadline - runner.now()))
                 elif request.lease_token == held.wire.jobLeaseToken:
                     runner.lose(held, "gone")
-            else:
-                await self._decode(answer)
-                self._accept(answer, request.lease_token)
-                return
+        return None
 
     async def _send(self, request: pb.WriteJournalRequest, limit: float) -> pb.WriteJournalResponse:
         connection = self._held.runner._connection

@@ -25,6 +25,8 @@ pub(in crate::worker) const JOURNAL_HEADER: &str = "millrace:journal";
 
 /// Longest time for one try of a write.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB.
+const PART_BYTES_MAX: usize = 1_000_000;
 /// How long the worker tries to wake a job that it has parked too early.
 const RESUME_TIMEOUT: Duration = Duration::from_secs(600);
 /// The broker accepts no longer park delay.
@@ -118,6 +120,18 @@ pub(super) struct Write {
     pub(super) parks_after: Option<Duration>,
 }
 
+/// Moves the entries that fit into a request.
+fn take_part(entries: &mut Vec<NewEntry>) -> Vec<NewEntry> {
+    let mut size = 0;
+    let fitting = entries.iter().take_while(|entry| {
+        let is_first = size == 0;
+        size += entry.encoded_len();
+        is_first || size <= PART_BYTES_MAX
+    });
+    let count = fitting.count();
+    entries.drain(..count).collect()
+}
+
 impl Claim {
     pub(in crate::worker) fn journal(&self) -> &Journal {
         self.journal.get_or_init(Box::default)
@@ -149,12 +163,17 @@ impl Session {
             claim.checkpoints.flush().await;
             claim.flush_log(false).await;
         }
-        let mut request =
-            WriteJournalRequest { job_key: claim.key, known: write.known, entries: write.entries, park, ..Default::default() };
+        let entries = take_part(&mut write.entries);
+        let mut request = WriteJournalRequest { job_key: claim.key, known: write.known, entries, ..Default::default() };
         let mut failures = 0;
         while let Some(token) = self.token_of_attempt(&claim) {
-            request.lease_token = token;
+            (request.lease_token, request.park) = (token, park && write.entries.is_empty());
             match self.call_journal(request.clone()).await {
+                // The answer to the last part has all that has settled beyond `known`.
+                Ok(_) if !write.entries.is_empty() => {
+                    request.entries = take_part(&mut write.entries);
+                    continue;
+                }
                 Ok(answer) => {
                     let has_gone_on = replay.is_woken();
                     if answer.parked && self.stop_holder(&claim, &request.lease_token, StopReason::Parked) {

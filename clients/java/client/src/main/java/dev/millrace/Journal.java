@@ -25,6 +25,9 @@ final class Journal {
   private static final Duration RESUME_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration PARK_DELAY_MAX = Duration.ofHours(1);
 
+  /** Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB. */
+  private static final int PART_BYTES_MAX = 1_000_000;
+
   /** An entry and its place in the order of the journal. */
   record Settled(int position, JournalEntry entry) {}
 
@@ -92,6 +95,25 @@ final class Journal {
    * @throws MillraceException if the broker refuses the write
    */
   WriteJournalResponse write(WriteJournalRequest.Builder request) throws InterruptedException {
+    var part = WriteJournalRequest.newBuilder().setKnown(request.getKnown());
+    var size = 0;
+    for (var entry : request.getEntriesList()) {
+      if (size > 0 && size + entry.getSerializedSize() > PART_BYTES_MAX) {
+        if (writePart(part) == null) {
+          return null;
+        }
+        part.clearEntries();
+        size = 0;
+      }
+      part.addEntries(entry);
+      size += entry.getSerializedSize();
+    }
+    // Only the last part parks. Its answer has all that has settled beyond what is known.
+    return writePart(part.setPark(request.getPark()));
+  }
+
+  private WriteJournalResponse writePart(WriteJournalRequest.Builder request)
+      throws InterruptedException {
     for (var failures = 1; job.lost == null; failures++) {
       var wire = job.wire;
       try {

@@ -377,6 +377,27 @@ class StepsTest {
   }
 
   @Test
+  void splitsCallsThatExceedOneRequest() {
+    var child = JobDefinition.of(type + "-child", Object.class, Count.class);
+    var large = child.job(Map.of("text", "x".repeat(450_000)));
+    JobHandler parent =
+        job -> {
+          var calls =
+              IntStream.range(0, 12)
+                  .<Callable<? extends Count>>mapToObj(n -> () -> job.call("part-" + n, large));
+          return new Count(job.all(calls.toList()).stream().mapToInt(Count::value).sum());
+        };
+    worker =
+        Worker.builder(CLIENT)
+            .handle(child, (job, in) -> new Count(1))
+            .handle(type, parent)
+            .start();
+    assertEquals(Map.of("value", 12), CLIENT.result(CLIENT.enqueue(NewJob.of(type, null)), WAIT));
+    var sizes = sent(WriteJournalRequest.class).stream().map(one -> one.getSerializedSize());
+    assertTrue(sizes.allMatch(size -> size < 1_100_000));
+  }
+
+  @Test
   void refusesMisuse() {
     assertIncident(
         "inside a step",
