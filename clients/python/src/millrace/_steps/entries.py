@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+import contextlib
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables, load_variables
-from millrace._time import Duration, checked_ms, epoch_ms
+from millrace._time import Duration, checked_ms, epoch_ms, seconds
 from millrace._worker.failures import deciding
 from millrace._worker.outcome import _shortened, text_of
 from millrace.errors import BpmnError, RetryableError, StepFailedError
@@ -47,14 +48,28 @@ def sleep_of(time: Duration | datetime) -> pb.NewEntry:
     """Make a sleep for a duration, or until a time."""
     if isinstance(time, datetime):
         return pb.NewEntry(sleep=pb.SleepEntry(until_ms=max(0, epoch_ms("the end", time))))
-    return pb.NewEntry(sleep=pb.SleepEntry(duration_ms=checked_ms("the time", time)))
+    return pb.NewEntry(sleep=pb.SleepEntry(duration_ms=_remaining_ms("the time", time)))
+
+
+def _remaining_ms(name: str, time: Duration) -> int:
+    """Count a negative time as 0: the time until a deadline is negative in the replay after it."""
+    is_over = isinstance(time, int | float | timedelta) and seconds(time) < 0
+    return 0 if is_over else checked_ms(name, time)
+
+
+def asked_pause_ms(error: BaseException | None) -> int:
+    """Return the wait that the error of a step asks for."""
+    chosen = None if error is None else deciding(error)
+    if not isinstance(chosen, RetryableError) or chosen.backoff is None:
+        return 0
+    return _remaining_ms("backoff", chosen.backoff)
 
 
 def wait_of(message: str, correlation_key: str, timeout: Duration | None) -> pb.NewEntry:
     """Make a wait for a message."""
     if not isinstance(correlation_key, str):
         raise TypeError(f"Expected a text as correlation_key, but got {correlation_key!r}")
-    timeout_ms = None if timeout is None else checked_ms("timeout", timeout)
+    timeout_ms = None if timeout is None else _remaining_ms("timeout", timeout)
     wait = pb.WaitEntry(
         message_name=message, correlation_key=correlation_key, timeout_ms=timeout_ms
     )
@@ -104,7 +119,9 @@ def failed_step(error: BaseException, pack: Callable[[Any], Any]) -> pb.StepEntr
         kind, value = "BpmnError", dump_variables(pack(chosen.variables))
     elif isinstance(chosen, RetryableError) and chosen.retries == 0:
         kind = "NonRetryable"
-    code = getattr(chosen, "code", None)
+    code = None
+    with contextlib.suppress(Exception):  # Most errors have none, and a property may raise.
+        code = chosen.code  # type: ignore[attr-defined]
     failure = pb.EntryFailure(
         type=kind[:_NAME_MAX],
         message=_shortened(str(chosen) if isinstance(chosen, BpmnError) else text_of(error)),

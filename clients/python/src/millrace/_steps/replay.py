@@ -70,6 +70,9 @@ class Replay:
         """Those that were cancelled in a use. What they do next is their clean-up."""
         self._admissions: list[asyncio.Future[None]] = []
         self._running: set[asyncio.Task[None]] = set()
+        self._behind_waits: list[asyncio.Future[bool]] = []
+        """Steps that may cause the message of a wait. Each is told whether it may begin."""
+        self._last_write_has_wait = False
         self._unsent: list[pb.NewEntry] = []
         self._withheld: set[EntryId] = set()
         """Failures that go to the handler first. The journal gets them only if it goes on."""
@@ -124,7 +127,7 @@ class Replay:
             else:
                 self.is_past_journal = True
                 # A task of its own: the step goes on when its caller is cancelled.
-                task = self.loop.create_task(self._run(run))
+                task = self.loop.create_task(self._run(entry, run))
                 self._running.add(task)
                 task.add_done_callback(self._on_step_end)
         return await self._wait(caller, request.result)
@@ -217,12 +220,30 @@ class Replay:
             heapq.heappush(self._ready, (position, request))
         return request
 
-    async def _run(self, run: Callable[[], Awaitable[tuple[pb.NewEntry, bool]]]) -> None:
+    async def _run(
+        self, step: EntryId, run: Callable[[], Awaitable[tuple[pb.NewEntry, bool]]]
+    ) -> None:
+        # Only by now has a task that was created before the step made its wait.
+        if self._is_opening_wait():
+            self._behind_waits.append(self.loop.create_future())
+            # Another worker may finish the step meanwhile.
+            if not await self._behind_waits[-1] or step not in self._waiting:
+                return
         entry, is_last_failure = await run()
         if not self.drops_results and not self.is_stopped:
             self._unsent.append(entry)
             if is_last_failure:
                 self._withheld.add(id_of(entry))
+
+    def _is_opening_wait(self) -> bool:
+        is_sent = self._last_write_has_wait and self._journal.writing is not None
+        return is_sent or any(entry.HasField("wait") for entry in self._unsent)
+
+    def _release_steps(self, *, may_begin: bool) -> None:
+        steps, self._behind_waits = self._behind_waits, []
+        for step in steps:
+            if not step.done():
+                step.set_result(may_begin)
 
     def _on_step_end(self, task: asyncio.Task[None]) -> None:
         self._running.discard(task)
@@ -292,6 +313,9 @@ class Replay:
             self._go_on_committing()
         elif self._admissions:
             self._release()
+        elif self._behind_waits and not self._is_opening_wait():
+            self._release_steps(may_begin=True)
+            self._note_activity()
         elif self._ready:
             self._hand_over()
         elif self._journal.writing is not None:
@@ -404,11 +428,13 @@ class Replay:
         count = next(withheld, len(self._unsent))
         entries, self._unsent = self._unsent[:count], self._unsent[count:]
         self._wrote_at = self.loop.time()
+        self._last_write_has_wait = any(entry.HasField("wait") for entry in entries)
         self._is_blocked = self._is_parking = park
         self._journal.write(entries, park=park)
 
     def _wind_down(self) -> None:
         journal = self._journal
+        self._release_steps(may_begin=False)
         if journal.writing is not None:
             return
         steps = [] if journal.refusal else [one for one in self._unsent if one.HasField("step")]

@@ -233,7 +233,11 @@ class Uses:
             entry = await self._try(caller, name, code, step, is_last=False)
             if not entry.HasField("failure") or entries.ends_tries(entry.failure):
                 return entry
-            pause_ms = min(last_ms, first_ms * 2 ** min(failures, _DOUBLINGS_MAX))
+            # A replay has no original. Its journal has the sleep.
+            original = self._originals.get((entry.kind, entry.name, entry.occurrence))
+            with _checked():
+                asked_ms = entries.asked_pause_ms(original)
+            pause_ms = max(asked_ms, min(last_ms, first_ms * 2 ** min(failures, _DOUBLINGS_MAX)))
             with self._taken("sleep", name):
                 await self._sleep(caller, name, pause_ms / 1_000)
         return await self._try(caller, name, code, step, is_last=True)

@@ -286,7 +286,11 @@ def _with_causes(error: BaseException) -> str:
 
 
 def _own_text(error: BaseException) -> str:
-    name, text = type(error).__name__, str(error)
+    name = type(error).__name__
+    try:
+        text = str(error)
+    except Exception as problem:
+        return f"{name}, whose __str__ raised {problem!r}"
     # The text of a KeyError is the key alone.
     return f"{name}: {text}" if isinstance(error, KeyError) else text or name
 
