@@ -150,7 +150,11 @@ export function isError(thrown: unknown): thrown is Error {
 
 /** The text of anything thrown. */
 export function messageOf(error: unknown): string {
-  if (isError(error)) return error.message || withCode(error.name, error);
+  if (isError(error)) {
+    // Libraries copy the body of a response onto their errors, so these can be anything.
+    const { name, message }: Readonly<Record<'name' | 'message', unknown>> = error;
+    return message ? (typeof message === 'string' ? message : textOf(message)) : withCode(typeof name === 'string' ? name : 'Error', error);
+  }
   if (typeof error === 'string' && error !== '') return error;
   const hasMessage = typeof error === 'object' && error !== null && 'message' in error && typeof error.message === 'string';
   if (hasMessage && error.message !== '') return withCode(`${error.message}`, error);

@@ -46,7 +46,7 @@ export function journalFailureOf(thrown: unknown): JournalFailure {
 function typeOf(thrown: unknown): string {
   if (BpmnError.is(thrown)) return 'BpmnError';
   if (NonRetryable.is(thrown)) return 'NonRetryable';
-  if (!isError(thrown)) return 'Error';
+  if (!isError(thrown) || typeof thrown.name !== 'string') return 'Error';
   // Many subclasses of Error do not set a name.
   const className = thrown.name === 'Error' && thrown.constructor !== Object ? thrown.constructor?.name : undefined;
   return className || thrown.name;

@@ -99,6 +99,44 @@ test('writes travel on the job stream, except for a large one and the first call
   expect([...new Set(alone)]).toEqual(['large', 'first']);
 });
 
+test('calls that are made together need not fit into one request', { timeout }, async () => {
+  const { broker } = await begin();
+  const lengths = [1_200_000, 1, 2, 300_000, 300_001, 300_002, 300_003];
+  const ran: number[] = [];
+  const running = broker
+    .worker()
+    .task('outer', async (_job, ctx) => {
+      const calls = lengths.map((length) => ctx.call(`part-${length}`, { job: 'measure' }, { text: '€'.repeat(length) }));
+      return { results: await Promise.all(calls) };
+    })
+    .task<{ text: string }>('measure', ({ variables: { text } }) => ({ length: ran.push(text.length) && text.length }))
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  const result = await broker.client.result((await broker.client.enqueue('outer')).key);
+  expect([result, ran.length]).toEqual([{ results: lengths.map((length) => ({ length })) }, lengths.length]);
+});
+
+test('an error whose message or name is no text fails its step, and its job', { timeout }, async () => {
+  const { broker } = await begin();
+  const fail = (members: object): Promise<never> => Promise.reject(Object.assign(new Error(), members));
+  const running = broker
+    .worker()
+    .task('caught', (job, ctx) => ctx.step('ask', () => fail(job.variables)).catch(({ type, message }: StepFailed) => ({ type, message })))
+    .task('plain', (job) => fail(job.variables))
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  const resultOf = async (type: string, members: object) =>
+    broker.client.result((await broker.client.enqueue(type, members, { attempts: 1 })).key, { timeout: '30s' });
+  for (const [members, message] of [
+    [{ message: ['too long'] }, '["too long"]'],
+    [{ message: 404 }, '404'],
+    [{ name: null, code: 7 }, 'Error (code 7)'],
+  ] as const) {
+    expect(await resultOf('caught', members)).toEqual({ type: 'Error', message });
+    await expect(resultOf('plain', members)).rejects.toMatchObject({ details: { incident: { errorMessage: message } } });
+  }
+});
+
 const DOOMED_WORKER = `
   import { worker } from '@millrace/worker';
   worker({ address: process.argv[1] })
