@@ -25,7 +25,8 @@ const long = [
  */
 const units = [
   '{bpmn,broker/src/core}/**/*.test.ts',
-  'broker/src/shell/{cluster,gateway,partition/{replica,store},downstream/{archive,read-model,restore},api}/**/*.test.ts',
+  // One that imports other test files would lack the tests of those that have run in its process before.
+  'broker/src/shell/{cluster,gateway,partition/{replica,store},downstream/{archive,read-model,restore},api}/**/!(gateway-through-proxies).test.ts',
   '{codec,http-tasks}/src/**/*.test.ts',
   // Those that are left out replace modules, the environment or the clock, or count the memory or the handles of their process.
   'clients/typescript/src/**/!(finished-calls|freed-requests|gateway-list|proxy|rest-calls|stream-watch).test.ts',

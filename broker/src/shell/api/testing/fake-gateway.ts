@@ -61,13 +61,9 @@ type OpenWay = (partitions: readonly FakePartition[]) => Promise<Way>;
 
 let openWay: OpenWay = (partitions) => Promise.resolve({ partitions, close: () => Promise.resolve() });
 
-/** Makes all later gateways reach their partitions in another way than by direct calls, until the returned function is called. */
-export function reachPartitionsBy(open: OpenWay): () => void {
-  const former = openWay;
+/** Makes all later gateways reach their partitions in another way than by direct calls. */
+export function reachPartitionsBy(open: OpenWay): void {
   openWay = open;
-  return () => {
-    openWay = former;
-  };
 }
 
 /** Starts a gateway on a free port. */

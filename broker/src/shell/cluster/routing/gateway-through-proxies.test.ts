@@ -1,6 +1,5 @@
 /** The tests of the gateway once more: its partitions belong to another member. */
 
-import { afterAll } from 'vitest';
 import { reachPartitionsBy } from '../../api/testing/fake-gateway.ts';
 import { systemPlatform } from '../../platform/platform.ts';
 import { openPeers } from '../peers/connected-peers.ts';
@@ -9,7 +8,7 @@ import { PartitionProxies } from './partition-proxies.ts';
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const leaders = { leaderOf: () => 'broker', onChange: () => () => undefined };
 
-const restore = reachPartitionsBy(async (partitions) => {
+reachPartitionsBy(async (partitions) => {
   const open = (id: string) =>
     openPeers({ platform: systemPlatform, id, listen: { host: '127.0.0.1', port: 0 }, advertiseHost: '127.0.0.1', mustMatch: {}, log });
   const [broker, gateway] = [await open('broker'), await open('gateway')];
@@ -27,8 +26,6 @@ const restore = reachPartitionsBy(async (partitions) => {
     },
   };
 });
-// Other test files run in this process afterwards.
-afterAll(restore);
 
 await import('../../api/server/gateway.test.ts');
 await import('../../api/grpc/jobs.test.ts');
