@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { type Broker, startBrokerWith } from './app/broker.ts';
 import { resolveConfig } from './app/config/config.ts';
 import { loggedOutcomes } from './app/parts/logged-outcomes.ts';
+import { type PartitionState, type Restraints, restraintsOf } from './app/restraints.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { recordJson, recordOrigin } from './core/protocol/record-json.ts';
 import type { OpenedPartition, OpenPartitionOptions } from './shell/partition/replica/open-options.ts';
@@ -17,6 +18,8 @@ import { MemoryStore } from './shell/partition/store/memory-store.ts';
 import { systemPlatform } from './shell/platform/platform.ts';
 import { createSimDisk } from './shell/platform/simulated/sim-disk.ts';
 import { brokerVersion } from './shell/platform/version.ts';
+
+export type { Restraints };
 
 /** An open demand for jobs. */
 export interface OpenDemand {
@@ -44,6 +47,8 @@ export interface InProcessBroker {
   readonly restAddress: string;
   /** All open demands for jobs. */
   demands(): readonly OpenDemand[];
+  /** What suspensions and limits keep back now. */
+  restraints(): Restraints;
   /**
    * Returns the records that were committed since the last call, in log order for each partition. They include the
    * events of all commands that were answered before this call, unless a partition commits nothing for a second, as after its failure.
@@ -114,14 +119,17 @@ async function startInMemory({ partitions = 1, timeZone = 'UTC', history }: InPr
     file: undefined,
   });
   const demands = new Demands();
+  const states: (() => PartitionState)[] = [];
   const broker = await startBrokerWith(loggedOutcomes, config, {
     platform: { ...systemPlatform, disk: createSimDisk() },
     openPartition: async (options: OpenPartitionOptions) => {
       const inMemory = { ...options, segmentBytes: SEGMENT_BYTES };
-      return observed(await openPartition(inMemory, () => Promise.resolve({ store: new MemoryStore() })), demands);
+      const opened = await openPartition(inMemory, () => Promise.resolve({ store: new MemoryStore() }));
+      if (!isProblem(opened)) states.push(() => ({ id: options.id, number: options.number, state: opened.state() }));
+      return observed(opened, demands);
     },
   });
-  return inProcess(broker, demands);
+  return inProcess(broker, demands, () => restraintsOf(states.map((state) => state())));
 }
 
 /** The open demands for jobs. Tells its listeners when they change. */
@@ -147,7 +155,7 @@ class Demands {
   }
 }
 
-function inProcess(broker: Broker, demands: Demands): InProcessBroker {
+function inProcess(broker: Broker, demands: Demands, restraints: () => Restraints): InProcessBroker {
   const feeds = broker.partitions.map((partition) => ({
     partition,
     reader: partition.readRecords(0),
@@ -159,6 +167,7 @@ function inProcess(broker: Broker, demands: Demands): InProcessBroker {
     managementAddress: broker.managementAddress,
     restAddress: broker.restAddress,
     demands: () => [...demands.open].map((demand) => demand()),
+    restraints,
     async read() {
       const lines: RecordLine[] = [];
       for (const feed of feeds) {

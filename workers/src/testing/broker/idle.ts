@@ -1,14 +1,14 @@
 /**
- * Says whether a broker is idle, and if not, why. It decides by the records and by who asks for
- * jobs, never by waiting.
+ * Says whether a broker is idle, and if not, why. It decides by the records, by who asks for
+ * jobs and by what suspensions and limits keep back, never by waiting.
  */
-import type { InProcessBroker } from '@millrace/broker/in-process';
+import type { InProcessBroker, Restraints } from '@millrace/broker/in-process';
 import type { StartedWorkers } from './started-workers.ts';
-import type { WaitingJob, Waits } from './waits.ts';
+import type { DueDate, WaitingJob, Waits } from './waits.ts';
 
 /** What decides whether a broker is idle. */
 export interface IdleParts {
-  readonly engine: Pick<InProcessBroker, 'settled' | 'demands'>;
+  readonly engine: Pick<InProcessBroker, 'settled' | 'demands' | 'restraints'>;
   readonly waits: Waits;
   /**
    * Workers of this process. Polls come and go at the broker, so it alone cannot tell who works for
@@ -21,12 +21,25 @@ export interface IdleParts {
 /** Reasons named at most. */
 const REASONS_MAX = 5;
 
+/** The dates at which the broker acts by itself. Those of suspended jobs and timers pass without an effect. */
+export function dueDates(waits: Waits, { suspendedKeys, dueAtMs }: Restraints): readonly Omit<DueDate, 'key'>[] {
+  const dues = waits.dues().filter(({ key }) => !suspendedKeys.has(key));
+  return [...dues, { what: 'next step of a limit or a resumption', atMs: dueAtMs }];
+}
+
+/** What keeps a job from going on, whatever workers do. */
+export function restraintOf(job: WaitingJob, restraints: Restraints): 'suspended' | 'limited' | undefined {
+  if (restraints.suspendedKeys.has(job.key)) return 'suspended';
+  return job.state === 'waiting' ? restraints.ofJobType(job.tenantId, job.type) : undefined;
+}
+
 /**
  * Why the broker is not idle; empty when nothing moves but by time, people or messages. Jobs of the
  * types in `ignore` may do what they like.
  */
 export function busyReasons({ engine, waits, workers, nowMs }: IdleParts, ignore: readonly string[] = []): readonly string[] {
   const demands = engine.demands();
+  const restraints = engine.restraints();
   const isServed = ({ type, tenantId }: WaitingJob) => {
     const open = demands.filter((demand) => demand.type === type);
     if (open.length === 0) return workers.asksFor(type);
@@ -37,9 +50,10 @@ export function busyReasons({ engine, waits, workers, nowMs }: IdleParts, ignore
   const reasons: string[] = [];
   if (!engine.settled()) reasons.push('commands are being processed');
   for (const hop of waits.remoteRequests) reasons.push(`${hop} waits for another partition`);
-  for (const { what, atMs } of waits.dues()) if (atMs <= nowMs()) reasons.push(`the ${what} is due`);
+  if (restraints.isExchanging) reasons.push('partitions exchange the permits of a limit');
+  for (const { what, atMs } of dueDates(waits, restraints)) if (atMs <= nowMs()) reasons.push(`the ${what} is due`);
   for (const job of waits.jobs.values()) {
-    if (ignore.includes(job.type)) continue;
+    if (ignore.includes(job.type) || restraintOf(job, restraints) !== undefined) continue;
     const name = `job ${job.key} of type '${job.type}' at '${job.elementId}'`;
     if (job.state === 'waiting' && isServed(job)) reasons.push(`${name} waits for a worker that asks for such jobs`);
     if (job.state === 'held' && isHeldByWorker(job)) reasons.push(`${name} is worked on by '${job.worker}'`);

@@ -127,7 +127,9 @@ function situation(checked: Checked): string {
 }
 
 /** What a job waits for when the broker is idle. */
-function jobSituation({ state, worker, dueAtMs }: WaitingJob): string {
+function jobSituation({ state, worker, dueAtMs, restraint }: WaitingJob): string {
+  if (restraint === 'suspended') return 'is suspended';
+  if (restraint === 'limited') return 'waits for the limit of its type, which may need the clock to advance';
   switch (state) {
     case 'waiting':
       return 'waits for a worker, and none asks for such jobs';

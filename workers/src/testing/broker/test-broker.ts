@@ -11,7 +11,7 @@ import { withoutEnvelopes } from '../../unopened.ts';
 import { type BrokerModule, loadBroker } from './broker-module.ts';
 import { coverageOf, type ProcessCoverage } from './coverage.ts';
 import { expectInstance, type InstanceExpectation, type InstanceView } from './expect-instance.ts';
-import { busyReasons } from './idle.ts';
+import { busyReasons, dueDates, restraintOf } from './idle.ts';
 import { createHistories, type InstanceHistory } from './instance-history.ts';
 import { readRecord, type TestRecord } from './record.ts';
 import { type StartedWorkers, watchStartedWorkers } from './started-workers.ts';
@@ -61,7 +61,7 @@ export interface TestBroker extends AsyncDisposable {
    */
   advance(span: TestDuration, options?: IdleOptions): Promise<void>;
   /**
-   * Waits until nothing moves any more but by jobs nobody asks for, due dates, messages and people.
+   * Waits until nothing moves any more but by jobs nobody asks for, due dates, suspensions, limits, messages and people.
    * Rejects, with what still moves, when the time-out ends first.
    */
   untilIdle(options?: IdleOptions): Promise<void>;
@@ -166,8 +166,8 @@ class InProcessTestBroker implements TestBroker {
     await this.untilIdle(options);
     for (let stops = 0; this.#clockMs < targetMs; stops += 1) {
       if (stops === STOPS_MAX) throw new Error(`More than ${STOPS_MAX} due dates are on the way: advance in shorter steps`);
-      const dueDates = this.#waits.dues().filter(({ atMs }) => atMs > this.#clockMs);
-      const next = dueDates.reduce((least, { atMs }) => Math.min(least, atMs), targetMs);
+      const ahead = dueDates(this.#waits, this.#engine.restraints()).filter(({ atMs }) => atMs > this.#clockMs);
+      const next = ahead.reduce((least, { atMs }) => Math.min(least, atMs), targetMs);
       this.#clockMs = (await this.client.pinClock({ time: next })).timeMs;
       await this.untilIdle(options);
     }
@@ -225,7 +225,10 @@ class InProcessTestBroker implements TestBroker {
       key,
       look: async () => {
         await this.untilIdle();
-        const jobs = [...this.#waits.jobs.values()].filter(({ processInstanceKey }) => processInstanceKey === key);
+        const restraints = this.#engine.restraints();
+        const jobs = [...this.#waits.jobs.values()]
+          .filter(({ processInstanceKey }) => processInstanceKey === key)
+          .map((job) => ({ ...job, restraint: restraintOf(job, restraints) }));
         return { key, history: this.#histories.get(key), jobs };
       },
       open: async (variables) => {

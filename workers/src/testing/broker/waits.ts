@@ -15,6 +15,8 @@ export interface WaitingJob {
   readonly worker: string;
   /** When its lease or its backoff ends, in milliseconds since 1970; Infinity for neither. */
   readonly dueAtMs: number;
+  /** What keeps it back, whatever workers do. Only the view of an instance has it. */
+  readonly restraint?: 'suspended' | 'limited' | undefined;
 }
 
 /** A user task that nobody has completed yet. */
@@ -30,6 +32,8 @@ export interface OpenUserTask {
 /** A date the broker acts at by itself. */
 export interface DueDate {
   readonly what: string;
+  /** Of the timer, the job or the like. */
+  readonly key: string;
   readonly atMs: number;
 }
 
@@ -72,7 +76,7 @@ export function createWaits(): Waits {
 
 function dueOfJob({ key, type, state, dueAtMs }: WaitingJob): readonly DueDate[] {
   return Number.isFinite(dueAtMs)
-    ? [{ what: `${state === 'held' ? 'lease' : 'backoff'} of job ${key} of type '${type}'`, atMs: dueAtMs }]
+    ? [{ what: `${state === 'held' ? 'lease' : 'backoff'} of job ${key} of type '${type}'`, key, atMs: dueAtMs }]
     : [];
 }
 
@@ -80,14 +84,14 @@ function applyDue(dues: Map<string, DueDate>, id: string, record: TestRecord, me
   if (!begins.includes(record.intent)) dues.delete(id);
   else if (numberOf(record, member) >= 0) {
     const name = textOf(record, 'targetElementId') || textOf(record, 'name');
-    dues.set(id, { what: `${record.valueType.toLowerCase()} of '${name}'`, atMs: numberOf(record, member) });
+    dues.set(id, { what: `${record.valueType.toLowerCase()} of '${name}'`, key: record.key, atMs: numberOf(record, member) });
   }
 }
 
 function applySchedule(dues: Map<string, DueDate>, id: string, record: TestRecord): void {
   const atMs = Number((record.value['progress'] as { readonly dueAtMs: number }).dueAtMs);
   if (atMs < 0) dues.delete(id);
-  else dues.set(id, { what: `schedule '${textOf(record, 'scheduleId')}'`, atMs });
+  else dues.set(id, { what: `schedule '${textOf(record, 'scheduleId')}'`, key: record.key, atMs });
 }
 
 /** A resolved incident lets its job be worked on again. */

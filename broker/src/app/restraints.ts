@@ -1,0 +1,47 @@
+/** Tells a test kit what suspensions and limits keep back. Records do not say so: a job without a permit has none. */
+import { offeredJobs } from '../core/engine/limits/job-selection.ts';
+import type { State } from '../core/engine/state/state.ts';
+import { wireKey } from '../core/protocol/key.ts';
+
+/** What suspensions and limits keep back at one moment. */
+export interface Restraints {
+  /** Keys of the jobs and timers that are set aside until their instances are resumed. */
+  readonly suspendedKeys: ReadonlySet<string>;
+  /** When something is next released, or permits are lent or given back, in milliseconds since 1970; Infinity for never. */
+  readonly dueAtMs: number;
+  /** Whether permits, or requests for them, are on their way between partitions. */
+  readonly isExchanging: boolean;
+  /** Why workers get none of the waiting jobs of a type now; undefined if they can get one. */
+  ofJobType(tenantId: string, type: string): 'suspended' | 'limited' | undefined;
+}
+
+export interface PartitionState {
+  readonly id: number;
+  readonly number: number;
+  readonly state: State;
+}
+
+export function restraintsOf(partitions: readonly PartitionState[]): Restraints {
+  const states = partitions.map(({ state }) => state);
+  const dueDates = states.flatMap(({ suspensions, jobs, permitPools }) =>
+    [suspensions, jobs.lanes.returns, permitPools.schedule].flatMap((index) => index.next() ?? []),
+  );
+  return {
+    suspendedKeys: new Set(partitions.flatMap(suspendedKeysOf)),
+    dueAtMs: Math.min(...dueDates),
+    isExchanging: partitions.some((from) =>
+      partitions.some((to) => from.state.permitLinks.get(to.id).sent > to.state.permitLinks.get(from.id).received),
+    ),
+    ofJobType(tenantId, type) {
+      if (states.every(({ suspensions }) => suspensions.hasJobType(tenantId, type))) return 'suspended';
+      const isLimited = states.every((state) => state.jobLimits.get(type) !== undefined && offeredJobs(state, tenantId, type) === 0);
+      return isLimited ? 'limited' : undefined;
+    },
+  };
+}
+
+function suspendedKeysOf({ number, state }: PartitionState): string[] {
+  return [...state.suspensions.held.entries()]
+    .filter(([, { value }]) => value.kind === 'JOB' || value.kind === 'OUTCOME' || value.kind === 'TIMER')
+    .map(([, { value }]) => String(wireKey(number, value.targetKey)));
+}
