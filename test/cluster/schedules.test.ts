@@ -87,6 +87,7 @@ describe('through a proxy', () => {
       `disk full. No further run starts until it has ended. See \`millrace show ${processInstanceKey}\``,
     );
     expect(await command('schedule', ['backfill', 'report', '2020-06-01', '2023-06-01'])).toMatch('Added 3 runs');
+    expect(await command('schedule', ['backfill', 'report', '2120-06-01', '2123-06-01'])).toMatch('no past time in this span');
     expect(await rest('GET', '/item?id=report')).toMatchObject({ waiting: 3, lastRun: { state: 'incident', processInstanceKey } });
     expect(await command('schedule', ['pause', 'report'], { cron: '@daily' })).toMatch('--cron is an option of');
     expect(await rest('POST', '/pause', { id: 'report' })).toMatchObject({ schedule: { isPaused: true, waiting: 0 } });

@@ -68,6 +68,7 @@ const ACTIONS: Readonly<Record<string, (id: string, call: CommandCall) => Promis
   },
   async backfill(id, { client, positional: [, , from = '', to = ''] }) {
     const result = await client.schedules.backfill({ id, from, to });
+    if (result.added + result.repeated === 0) return [result, 'Added no run: the schedule has no past time in this span.'];
     return [result, `Added ${count(result.added, 'run')}. ${result.repeated} of the span had started or were waiting.`];
   },
   async remove(id, { client }) {

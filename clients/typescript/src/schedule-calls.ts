@@ -53,6 +53,7 @@ export function scheduleCalls(transport: Transport): Schedules {
     resume: async (schedule, options) => changeOf(await call(service.resumeSchedule, nameOf(schedule), options)),
     run: async (schedule, options) => runOf(await call(service.runSchedule, { ...nameOf(schedule), requestId: randomUUID() }, options)),
     backfill(request, options) {
+      if (typeof request === 'string') throw invalidArgument('Expected { id, from, to }, but got a text');
       const name = nameOf(request, { ...NAME_FIELDS, from: true, to: true });
       return call(
         service.backfillSchedule,
@@ -106,9 +107,11 @@ function numberOf(name: string, words: readonly string[], word: string | undefin
   throw invalidArgument(`Expected '${name}' to be one of ${words.join(', ')}, but got '${word}'`);
 }
 
-/** A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. */
+/** A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. `Date` puts February 30 into March. */
 function timeToWire(time: Date | number | string, name: string): bigint {
-  const isClear = typeof time !== 'string' || /^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(time);
+  const isClear =
+    typeof time !== 'string' ||
+    (/^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(time) && new Date(time.slice(0, 10)).getUTCDate() === Number(time.slice(8, 10)));
   const ms = isClear && time !== null ? new Date(time).getTime() : Number.NaN;
   if (Number.isNaN(ms)) throw invalidArgument(`Expected '${name}' to be a time such as '2026-03-01T00:00:00Z', but got '${String(time)}'`);
   return BigInt(ms);

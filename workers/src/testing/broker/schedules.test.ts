@@ -52,6 +52,11 @@ test.each([
   });
 });
 
+test('a backfill refuses a day that does not exist, and names its arguments', async () => {
+  await expect(schedules.backfill({ id: 'a', from: '2027-02-01', to: '2027-02-31T00:00:00Z' })).rejects.toThrow("Expected 'to'");
+  await expect(schedules.backfill('a' as never)).rejects.toThrow('{ id, from, to }');
+});
+
 test('a time of day without an offset is refused', async () => {
   await expect(schedules.backfill({ id: 'a', from: '2027-01-01T02:00', to: '2027-01-02' })).rejects.toThrow("Expected 'from'");
 });

@@ -51,6 +51,13 @@ test.each([
   expect(problemOf(given)).toContain(problem);
 });
 
+test('a date exists in the calendar, and does not depend on the zone of the broker', () => {
+  const isTaken = (since: string): boolean => problemOf(JSON.stringify({ name: 'a', since })) === 'none';
+  const good = ['2028-02-29', '2027-01-31T23:30:00.123456-08:00', '2027-03-01T00:30+0100', '2027-01-01T00:00:00Z'];
+  const bad = ['2027-02-29', '2027-04-31T00:00:00Z', '2027-01-01T02:00', '01/02/2027', '1', '2027-01-01T25:00Z'];
+  expect([...good, ...bad].filter(isTaken)).toEqual(good);
+});
+
 test('half of a surrogate pair in a string is read as gRPC would carry it', () => {
   expect(text.read('"k\\ud83d \\ud83d\\ude00"', 'correlationKey')).toBe('k\ufffd \u{1f600}');
 });

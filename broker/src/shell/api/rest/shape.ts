@@ -53,12 +53,15 @@ function shortened(text: string): string {
 export const text: Shape<string> = scalar({ type: 'string' }, 'a string', (value) => typeof value === 'string');
 export const flag: Shape<boolean> = scalar({ type: 'boolean' }, 'true or false', (value) => typeof value === 'boolean');
 export const integer: Shape<number> = scalar({ type: 'integer', format: 'int64' }, 'a whole number', Number.isSafeInteger);
-/** A date and time in ISO 8601. */
-export const date: Shape<string> = scalar(
-  { type: 'string', format: 'date-time' },
-  'a date such as 2026-01-31T12:00:00Z',
-  (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)),
-);
+
+const DATE = /^(\d{4}-\d\d-(\d\d))(?:T.+(?:Z|[+-]\d\d:?\d\d))?$/i;
+/** `Date.parse` alone takes "1", reads a time without an offset in the zone of the machine, and puts the 30th of February into March. */
+function isDate(value: unknown): boolean {
+  const [whole = '', day = '', dayOfMonth] = (typeof value === 'string' && DATE.exec(value)) || [];
+  return !Number.isNaN(Date.parse(whole)) && new Date(day).getUTCDate() === Number(dayOfMonth);
+}
+/** A date and time in ISO 8601 with an offset, or a date alone, which begins at 00:00 UTC. */
+export const date: Shape<string> = scalar({ type: 'string', format: 'date-time' }, 'a date such as 2026-01-31T12:00:00Z', isDate);
 
 const KEY = /^-?\d{1,19}$/;
 /** A key: decimal digits as text, because JavaScript cannot hold all of them as numbers. */
