@@ -50,6 +50,8 @@ test('empty brokers join a restored one and get replicas, and a broker of the fo
   const after = connect(cluster.brokers[0], { deadline: '1m' });
   await expect.poll(() => history(after), { timeout }).toEqual(Object.fromEntries(keys.map((key) => [key, 'ACTIVE'])));
   expect(await takeJobs(after)).toEqual([]);
+  const show = () => succeeds('show', keys[0] ?? '', '--address', cluster.brokers[0]?.gatewayAddress ?? '');
+  await expect.poll(show, { timeout }).toContain('paused after a restore');
   await expect.poll(() => succeeds('admin', 'resume', '--address', cluster.brokers[0]?.gatewayAddress ?? ''), { timeout }).toBeDefined();
   expect(await takeJobs(after, 2)).toHaveLength(2);
 });

@@ -1,6 +1,8 @@
-/** What keeps the jobs of a type from its workers: a suspension of the type, or a limit. */
+/** What keeps the jobs of a type from its workers: the pause after a restore, a suspension of the type, or a limit. */
 import { type Client, type JobLimitUse, type JobState, MillraceError } from '@millrace/client';
+import { partitionNumber, partitionOfKey } from '../../core/protocol/key.ts';
 import { areSimilarTypes } from '../../shell/gateway/service/workers/similar-types.ts';
+import { pausedIds } from '../restore-resume.ts';
 
 /** These calls only add to an answer, so they must not hold it up. */
 const BRIEFLY = { deadline: '2s', retry: false } as const;
@@ -24,17 +26,20 @@ export function boundsText({ concurrency, rate, by }: Partial<Pick<JobLimitUse, 
 }
 
 /** Says why a job that no worker has is waiting. */
-export type QueueReason = (job: Pick<JobState, 'type' | 'tenantId'>) => string;
+export type QueueReason = (job: Pick<JobState, 'jobKey' | 'type' | 'tenantId'>) => string;
 
 /** It asks the gateway only if one of the jobs is in the queue of its type. */
 export async function queueReasons(client: Client, jobs: readonly JobState[]): Promise<QueueReason> {
-  const [suspended, limited] = jobs.some(({ state, deadline }) => state !== 'FAILED' && deadline === null)
+  const [suspended, limited, cluster] = jobs.some(({ state, deadline }) => state !== 'FAILED' && deadline === null)
     ? await Promise.all([
         ifAnswered(client.listSuspensions({ limit: SUSPENSIONS_MAX }, BRIEFLY)),
         ifAnswered(client.listJobLimits({}, BRIEFLY)),
+        ifAnswered(client.clusterState({}, BRIEFLY)),
       ])
     : [];
-  return ({ type, tenantId }) => {
+  const paused = cluster === undefined ? [] : pausedIds(cluster).map((id) => partitionNumber(cluster.clusterId, id));
+  return ({ jobKey, type, tenantId }) => {
+    if (paused.includes(partitionOfKey(BigInt(jobKey)))) return "waits for 'millrace admin resume': the cluster is paused after a restore";
     if (suspended?.suspensions.some((one) => one.kind === 'jobType' && one.name === type && one.tenantId === tenantId))
       return `waits until the job type ${type} is resumed`;
     const bounds = boundsText(limited?.limits.find((one) => one.type === type) ?? {});
