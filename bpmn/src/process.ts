@@ -63,6 +63,7 @@ export function defineProcess<V = None, J = never>(
   options: ProcessOptions<V> | SignalStartOptions<V>,
   body: Branch<NoInfer<V>, unknown, J>,
 ): ProcessDefinition<V, J> {
+  if (typeof options === 'function') throw new TypeError(`Expected options before the flow: defineProcess('${id}', {}, (flow) => ...)`);
   const process = element('process', id, options, ['variables', 'start']);
   const { text, called } = writeDefinitions(process, startEvent(options), stepsOf(body, id));
   const toXml = () => layOut(text);

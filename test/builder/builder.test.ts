@@ -171,3 +171,7 @@ describe('the layout', () => {
     await expect(layOut(model(`<process id="p">${tasks.join('')}</process>`))).rejects.toThrow('at most 1000 elements');
   });
 });
+
+it('a flow in place of the options is told its place', () => {
+  expect(() => Reflect.apply(defineProcess, undefined, ['order', () => undefined])).toThrow("defineProcess('order', {}, (flow)");
+});
