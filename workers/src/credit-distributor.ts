@@ -41,6 +41,9 @@ const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
 const STREAM_TURN_MS = 1_000;
 
 const isActive = ({ isClosed, isPooled, jobType }: SourceDemand): boolean => !isClosed && !isPooled && !jobType.paused;
+/** Not so a poll that rests, as those beside a push stream do most of the time. */
+const competes = (source: SourceDemand): boolean =>
+  isActive(source) && (source.reclaim !== undefined || source.isWaiting || source.requested > 0);
 const hasStreamCredits = ({ reclaim, isPooled, requested }: SourceDemand): boolean => reclaim !== undefined && !isPooled && requested > 0;
 const revokesCredits = (limit: DemandLimit): boolean => limit.revokesCredits?.() === true;
 
@@ -83,9 +86,7 @@ export class CreditDistributor {
 
   /** Credits that are needed to let every active source request one job. */
   get creditsNeeded(): number {
-    let credits = 0;
-    for (const source of this.#sources) if (isActive(source)) credits += source.jobType.weight;
-    return credits;
+    return this.#creditsNeededBy(isActive);
   }
 
   /** Whether another active source uses the same pool. */
@@ -110,6 +111,12 @@ export class CreditDistributor {
     for (const source of this.#sources) source.grant(0);
   }
 
+  #creditsNeededBy(counts: (source: SourceDemand) => boolean): number {
+    let credits = 0;
+    for (const source of this.#sources) if (counts(source)) credits += source.jobType.weight;
+    return credits;
+  }
+
   #distribute(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
@@ -122,7 +129,7 @@ export class CreditDistributor {
     const waiting = asking.filter(({ isPooled }) => !isPooled);
     if (this.#serveLongWaiting(waiting)) this.#serveByPriority(waiting);
     const hasNothing = (source: SourceDemand) => source.isWaiting && source.requested === 0 && this.#demandOf(source) >= 1;
-    const isScarce = this.creditsNeeded > this.#counts.max;
+    const isScarce = this.#creditsNeededBy(competes) > this.#counts.max;
     const streams = isScarce ? this.#streamsByTurn() : [];
     for (const source of waiting) {
       if (!hasNothing(source)) continue;
