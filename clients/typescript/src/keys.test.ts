@@ -20,6 +20,7 @@ describe('keys', () => {
     expect(key(2251799813685249n)).toBe('2251799813685249');
     expect(keyToWire(2251799813685249n)).toBe(2251799813685249n);
     expect(() => keyToWire(2n ** 63n)).toThrow(/64 bits/);
+    expect(() => keyToWire({ key: '7' } as never)).toThrow('got an object: pass its key');
   });
 });
 

@@ -73,7 +73,6 @@ export function keyFromWire<K extends KeyKind>(value: bigint): Key<K> {
 }
 
 function notAKey(value: unknown): Error {
-  return invalidArgument(
-    `Expected a key as a string of decimal digits within 64 bits, but got ${typeof value} ${JSON.stringify(String(value))}`,
-  );
+  const got = Object(value) === value ? 'an object: pass its key' : `${typeof value} ${JSON.stringify(String(value))}`;
+  return invalidArgument(`Expected a key as a string of decimal digits within 64 bits, but got ${got}`);
 }
