@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Client, type Job, MillraceError } from '@millrace/client';
+import { type Client, type Interceptor, type Job, MillraceError } from '@millrace/client';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { firstPage } from '../../broker/src/cli/questions/first-page.ts';
@@ -151,6 +151,20 @@ test('a result is awaited across a change of the leader, and a list with lost an
     code: 'NOT_FOUND',
     message: expect.stringContaining('--keep'),
   });
+});
+
+test('the last input of a debounce wins, although the broker has refused an earlier one of its list at first', async () => {
+  const cluster = await startCluster(inProcess(), { flags: { 'read-model': 'off' } });
+  onTestFinished(() => cluster.stop());
+  const busy: Interceptor = async (call, next) => {
+    const { items } = call.request as { items?: { variables: string }[] };
+    if (items?.[0]?.variables !== '{"n":0}') return await next(call);
+    const answer = (await next({ ...call, request: { ...call.request, items: items.slice(1) } })) as { results: object[] };
+    return { ...answer, results: [{ code: 8, message: 'too much work' }, ...answer.results] } as never;
+  };
+  const client = connect(cluster.broker(0), { interceptors: [busy] });
+  await client.enqueueAll(['a', 'b', 'a'].map((id, n) => ({ job: 'save', variables: { n }, id, debounce: n === 2 ? 1 : '1d' })));
+  expect((await take(client, 'save')).variables).toEqual({ n: 2 });
 });
 
 test('a list is not sent on when no gateway answers, and each item says so', async () => {

@@ -77,9 +77,9 @@ func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, erro
 	return c.enqueueOne(ctx, wire, true)
 }
 
-// EnqueueAll starts many jobs, 100 with each call. Each succeeds or fails by itself, and has its result
-// at its index. The error is that of the first job that has failed. If the variables of any job cannot
-// be written, none is sent, and there are no results.
+// EnqueueAll starts many jobs, up to 100 with each call. Each succeeds or fails by itself, and has its
+// result at its index. The error is that of the first job that has failed. If the variables of any job
+// cannot be written, none is sent, and there are no results.
 func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]EnqueueResult, error) {
 	items := make([]*millracepb.EnqueueJobRequest, len(requests))
 	for index := range requests {
@@ -89,8 +89,8 @@ func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]E
 		}
 	}
 	results := make([]EnqueueResult, 0, len(items))
-	for group := range slices.Chunk(items, jobsPerCall) {
-		results = append(results, c.enqueueGroup(ctx, group)...)
+	for len(results) < len(items) {
+		results = append(results, c.enqueueGroup(ctx, firstGroup(items[len(results):]))...)
 	}
 	for index, result := range results {
 		if result.Err != nil {
@@ -98,6 +98,19 @@ func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]E
 		}
 	}
 	return results, nil
+}
+
+// firstGroup returns the items of the next call. They are retried in any order, but the last input of
+// a debounce must win. So the group ends before an item that replaces another.
+func firstGroup(items []*millracepb.EnqueueJobRequest) []*millracepb.EnqueueJobRequest {
+	group := items[:min(len(items), jobsPerCall)]
+	for index, item := range group {
+		isSame := func(other *millracepb.EnqueueJobRequest) bool { return other.Id == item.Id && other.Type == item.Type }
+		if item.DebounceMs > 0 && slices.ContainsFunc(group[:index], isSame) {
+			return group[:index]
+		}
+	}
+	return group
 }
 
 func (c *Client) enqueueRequest(ctx context.Context, request *EnqueueRequest) (*millracepb.EnqueueJobRequest, error) {

@@ -9,6 +9,7 @@ import (
 	rpc "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/millracepb"
 )
 
 func TestTheTimeThatAGatewayNamesIsObeyed(t *testing.T) {
@@ -22,6 +23,16 @@ func TestTheTimeThatAGatewayNamesIsObeyed(t *testing.T) {
 	// The last wait would exceed the budget, and the others do not count as attempts.
 	if failure := errorFrom(err, ""); calls != len(reasons) || failure.RetryAfter() != 61*time.Second {
 		t.Errorf("expected 4 calls and a wait of 61 s, but got %d and %v", calls, err)
+	}
+}
+
+func TestARetryCannotOvertakeTheNextInputOfADebounce(t *testing.T) {
+	items := []*millracepb.EnqueueJobRequest{
+		{Type: "save", Id: "a", DebounceMs: 1}, {Type: "save", Id: "b", DebounceMs: 1}, {Type: "index", Id: "a", DebounceMs: 1},
+		{Type: "save", Id: "a"}, {Type: "save", Id: "a", DebounceMs: 1},
+	}
+	if size := len(firstGroup(items)); size != 4 {
+		t.Errorf("expected a call with 4 jobs, but it has %d", size)
 	}
 }
 

@@ -72,6 +72,32 @@ async def test_each_of_many_jobs_has_its_own_result(broker: TestBroker) -> None:
     assert [run.repeated for run in runs if isinstance(run, JobRun)] == [False] * 101 + [True]
 
 
+async def test_the_last_input_of_a_debounce_wins_over_a_retry(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    client, seen, taken = Client("127.0.0.1:1"), set(), []
+    run = jobs_pb2.EnqueueJobResponse(process_instance_key=7)
+
+    def take(item: Any) -> jobs_pb2.EnqueueJobsResult:
+        n = json.loads(item.variables)["n"]
+        if n == 0 and n not in seen:
+            seen.add(n)
+            return jobs_pb2.EnqueueJobsResult(code=8, message="too much work")
+        taken.append(n)
+        return jobs_pb2.EnqueueJobsResult(run=run)
+
+    async def attempt(_: object, request: Any, *__: object, **___: object) -> object:
+        if isinstance(request, jobs_pb2.EnqueueJobsRequest):
+            return jobs_pb2.EnqueueJobsResponse(results=[take(item) for item in request.items])
+        return take(request).run
+
+    monkeypatch.setattr(client._connection, "_attempt", attempt)
+    await client.enqueue_all(
+        NewJob("save", {"n": n}, id=name, debounce=1) for n, name in enumerate("abab")
+    )
+    assert taken == [1, 0, 2, 3]
+
+
 @pytest.mark.parametrize(("code", "ids"), [("UNAVAILABLE", 1), ("RESOURCE_EXHAUSTED", 2)])
 async def test_a_job_that_may_be_written_keeps_its_request_id(
     code: str, ids: int, monkeypatch: pytest.MonkeyPatch

@@ -47,17 +47,20 @@ const NO_OPTIONS: EnqueueOptions = {};
 
 type Job = EnqueueItem['job'];
 type Run = JobRun<never>;
+type Item = { readonly request: EnqueueJobRequest };
+
+const lengthOf = ({ request }: Item): number => request.variables.length;
+// Items of one call are retried in any order, but the last input must win.
+const replaces = ({ request: a }: Item, { request: b }: Item): boolean => a.debounceMs > 0 && a.id === b.id && a.type === b.type;
 
 /** A job that waits for the end of the turn, and then for its answer. */
-interface Waiting {
-  readonly request: EnqueueJobRequest;
+interface Waiting extends Item {
   readonly resolve: (run: Run | Promise<Run>) => void;
   readonly reject: (error: unknown) => void;
 }
 
 export function enqueueCalls(transport: Transport): EnqueueCommands {
-  const lengthOf = ({ request }: Waiting): number => request.variables.length;
-  const join = joinTurn(lengthOf, (group) => void sendGroup(transport, group));
+  const join = joinTurn<Waiting>(lengthOf, (group) => void sendGroup(transport, group));
   const send = (request: EnqueueJobRequest, options: CallOptions | undefined): Promise<Run> =>
     options !== undefined || transport.hasInterceptors
       ? sendAlone(transport, request, options)
@@ -69,8 +72,7 @@ export function enqueueCalls(transport: Transport): EnqueueCommands {
         const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport.tenantId);
         const { deadline, signal, headers, retry } = options ?? {};
         const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
-        const checking = checkInput(job, request.variables);
-        return checking === undefined ? send(request, ofCall) : checking.then(() => send(request, ofCall));
+        return checkInput(job, request.variables)?.then(() => send(request, ofCall)) ?? send(request, ofCall);
       } catch (error) {
         return Promise.reject(MillraceError.from(error));
       }
@@ -87,49 +89,38 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
   checkNames('options of enqueueAll', options ?? {}, CALL_OPTION_NAMES);
   const requests = items.map(async (item) => {
     checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
-    const request = requestOf(item.job, item.variables, item, transport.tenantId);
+    const request = requestOf(item?.job, item?.variables, item, transport.tenantId);
     await checkInput(item.job, request.variables);
     return request;
   });
   const runs: (Run | MillraceError)[] = [];
-  const valid: { readonly index: number; readonly request: EnqueueJobRequest }[] = [];
+  const valid: (Item & { readonly index: number })[] = [];
   for (const [index, settled] of (await Promise.allSettled(requests)).entries())
     if (settled.status === 'fulfilled') valid.push({ index, request: settled.value });
     else runs[index] = MillraceError.from(settled.reason);
   let unsent: MillraceError | undefined;
-  for (const group of groupsOf(valid, ({ request }) => request.variables.length)) {
+  for (const group of groupsOf(valid, lengthOf, replaces)) {
     const waiting: Waiting[] = [];
-    const send = (request: EnqueueJobRequest): Promise<Run | MillraceError> =>
-      new Promise<Run>((resolve, reject) => waiting.push({ request, resolve, reject })).catch((error: unknown) =>
-        MillraceError.from(error),
-      );
-    const answers = group.map(async ({ index, request }) => (runs[index] = unsent ?? (await send(request))));
-    if (unsent === undefined) await sendGroup(transport, waiting, options);
+    const answers = group.map(async ({ index, request }) => {
+      const run = unsent ?? new Promise<Run>((resolve, reject) => waiting.push({ request, resolve, reject })).catch(MillraceError.from);
+      return (runs[index] = await run);
+    });
+    if (!unsent) await sendGroup(transport, waiting, options);
     const outcomes = await Promise.all(answers);
     // Each further call would take as long to fail.
-    if (outcomes.every((run): run is MillraceError => MillraceError.is(run) && mayRetry(run, true))) unsent ??= unsentAfter(outcomes[0]);
+    if (!outcomes.every((run) => MillraceError.is(run) && mayRetry(run, true))) continue;
+    const cause = outcomes[0] as MillraceError;
+    const settings = { retryable: true, details: { notWritten: true }, cause };
+    unsent ??= new MillraceError(cause.code, `The job was not sent, because those before it failed: ${cause.message}`, settings);
   }
   return runs;
-}
-
-function unsentAfter(failure: MillraceError | undefined): MillraceError {
-  const settings = { retryable: true, details: { notWritten: true }, cause: failure };
-  return new MillraceError(
-    failure?.code ?? 'UNAVAILABLE',
-    `The job was not sent, because those before it failed: ${failure?.message}`,
-    settings,
-  );
 }
 
 /** Settles each job, and never rejects. */
 async function sendGroup(transport: Transport, group: readonly Waiting[], options?: CallOptions): Promise<void> {
   if (group.length === 1) return group[0]?.resolve(sendAlone(transport, group[0].request, options));
   const requestId = randomUUID();
-  const items = group.map(({ request }, index) => {
-    request.requestId = requestId;
-    request.requestPart = index;
-    return request;
-  });
+  const items = group.map(({ request }, requestPart) => Object.assign(request, { requestId, requestPart }));
   let isUnwritten = true;
   const failed = (error: MillraceError): void => void (isUnwritten &&= mayRetry(error, false));
   try {
@@ -137,7 +128,7 @@ async function sendGroup(transport: Transport, group: readonly Waiting[], option
     const positions = tokensFromWire(answer.positions);
     for (const [index, { request, resolve, reject }] of group.entries()) {
       const result = answer.results[index] as EnqueueJobsResult;
-      if (result.run !== undefined) {
+      if (result.run) {
         resolve(runOf(result.run, positions));
         continue;
       }
@@ -151,8 +142,7 @@ async function sendGroup(transport: Transport, group: readonly Waiting[], option
 }
 
 /** While no try can have been written, each has a new request id: that leads past a partition or a cluster that is down. */
-async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isNew = true): Promise<Run> {
-  let isUnwritten = isNew;
+async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isUnwritten = true): Promise<Run> {
   const renew = (): void => void (isUnwritten && Object.assign(request, { requestId: randomUUID(), requestPart: 0 }));
   const failed = (error: MillraceError): void => {
     isUnwritten &&= mayRetry(error, false);

@@ -120,11 +120,12 @@ export function joinTurn<T>(lengthOf: (item: T) => number, send: (group: readonl
 }
 
 /** Divides items into groups that fit one call. `lengthOf` gives the length of their variables. */
-export function* groupsOf<T>(items: readonly T[], lengthOf: (item: T) => number): Generator<readonly T[]> {
+export function* groupsOf<T>(items: readonly T[], lengthOf: (item: T) => number, areApart?: (a: T, b: T) => boolean): Generator<T[]> {
   let group: T[] = [];
   let length = 0;
   for (const item of items) {
-    if (group.length === ITEMS_MAX || (group.length > 0 && length + lengthOf(item) > VARIABLES_LENGTH_MAX)) {
+    const isFull = group.length === ITEMS_MAX || (group.length > 0 && length + lengthOf(item) > VARIABLES_LENGTH_MAX);
+    if (isFull || (areApart && group.some((other) => areApart(item, other)))) {
       yield group;
       [group, length] = [[], 0];
     }

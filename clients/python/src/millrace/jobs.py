@@ -304,7 +304,12 @@ def _groups(items: dict[int, pb.EnqueueJobRequest]) -> Iterator[dict[int, pb.Enq
     group: dict[int, pb.EnqueueJobRequest] = {}
     size = 0
     for index, item in items.items():
-        if len(group) == _ITEMS_MAX or (group and size + len(item.variables) > _VARIABLES_MAX):
+        # Items of one call are retried in any order, but the last input of a debounce must win.
+        replaces = item.debounce_ms > 0 and any(
+            (other.id, other.type) == (item.id, item.type) for other in group.values()
+        )
+        is_large = group and size + len(item.variables) > _VARIABLES_MAX
+        if len(group) == _ITEMS_MAX or is_large or replaces:
             yield group
             group, size = {}, 0
         group[index] = item

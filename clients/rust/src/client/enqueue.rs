@@ -58,7 +58,7 @@ impl Client {
             places.push(self.encode_job(job).await.map(|job| {
                 bytes += job.variables.len();
                 match groups.last_mut() {
-                    Some(group) if group.len() < GROUP_MAX && bytes <= GROUP_BYTES_MAX => group.push(job),
+                    Some(group) if bytes <= GROUP_BYTES_MAX && may_join(group, &job) => group.push(job),
                     _ => {
                         bytes = job.variables.len();
                         groups.push(vec![job]);
@@ -164,6 +164,12 @@ impl Client {
     }
 }
 
+/// A retried item follows the others of its call, but the last input of a debounce must win.
+fn may_join(group: &[wire::EnqueueJobRequest], job: &wire::EnqueueJobRequest) -> bool {
+    let replaces = job.debounce_ms > 0 && group.iter().any(|other| other.id == job.id && other.r#type == job.r#type);
+    group.len() < GROUP_MAX && !replaces
+}
+
 /// A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome.
 fn last_error(mut error: Error, job: &wire::EnqueueJobRequest) -> Error {
     let is_unknown = error.is_retryable() && !error.is_unsent() && error.code() != Code::ResourceExhausted;
@@ -171,4 +177,20 @@ fn last_error(mut error: Error, job: &wire::EnqueueJobRequest) -> Error {
         error.end_unknown(!job.id.is_empty());
     }
     error
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{may_join, wire};
+
+    fn job(kind: &str, id: &str, debounce_ms: i64) -> wire::EnqueueJobRequest {
+        wire::EnqueueJobRequest { r#type: kind.into(), id: id.into(), debounce_ms, ..Default::default() }
+    }
+
+    #[test]
+    fn the_inputs_of_one_debounce_do_not_share_a_call() {
+        let group = [job("save", "a", 1)];
+        let next = [job("save", "a", 1), job("save", "b", 1), job("index", "a", 1), job("save", "a", 0)];
+        assert_eq!(next.map(|job| may_join(&group, &job)), [false, true, true, true]);
+    }
 }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Enqueues jobs, and waits for results. */
 final class Enqueuer {
@@ -63,8 +64,11 @@ final class Enqueuer {
     var batch = new ArrayList<Integer>();
     var bytes = 0L;
     for (var index = 0; index < items.size(); index++) {
-      var size = items.get(index).getSerializedSize();
-      if (batch.size() == BATCH_MAX || bytes + size > BATCH_BYTES_MAX) {
+      var item = items.get(index);
+      var size = item.getSerializedSize();
+      if (batch.size() == BATCH_MAX
+          || bytes + size > BATCH_BYTES_MAX
+          || replacesAny(item, batch.stream().map(items::get))) {
         send(batch, jobs, items, results);
         batch.clear();
         bytes = 0;
@@ -75,6 +79,13 @@ final class Enqueuer {
     send(batch, jobs, items, results);
     results.replaceAll(Enqueuer::forCaller);
     return results;
+  }
+
+  /** A retried item follows the others of its call, but the last input of a debounce must win. */
+  private static boolean replacesAny(EnqueueJobRequest item, Stream<EnqueueJobRequest> others) {
+    return item.getDebounceMs() > 0
+        && others.anyMatch(
+            other -> other.getId().equals(item.getId()) && other.getType().equals(item.getType()));
   }
 
   private <O> void send(

@@ -18,6 +18,7 @@ import dev.millrace.NoResult;
 import dev.millrace.StepFailed;
 import dev.millrace.StepOptions;
 import dev.millrace.Worker;
+import dev.millrace.contract.v1.EnqueueJobsRequest;
 import dev.millrace.contract.v1.LogLine;
 import dev.millrace.contract.v1.Outcome;
 import dev.millrace.contract.v1.ReportProgressRequest;
@@ -166,6 +167,15 @@ class StepsTest {
     assertEquals(new Count(2), CLIENT.result(many.get(1).run(), WAIT));
     assertEquals(List.of(), sent(WriteJournalRequest.class));
     assertEquals(List.of(), sent(ReportProgressRequest.class));
+  }
+
+  @Test
+  void sendsTheInputsOfOneDebounceOneAfterAnother() {
+    var first = NewJob.of(type, Map.of()).id("a").debounce(Duration.ofDays(1));
+    var other = NewJob.of(type, Map.of()).id("b").debounce(Duration.ofDays(1));
+    CLIENT.enqueueAll(List.of(first, other, first));
+    var calls = sent(EnqueueJobsRequest.class);
+    assertEquals(List.of(2, 1), calls.stream().map(EnqueueJobsRequest::getItemsCount).toList());
   }
 
   @Test
