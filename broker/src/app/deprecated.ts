@@ -134,8 +134,6 @@ function completePlatform(platform: OwnPlatform): Platform {
   };
   return {
     ...systemPlatform,
-    // The time of this machine means nothing to the clock and the timers of another platform.
-    processorWaitMs: undefined,
     ...platform,
     random: withDefaults(random, { bytes: (count: number) => Uint8Array.from({ length: count }, () => random.uint32()) }),
     disk: withDefaults(disk, { removeInBackground: async (path: string) => disk.remove(path), removeDirectory }),

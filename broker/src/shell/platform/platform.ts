@@ -8,7 +8,7 @@ import type { Disk } from './disk.ts';
 import type { Network } from './network.ts';
 import { nodeDisk } from './node-disk.ts';
 import { nodeNetwork } from './node-network.ts';
-import { type ProcessUsage, processorWaitMs, processUsage } from './process-usage.ts';
+import { type ProcessUsage, processUsage } from './process-usage.ts';
 import { type Random, systemRandom } from './random.ts';
 import { systemTimers, type Timers } from './timers.ts';
 
@@ -21,8 +21,6 @@ export interface Platform {
   readonly network: Network;
   /** Undefined in a simulation. */
   readonly usage?: (() => ProcessUsage) | undefined;
-  /** Returns for how long the main thread was ready to run and had no processor, in milliseconds since its start. Default: never. */
-  readonly processorWaitMs?: (() => number) | undefined;
   /** Lets a test run a broker as another build. Default: this one. */
   readonly build?: Build | undefined;
 }
@@ -35,5 +33,4 @@ export const systemPlatform: Platform = {
   disk: nodeDisk,
   network: nodeNetwork,
   usage: processUsage,
-  processorWaitMs,
 };

@@ -147,7 +147,6 @@ const totals: Readonly<Record<string, { readonly name: string; readonly help: st
 /** Descriptions of the other numbers of a partition. */
 const gaugeHelp: Readonly<Record<string, string>> = {
   creates: 'Creates that this broker has processed as the leader since its start, rejected ones included',
-  spacedBatches: 'Batches since the start that the leader has delayed to make them larger, because its host lacked processors',
   diskFull: '1 while the disk is nearly full and new work is refused',
   replicationStopped: "1 while a follower's disk is full, so that it does not count as a replica",
   logTimeAheadSeconds: 'How far the time of the log is ahead of the clocks',

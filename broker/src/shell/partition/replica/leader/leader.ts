@@ -50,8 +50,6 @@ export function createLeader(
       requests,
       clock: time.begin(lastTimestampMs),
       monotonicMs: () => platform.clock.monotonicMs(),
-      // The rounds of a single broker cost no packets, and no other broker's time.
-      processorWaitMs: options.replica && platform.processorWaitMs,
       random: platform.random,
       timers: platform.timers,
       pieces: new Pieces(platform.clock),

@@ -34,8 +34,6 @@ export interface PartitionLoopParts {
   readonly requests: Requests;
   readonly clock: LogClock;
   monotonicMs(): number;
-  /** See `Platform.processorWaitMs`. Default: rounds are never spaced. */
-  readonly processorWaitMs?: (() => number) | undefined;
   readonly random: Random;
   readonly timers: Timers;
   readonly pieces: Pieces;

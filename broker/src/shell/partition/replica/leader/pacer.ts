@@ -2,11 +2,10 @@
 import type { Cancel } from '../../../platform/timers.ts';
 import type { CommittedCommands } from './committed-commands.ts';
 import type { Inbox } from './inbox.ts';
-import { count, type PartitionLoopParts } from './loop-parts.ts';
+import type { PartitionLoopParts } from './loop-parts.ts';
 import type { LoopPhase } from './loop-phase.ts';
 import type { NextBatch } from './next-batch.ts';
 import type { Outbox } from './outbox.ts';
-import { RoundSpacing } from './round-spacing.ts';
 
 /** Events may wait so long for the next command, so that they need no sync of their own. In milliseconds. */
 const EVENTS_WAIT_MS = 5;
@@ -16,9 +15,6 @@ const EVENTS_WAIT_MS = 5;
  */
 const EVENTS_WAIT_COMMITS = 4;
 const EVENTS_WAIT_MS_MAX = 50;
-/** A round with so many commands, or bytes of them, is worth its cost, so it is not spaced. */
-export const FULL_ROUND_COMMANDS = 128;
-const FULL_ROUND_BYTES = 512 * 1024;
 /** Pause after an append that found the disk full, in milliseconds. */
 const DISK_FULL_PAUSE_MS = 500;
 
@@ -35,9 +31,6 @@ export class Pacer {
   readonly #parts: PartitionLoopParts;
   readonly #queues: LoopQueues;
   readonly #run: () => Promise<void>;
-  readonly #spacing: RoundSpacing | undefined;
-  /** Defined while the next round collects commands. */
-  #endSpacing: (() => void) | undefined;
   #running: Promise<void> | undefined;
   /** {@link wake} was called while the loop ran, and it may have been past the step for which it was called. */
   #isWokenAgain = false;
@@ -53,7 +46,6 @@ export class Pacer {
     this.#parts = parts;
     this.#queues = queues;
     this.#run = run;
-    this.#spacing = parts.processorWaitMs && new RoundSpacing(parts.processorWaitMs);
   }
 
   /** The last append found the disk full. Nothing is appended until the pause is over. */
@@ -97,33 +89,14 @@ export class Pacer {
     return this.#parts.isOnlyPartition?.() === true;
   }
 
-  /** Resolves when the next round may begin; undefined if it may at once. See `round-spacing.ts`. */
-  spaced(): Promise<void> | undefined {
-    if (this.#spacing === undefined || !this.mustAppend || !this.#mayCollect) return undefined;
-    const waitMs = this.#spacing.remainingMs(this.#parts.monotonicMs());
-    if (waitMs === 0) return undefined;
-    count(this.#parts.metrics, 'spacedBatches', 1);
-    return new Promise((resolve) => {
-      const end = (): void => {
-        cancel();
-        this.#endSpacing = undefined;
-        resolve();
-      };
-      const cancel = this.#parts.timers.schedule(waitMs, end);
-      this.#endSpacing = end;
-    });
-  }
-
   /** Starts the loop, or makes sure that it goes through its steps once more. */
   wake(): void {
-    if (this.#endSpacing !== undefined && !this.#mayCollect) this.#endSpacing();
     this.#isWokenAgain = this.#running !== undefined;
     if (!this.#queues.phase.hasStopped) this.#running ??= this.#runUntilIdle();
   }
 
-  /** Resolves when the loop does not run. It ends the wait of a spaced round. */
+  /** Resolves when the loop does not run. */
   async idle(): Promise<void> {
-    this.#endSpacing?.();
     while (this.#running !== undefined) await this.#running;
   }
 
@@ -137,7 +110,6 @@ export class Pacer {
     if (typeof this.#eventsWait === 'function') this.#eventsWait();
     this.#eventsWait = undefined;
     this.#appendedAtMs = this.#parts.monotonicMs();
-    this.#spacing?.began(this.#appendedAtMs, this.#queues.inbox.commands);
   }
 
   committed(): void {
@@ -160,11 +132,6 @@ export class Pacer {
       this.#isPaused = false;
       this.wake();
     });
-  }
-
-  get #mayCollect(): boolean {
-    const { phase, committed, inbox } = this.#queues;
-    return phase.isOpen && committed.isEmpty && inbox.commands < FULL_ROUND_COMMANDS && inbox.bytes < FULL_ROUND_BYTES;
   }
 
   get #mayEventsWait(): boolean {

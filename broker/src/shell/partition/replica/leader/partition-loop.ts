@@ -179,8 +179,6 @@ export class PartitionLoop {
       this.#collectDue();
       if (pacer.yieldsBeforeAppend) await pieces.next();
       do {
-        const spaced = pacer.spaced();
-        if (spaced !== undefined) await spaced;
         if (pacer.collectsBeforeAppend) await new Promise<void>(atEndOfRound);
         if (this.#phase.hasStopped || (pacer.mustAppend && !(await this.#appendAndCommit()))) return;
         // A commit may end in the same round of the event loop, so the piece before it goes on.

@@ -47,8 +47,6 @@ export class ReplicaGroup {
   readonly builds = new Map<number, string>();
   /** How each machine sees the clocks, from its next start on. */
   timeOf: ((id: number, clock: ClusterTime['clock']) => ClusterTime) | undefined;
-  /** For all machines, from their next start on. See `Platform.processorWaitMs`. */
-  processorWaitMs: (() => number) | undefined;
   /** What the replicas have sent to other partitions. */
   readonly sent: AnyCommand[] = [];
   /** The build with which each machine was last started. */
@@ -100,7 +98,7 @@ export class ReplicaGroup {
         clusterId: 0,
         firstPartitionCount: this.partitionCount,
         directory: '/partition',
-        platform: { ...platform, processorWaitMs: this.processorWaitMs },
+        platform,
         timeZone: 'UTC',
         segmentBytes: SEGMENT_BYTES,
         waitingInMemoryMax: 0,
