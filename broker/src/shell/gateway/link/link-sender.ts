@@ -13,7 +13,6 @@ import { sleep } from '../../platform/timers.ts';
 import type { Fleet, LinkAddress, LinkStatus } from '../service/cluster-link.ts';
 import type { Refusal } from '../service/refusal.ts';
 import { encodeCommand } from './link-codec.ts';
-import { FULL_COMMANDS, LinkPace, mayWait } from './link-pace.ts';
 
 /** Commands that wait for one cluster, in bytes. Further ones are dropped. */
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
@@ -25,7 +24,7 @@ const WAIT_MS_MAX = 10_000;
 const PAUSES = { firstMs: 130, maxMs: 1_300 };
 
 export interface LinkSenderParts {
-  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random' | 'usage'>;
+  readonly platform: Pick<Platform, 'clock' | 'timers' | 'random'>;
   readonly log: Logger;
   /** What the partitions of this broker know of the fleet. */
   fleet(): Fleet | undefined;
@@ -39,10 +38,8 @@ interface Lane {
   readonly clusterId: number;
   readonly partitionId: number;
   readonly counts: { sent: number; dropped: number; failures: number; queuedBytes: number };
-  queue: { readonly bytes: Uint8Array; readonly untilMs: number; readonly mayWait: boolean }[];
+  queue: { readonly bytes: Uint8Array; readonly untilMs: number }[];
   hasDropped: boolean;
-  /** While its batch fills. */
-  endWait?: (() => void) | undefined;
 }
 
 export class LinkSender {
@@ -50,12 +47,10 @@ export class LinkSender {
   /** Those that have work, by the number of their partition. */
   readonly #lanes = new Map<number, Lane>();
   readonly #counts = new Map<number, Lane['counts']>();
-  readonly #pace: LinkPace;
   #isClosed = false;
 
   constructor(parts: LinkSenderParts) {
     this.#parts = parts;
-    this.#pace = new LinkPace(parts.platform);
   }
 
   /** `number`: that of the partition in its keys. */
@@ -68,8 +63,7 @@ export class LinkSender {
       return;
     }
     lane.counts.queuedBytes += bytes.length;
-    lane.queue.push({ bytes, untilMs: this.#parts.platform.clock.monotonicMs() + WAIT_MS_MAX, mayWait: mayWait(command) });
-    if (lane.endWait !== undefined && !mayFill(lane)) lane.endWait();
+    lane.queue.push({ bytes, untilMs: this.#parts.platform.clock.monotonicMs() + WAIT_MS_MAX });
   }
 
   status(): readonly LinkStatus[] {
@@ -96,12 +90,9 @@ export class LinkSender {
     const { log, returned, platform } = this.#parts;
     const backoff = new Backoff(PAUSES, platform.random);
     while (!this.#isClosed && (lane.queue.length > 0 || lane.hasDropped)) {
-      const waitMs = mayFill(lane) ? this.#pace.waitMs(number) : 0;
-      if (waitMs > 0) await this.#fill(lane, waitMs);
       const fleet = this.#parts.fleet();
       const entry = fleet && entryOf(fleet.list, lane.clusterId);
-      if (this.#isClosed || fleet === undefined || entry === undefined || !isLinked(entry)) break;
-      this.#pace.sent(number);
+      if (fleet === undefined || entry === undefined || !isLinked(entry)) break;
       const refusal = await this.#call(lane, fleet, entry);
       if (refusal === undefined) {
         backoff.reset();
@@ -122,18 +113,6 @@ export class LinkSender {
     }
     this.#drop(lane, lane.queue.length);
     this.#lanes.delete(number);
-  }
-
-  #fill(lane: Lane, waitMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        cancel();
-        lane.endWait = undefined;
-        resolve();
-      };
-      const cancel = this.#parts.platform.timers.schedule(waitMs, end);
-      lane.endWait = end;
-    });
   }
 
   async #call(lane: Lane, { list, identity, timeline }: Fleet, entry: FleetEntry): Promise<Refusal | undefined> {
@@ -159,8 +138,4 @@ export class LinkSender {
     lane.counts.dropped += count;
     lane.hasDropped ||= count > 0;
   }
-}
-
-function mayFill({ queue }: Lane): boolean {
-  return queue.length < FULL_COMMANDS && queue.every((command) => command.mayWait);
 }
