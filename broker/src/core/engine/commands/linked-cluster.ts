@@ -45,7 +45,10 @@ export const fleetDeliveryCommands: Processors<'FLEET_DELIVERY'> = {
       p.send(partitionIdOf(p.config, sourceKey), 'FLEET_DELIVERY', answer, counterOfKey(sourceKey), {});
     return undefined;
   },
-  START_ELSEWHERE: (p, { value }) => void startElsewhere(p, value),
+  START_ELSEWHERE(p, { value }) {
+    startElsewhere(p, value);
+    return undefined;
+  },
   DECLINE(p, { key }) {
     const delivery = p.state.fleetDeliveries.table.get(key)?.value;
     if (delivery?.isAsking === true) stopAsking(p, key, delivery);
