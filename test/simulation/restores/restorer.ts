@@ -112,6 +112,7 @@ export class Restorer {
       throw new Error(`wrong state: partition ${wrong} differs from the original at ${restored.positions.get(wrong)}`);
     this.pasts.set(restored.folder.identity, former.upTo(restored.positions));
     this.#world.mark('restores');
+    if (restored.positions.get(1) !== 0 && restored.positions.get(2) === 0) this.#world.mark('emptyPartitions');
     return restored;
   }
 

@@ -13,4 +13,6 @@ testEvent(
   'mistake.formerClusterLate',
 );
 
+testEvent('a partition that is restored without a record gets the messages of the others', 3_000_529, runSeed, 'emptyPartitions');
+
 testPlantedBugs(plantedBugs, runPlanted);

@@ -89,12 +89,13 @@ export class Engine {
 
   /**
    * The feature level for the next PARTITION CONFIGURE. One of the first partitions that has not been used yet begins
-   * at `firstLevel`. An added one is told its level.
+   * at `firstLevel`. An added one is told its level. One that was restored before its first record has keys but no
+   * level, and takes `clusterLevel`: below that, it would drop commands of the others.
    */
-  levelToConfigure(firstLevel: number): number {
+  levelToConfigure(firstLevel: number, clusterLevel = 0): number {
     const { partition, distributions } = this.state;
-    const isUsed = partition.isUsed || distributions.lastReceived > 0;
-    return isUsed || this.config.partitionId > this.config.firstPartitionCount ? partition.level : firstLevel;
+    if (partition.configuration.level > 0 || this.config.partitionId > this.config.firstPartitionCount) return partition.level;
+    return partition.isUsed || distributions.lastReceived > 0 ? Math.max(partition.level, clusterLevel) : firstLevel;
   }
 
   /** Must be called when another broker leads: the callers ask that one. */

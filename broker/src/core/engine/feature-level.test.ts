@@ -100,3 +100,12 @@ test('only a partition that was never used begins at the highest level', () => {
   cluster.addPartitions(3);
   expect(levels()).toEqual([1, 1, 1]);
 });
+
+test('a used partition whose log names no level takes that of the cluster, and one with a level keeps it', () => {
+  const cluster = new EngineCluster(2, undefined, next);
+  const levels = (): number[] => cluster.engines.map((engine) => engine.levelToConfigure(1, 2));
+  cluster.deploy('service-task');
+  expect(levels()).toEqual([2, 2]);
+  cluster.run(1, settings('CONFIGURE', 1));
+  expect(levels()).toEqual([1, 2]);
+});

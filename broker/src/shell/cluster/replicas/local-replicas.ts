@@ -171,6 +171,7 @@ export class LocalReplicas {
       exportedPosition: () => this.exportProgress.neededAfter(id),
       levels: this.featureLevel.build.levels,
       firstLevel: () => this.featureLevel.common,
+      clusterLevel: () => this.featureLevel.level,
       fleetLink: this.fleetLink,
       isLedHere: (partitionId) => this.leading(partitionId) !== undefined,
       jobWaits: this.jobWaits,

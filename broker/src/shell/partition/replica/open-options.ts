@@ -104,6 +104,8 @@ export interface OpenPartitionOptions {
   readonly levels?: FeatureLevels | undefined;
   /** Returns the feature level with which a new cluster begins. Default: the highest of `levels`. */
   readonly firstLevel?: (() => number) | undefined;
+  /** Returns the feature level in force, as far as the broker knows it. Default: none. */
+  readonly clusterLevel?: (() => number) | undefined;
   /** See `--reset-log-time`. Default false. */
   readonly resetsLogTime?: boolean;
   /** Limits of one process instance. A change is written to the log. Default: the initial values of PARTITION. */

@@ -55,11 +55,11 @@ export class LogSettings {
   }
 
   #value(): Value<'PARTITION'> {
-    const { instanceLimits, firstLevel, levels = LEVELS } = this.#options;
+    const { instanceLimits, firstLevel, clusterLevel, levels = LEVELS } = this.#options;
     return partition.codec.complete({
       timeZone: this.#time.timeZone,
       ...instanceLimits,
-      level: this.#engine.levelToConfigure(firstLevel?.() ?? levels.max),
+      level: this.#engine.levelToConfigure(firstLevel?.() ?? levels.max, clusterLevel?.()),
       pin: this.#nextPin ?? this.#engine.state.partition.configuration.pin,
     });
   }
