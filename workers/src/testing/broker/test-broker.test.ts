@@ -3,7 +3,7 @@
  * with a timer, a message and an incident.
  */
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BpmnError, NonRetryable, Retryable } from '../../errors.ts';
 import { silentLogger } from '../../log.ts';
 import type { RunningWorker } from '../../running-worker.ts';
@@ -98,6 +98,20 @@ describe('a test broker', () => {
     await testBroker.advance('1 minute');
     expect(calls).toBe(2);
     await testBroker.expectInstance(key).toHaveIncident({ elementId: 'charge', errorType: 'JOB_NO_RETRIES', message: /expired/ });
+  });
+
+  test('a handler reads the new time, also if its job overtakes the answer to the move of the clock', async () => {
+    const { client, nowMs } = testBroker;
+    const { pinClock } = client;
+    const handled = new Promise<number>((resolve) => charge(() => (resolve(nowMs()), {})));
+    vi.spyOn(client, 'pinClock').mockImplementation(async (request) => {
+      const answer = await pinClock.call(client, request);
+      await handled;
+      return answer;
+    });
+    await client.enqueue('charge-card', {}, { delay: '1h' });
+    await testBroker.advance('1h');
+    expect(new Date(await handled).toISOString()).toBe('2026-01-01T01:00:00.000Z');
   });
 
   test('an assertion that does not hold says where the instance stands', async () => {
