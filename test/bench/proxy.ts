@@ -9,7 +9,8 @@
  * - `messages`: processor time of an instance that waits for a message, by the number of clusters. A run lasts until
  *   all its instances have ended.
  * - `growth`: the same in pairs of two fleets, by default of 4 and 8 clusters. `ratio` is that of the larger one's clusters to the
- *   smaller one's. In the first line the load grows with the fleet, and in the second both have `--in-flight` instances.
+ *   smaller one's. In the first line the load grows with the fleet, and in the second both have `--in-flight` instances, which may be a list.
+ *   `controlRatio` is the same for as many clusters in separate fleets of the smaller size: what it costs to share this machine.
  *
  * Flags: `--only cpu,latency,messages,growth`, `--fleets 4,8`, `--protocol zeebe,millrace`, `--clusters 2,4,8`, `--task-clusters 2` (for
  * `cpu` and `latency`), `--in-flight 128`, `--rounds 5` (pairs), `--seconds 4`, `--warm-up 15` (seconds for each cluster),
@@ -43,6 +44,10 @@ const { values: flags } = parseArgs({
   },
 });
 
+const UNAVAILABLE = 14;
+/** While a cluster is late with its subscriptions, as a cold one is, the proxy refuses messages. Each is sent at most so often. */
+const PUBLISHES_MAX = 20;
+
 /** An instance waits for a message, which is published when the instance has been created. */
 const messageWait: Driver = ([commands], loop) => {
   let count = 0;
@@ -52,11 +57,13 @@ const messageWait: Driver = ([commands], loop) => {
       const variables = JSON.stringify({ orderId: correlationKey });
       const create = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'message-catch', version: -1, variables });
       const message = PublishMessageRequest.fromPartial({ name: 'paid', correlationKey, timeToLive: 2000n });
+      const publish = (attempt: number): void =>
+        commands?.unary(gatewayPath('PublishMessage'), PublishMessageRequest.encode(message).finish(), (code) =>
+          code === UNAVAILABLE && attempt < PUBLISHES_MAX ? publish(attempt + 1) : loop.ended(slot, code === 0),
+        );
       commands?.unary(gatewayPath('CreateProcessInstance'), CreateProcessInstanceRequest.encode(create).finish(), (code) => {
         loop.created(slot, code === 0);
-        commands.unary(gatewayPath('PublishMessage'), PublishMessageRequest.encode(message).finish(), (last) =>
-          loop.ended(slot, last === 0),
-        );
+        publish(1);
       });
     },
   };
@@ -82,6 +89,8 @@ async function allEnded(connection: BareConnection): Promise<void> {
 interface Figures extends LoopFigures {
   /** Its part of `brokerCpuMicros`. */
   readonly proxyCpuMicros: number;
+  /** What as many clusters need for an instance as separate, smaller fleets. */
+  readonly controlMicros?: number;
 }
 
 /** Brokers under a load that runs only while it is measured. */
@@ -90,8 +99,8 @@ interface Side {
   stop(): Promise<void>;
 }
 
-/** `clusters` 0: one broker without a proxy. */
-async function startSide(clusters: number, driver: Driver, inFlight: number): Promise<Side> {
+/** `clusters` 0: one broker without a proxy. `inFlightMax`: the highest load that a measurement will ask for. */
+async function startSide(clusters: number, driver: Driver, inFlight: number, inFlightMax = inFlight): Promise<Side> {
   const fleet = new Fleet(asProcesses());
   const options = { readModel: flags['read-model'], partitions: 1, restPort: 0 };
   const brokers = await Promise.all(Array.from({ length: clusters || 1 }, () => fleet.addCluster(options)));
@@ -102,7 +111,8 @@ async function startSide(clusters: number, driver: Driver, inFlight: number): Pr
   const { gateway } = all[0] as BrokerProcess;
   const connections = [connectBare(gateway), connectBare(gateway)];
   for (const name of ['service-task.bpmn', 'message-catch.bpmn']) await deploy(connections[0] as BareConnection, name);
-  const loop = new ClosedLoop(inFlight);
+  const loop = new ClosedLoop(inFlightMax);
+  loop.usedSlots = inFlight;
   const { start, close } = driver(connections, loop, gateway);
   loop.run(start);
   return {
@@ -144,29 +154,47 @@ async function measurePairs(clusters: number, driver: Driver, inFlight: number):
 
 type Columns = Readonly<Record<string, (direct: Figures, proxied: Figures) => number>>;
 
-/** Returns the pairs for each load. A load is the instances in flight of the smaller and of the larger fleet. */
-async function measureFleets(sizes: readonly number[], loads: readonly (readonly number[])[]): Promise<readonly (readonly Pair[])[]> {
-  const sides: Side[] = [];
-  for (const clusters of sizes) {
-    const side = await startSide(clusters, messageWait, Math.max(...loads.map((load) => load[sides.length] ?? 0)));
-    await side.measure(Number(flags['warm-up']) * clusters);
-    sides.push(side);
-  }
-  const [small, large] = sides as [Side, Side];
-  const pairs = loads.map((): Pair[] => []);
-  for (let round = 0; round < Number(flags.rounds); round++)
-    for (const [index, [ofSmall, ofLarge]] of loads.entries())
-      pairs[index]?.push([await small.measure(Number(flags.seconds), ofSmall), await large.measure(Number(flags.seconds), ofLarge)]);
-  await Promise.all([small.stop(), large.stop()]);
-  return pairs;
+const ofClusters = ({ brokerCpuMicros, proxyCpuMicros }: Figures): number => brokerCpuMicros - proxyCpuMicros;
+
+/** The clusters' processor time for an instance, over fleets that ran at the same time. */
+function ofAll(fleets: readonly Figures[]): number {
+  const sum = (read: (fleet: Figures) => number): number => fleets.reduce((total, fleet) => total + read(fleet), 0);
+  return sum((fleet) => ofClusters(fleet) * fleet.instancesPerSecond) / sum((fleet) => fleet.instancesPerSecond);
 }
 
-const ofClusters = ({ brokerCpuMicros, proxyCpuMicros }: Figures): number => brokerCpuMicros - proxyCpuMicros;
+/** The instances in flight of the smaller and of the larger fleet. */
+type Load = readonly [small: number, large: number];
+
+/** Returns the pairs for each load. */
+async function measureFleets([few, many]: Load, loads: readonly Load[]): Promise<readonly (readonly Pair[])[]> {
+  if (many % few !== 0) throw new Error(`Expected fleets whose second size is a multiple of the first, but got ${few},${many}`);
+  const warmed = async (clusters: number, index: 0 | 1): Promise<Side> => {
+    const inFlights = loads.map((load) => load[index]);
+    const side = await startSide(clusters, messageWait, inFlights[0] as number, Math.max(...inFlights));
+    await side.measure(Number(flags['warm-up']) * clusters);
+    return side;
+  };
+  const smalls: Side[] = [];
+  while (smalls.length < many / few) smalls.push(await warmed(few, 0));
+  const large = await warmed(many, 1);
+  const seconds = Number(flags.seconds);
+  const pairs = loads.map((): Pair[] => []);
+  for (let round = 0; round < Number(flags.rounds); round++)
+    for (const [index, [ofSmall, ofLarge]] of loads.entries()) {
+      const [first, second] = [await (smalls[0] as Side).measure(seconds, ofSmall), await large.measure(seconds, ofLarge)];
+      const controlMicros = ofAll(await Promise.all(smalls.map((side) => side.measure(seconds, ofLarge / smalls.length))));
+      pairs[index]?.push([first, { ...second, controlMicros }]);
+    }
+  await Promise.all([...smalls, large].map((side) => side.stop()));
+  return pairs;
+}
 
 const growth: Columns = {
   smallCpuMicros: ofClusters,
   largeCpuMicros: (_, large) => ofClusters(large),
   ratio: (small, large) => ofClusters(large) / ofClusters(small),
+  controlRatio: (small, { controlMicros = Number.NaN }) => controlMicros / ofClusters(small),
+  ratioToControl: (_, large) => ofClusters(large) / (large.controlMicros ?? Number.NaN),
   ratioWithProxy: (small, large) => large.brokerCpuMicros / small.brokerCpuMicros,
   smallPerSecond: (small) => small.instancesPerSecond,
   largePerSecond: (_, large) => large.instancesPerSecond,
@@ -201,7 +229,8 @@ const latency: Columns = {
   addedToCompletedMs: (direct, proxied) => proxied.createToCompletedMs.p50 - direct.createToCompletedMs.p50,
 };
 
-const [only, inFlight, taskClusters] = [flags.only.split(','), Number(flags['in-flight']), Number(flags['task-clusters'])];
+const [only, inFlights, taskClusters] = [flags.only.split(','), flags['in-flight'].split(',').map(Number), Number(flags['task-clusters'])];
+const inFlight = inFlights[0] as number;
 for (const protocol of flags.protocol.split(',')) {
   const driver = drivers[protocol];
   if (driver === undefined) throw new Error(`Expected a protocol of ${Object.keys(drivers).join(', ')}, but got ${protocol}`);
@@ -214,10 +243,10 @@ if (only.includes('messages'))
     print({ what: 'messages', clusters, inFlight }, await measurePairs(clusters, messageWait, inFlight), cpu, 'clustersCpuMicros');
 if (only.includes('growth')) {
   const [small = 4, large = 8] = flags.fleets.split(',').map(Number);
-  const loads = [
-    [inFlight, Math.round((inFlight * large) / small)],
-    [inFlight, inFlight],
-  ];
+  const loads = inFlights.flatMap((count): Load[] => [
+    [count, Math.round((count * large) / small)],
+    [count, count],
+  ]);
   for (const [index, pairs] of (await measureFleets([small, large], loads)).entries())
     print({ what: 'growth', clusters: [small, large], inFlight: loads[index] }, pairs, growth, 'ratio');
 }
