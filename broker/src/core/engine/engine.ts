@@ -180,7 +180,7 @@ export class Engine {
   }
 
   #processOne(p: Processing, command: AnyRecord): Rejection | undefined {
-    p.beginCommand();
+    p.beginCommand(command);
     const instance = instanceOf(this.state, command);
     if (instance >= 0 && this.state.partition.isBanned(instance)) {
       return rejection(

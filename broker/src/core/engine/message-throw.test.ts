@@ -3,7 +3,7 @@
  * message.
  */
 import { expect, test } from 'vitest';
-import { eventSubProcess, extended, file, message, path, referring, tag } from '../model/testing/bpmn-xml.ts';
+import { between, eventSubProcess, extended, file, message, path, referring, tag } from '../model/testing/bpmn-xml.ts';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import type { AnyRecord } from '../protocol/record.ts';
 import { type Value, valueTypes } from '../protocol/value-types.ts';
@@ -49,6 +49,22 @@ test.each(Object.entries(senders))('a %s with publishMessage publishes and goes 
     expect(cluster.count('JOB', 'CREATED')).toBe(0);
     expect(cluster.engines[0]?.state.elements.table.size).toBe(0);
   }
+});
+
+const throwers = {
+  message: [extended(tag('zeebe:publishMessage', { correlationKey: 'o-1' })), referring('message', 'paid')],
+  signal: [referring('signal', 'news')],
+};
+const THROWN = [message('paid', 'paid'), tag('bpmn:signal', { id: 'news', name: 'news' })];
+
+test.each(Object.entries(throwers))('who awaits an instance that throws a %s gets only its result', (_name, content) => {
+  const cluster = new EngineCluster(1);
+  const model = file(between('throw', tag('bpmn:intermediateThrowEvent', { id: 'throw' }, ...content)), ...THROWN);
+  cluster.deployResource('process.bpmn', new TextEncoder().encode(model));
+  const value = valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ bpmnProcessId: 'process', variables: '{"n":7}' });
+  cluster.answers.length = 0;
+  cluster.run(1, { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'CREATE_WITH_AWAITING_RESULT', key: -1, value });
+  expect(cluster.answers).toMatchObject([{ valueType: 'PROCESS_INSTANCE_RESULT', value: { variables: '{"n":7}' } }]);
 });
 
 test('a message of an element reaches the other partition once, whatever is lost or repeated', () => {

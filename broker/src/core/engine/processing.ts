@@ -116,6 +116,8 @@ export class Processing {
   readonly awaitedDistributions: Awaited<AwaitedDistribution>;
   readonly watches: Awaited<readonly Watch[]>;
   #random: (() => number) | undefined;
+  /** That of the current command. A follow-up has none. */
+  #requestId = 0;
 
   constructor(state: State, models: Models, config: EngineConfig, command: AnyRecord, callers: Callers) {
     this.state = state;
@@ -129,7 +131,8 @@ export class Processing {
   }
 
   /** The next command begins. Its expressions have a budget of their own. */
-  beginCommand(): void {
+  beginCommand({ requestId }: AnyRecord): void {
+    this.#requestId = requestId;
     this.#evaluationSteps += EVALUATION_STEPS_MAX - this.evaluationBudget.stepsLeft;
     this.evaluationBudget.stepsLeft = EVALUATION_STEPS_MAX;
   }
@@ -241,9 +244,9 @@ export class Processing {
     this.effects.push({ kind: 'send', partitionId: this.config.partitionId, command, delayMs });
   }
 
-  /** Answers the client that sent the command of this step, if there is one. */
+  /** Answers the client that sent the current command, if there is one. The client of the step may wait for another answer. */
   answer<T extends ValueTypeName>(record: RecordOf<T>): void {
-    this.answerTo(this.command.requestId, record);
+    this.answerTo(this.#requestId, record);
   }
 
   /** Answers an earlier request of this broker. */
