@@ -130,13 +130,17 @@ test('paths, lists, overwritten values, and decisions without an instance', SLOW
   await client.publishMessage({ name: 'a', correlationKey: 'x', timeToLive: '1h', variables: { customer: { id: 42 } } });
   await client.schedules.set({ id: 's', job: 'mail', cron: '0 0 29 2 *', variables: { customer: { id: 42 } } });
 
-  expect(await erase('customer.id=42')).toMatch(
+  const partly = await erase('customer.id=42');
+  expect(partly).toContain('has bytes of what was erased.\nThe history still has the value in what was left out.');
+  expect(partly).toMatch(
     new RegExp(`^1 Erased 5 instances, 1 message and 1 schedule.*too: ${shared.join(', ')}\\n.*the value at order.customer.id. `, 's'),
   );
   expect(await keysOf(client)).toEqual([...others, deeper, ...shared]);
   expect(await erase('customer.id=42', '--include-shared')).toMatch(/^0 Erased 2 instances/);
-  expect(await erase('customer.id=42')).toMatch(/^1 Erased nothing.*the value at order.customer.id. /s);
-  expect(await erase('order.customer.id=42')).toMatch(/^0 Erased 1 instance/);
+  const missed = await erase('customer.id=42');
+  expect(missed).toMatch(/^1 Erased nothing: all that matches is left out.*the value at order.customer.id. .*still has the value/s);
+  expect(missed).not.toContain('No file');
+  expect(await erase('order.customer.id=42')).toMatch(/^0 Erased 1 instance.*history has bytes of it\./s);
 
   await client.deploy({ name: 'discount.dmn', content: readFileSync(new URL('../models/discount.dmn', import.meta.url)) });
   for (const total of [987_654_321, 9_876_543_210]) await client.evaluateDecision({ decisionId: 'discount', variables: { total } });

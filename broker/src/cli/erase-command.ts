@@ -39,12 +39,16 @@ async function erase(call: CommandCall): Promise<boolean> {
     print(isDryRun && keys !== undefined ? "Would delete the customer's keys." : aboutKeys(deletedKeys));
   }
   // The caller has probably meant what was left out.
-  const isMiss = isEmpty(erasure) && erasure.otherPaths.length + erasure.sameIdCount > 0;
+  const isMiss = isEmpty(erasure) && hasLeftOut(erasure);
   return isDryRun || (!isMiss && erasure.uncovered.length === 0 && erasure.sharedInstanceKeys.length === 0);
 }
 
 function isEmpty({ instances, messages, schedules, evaluationCount }: Erasure): boolean {
   return instances.length + messages.length + schedules.length + evaluationCount === 0;
+}
+
+function hasLeftOut({ sharedInstanceKeys, sameIdCount, otherPaths }: Erasure): boolean {
+  return sharedInstanceKeys.length + sameIdCount + otherPaths.length > 0;
 }
 
 async function keyStoreOf(given: string | undefined): Promise<KeyStore | undefined> {
@@ -94,14 +98,22 @@ function printReport(erasure: Erasure, isDryRun: boolean): void {
   for (const sentence of uncovered) printError(`Not complete: ${sentence}`);
   if (isDryRun) print('Nothing was changed.');
   else if (uncovered.length > 0) printError('Repeat the command when that is resolved.');
-  else print(copies.hasPostgres ? "No file of the history's tables has bytes of it." : "No file of any broker's history has bytes of it.");
+  else printWhatIsGone(erasure);
   print(isDryRun ? 'These would keep copies:' : 'These still have copies:');
   printTable(['WHERE', 'UNTIL'], copyRows(copies), { isCompact: true });
 }
 
+function printWhatIsGone(erasure: Erasure): void {
+  const noFile = erasure.copies.hasPostgres ? "No file of the history's tables" : "No file of any broker's history";
+  if (!hasLeftOut(erasure)) return print(`${noFile} has bytes of it.`);
+  if (!isEmpty(erasure)) print(`${noFile} has bytes of what was erased.`);
+  print('The history still has the value in what was left out.');
+}
+
 function printMatches(erasure: Erasure, verb: string): void {
   const { instances, messages, schedules, evaluationCount } = erasure;
-  if (isEmpty(erasure)) print(`${verb} nothing: no instance, message or schedule matches.`);
+  const cause = hasLeftOut(erasure) ? 'all that matches is left out' : 'no instance, message or schedule matches';
+  if (isEmpty(erasure)) print(`${verb} nothing: ${cause}.`);
   else {
     print(
       `${verb} ${count(instances.length, 'instance')}, ${count(messages.length, 'message')} and ${count(schedules.length, 'schedule')}:`,
