@@ -1,5 +1,5 @@
 /** Tells when a published message reached nobody. The gateway answers the same either way. */
-import { type Client, type MessageSubscription, MillraceError, type PositionToken } from '@millrace/client';
+import { type Client, type MessageSubscription, MillraceError, type PositionToken, type SearchPage } from '@millrace/client';
 import { firstPage } from './first-page.ts';
 import { ofOwnTenant } from './own-tenant.ts';
 import { OPEN_SUBSCRIPTION } from './waiting.ts';
@@ -22,9 +22,9 @@ export interface SentMessage {
 export async function undeliveredRemark(client: Client, message: SentMessage): Promise<string | undefined> {
   const { name: messageName, correlationKey, timeToLive, positions: after } = message;
   const signal = AbortSignal.timeout(LOOKUP_MS_MAX);
-  const find = async (filter: object): Promise<readonly MessageSubscription[]> => {
+  const find = async (filter: object): Promise<SearchPage<MessageSubscription>> => {
     const request = { filter: { ...ofOwnTenant(client), ...filter }, pageSize: SUBSCRIPTIONS_MAX, after, signal };
-    return (await firstPage(client.messageSubscriptions.search(request))).items;
+    return await firstPage(client.messageSubscriptions.search(request));
   };
   try {
     const [waited, starting, open] = await Promise.all([
@@ -33,10 +33,10 @@ export async function undeliveredRemark(client: Client, message: SentMessage): P
       find({ messageName, processInstanceKey: { $exists: false }, ...OPEN_SUBSCRIPTION }),
       find(OPEN_SUBSCRIPTION),
     ]);
-    if (waited.length + starting.length > 0) return undefined;
+    if (waited.items.length + starting.items.length > 0 || waited.missingClusters !== undefined) return undefined;
     const fate = timeToLive === undefined ? 'Without --ttl it is not kept.' : `It is kept for ${timeToLive}.`;
     const cause = `no instance waits for '${messageName}' with correlation key '${correlationKey}', and no process starts with it`;
-    return `Nobody got the message: ${cause}. ${fate}${hint(open, messageName)}`;
+    return `Nobody got the message: ${cause}. ${fate}${hint(open.items, messageName)}`;
   } catch (error) {
     // Other gateways have no history, and some callers may publish but not read.
     if (MillraceError.is(error) || signal.aborted) return undefined;
