@@ -8,13 +8,21 @@ import { simulatorOptions } from './scripts/simulator-options.mjs';
 const FOLDERS = '{proto,bpmn,broker,clients/typescript,workers,agent,codec,conformance,http-tasks,mcp,test,examples}';
 const generated = ['**/node_modules/**', '**/dist/**'];
 
-/** Simulations, fault runs, installations, and the suites that repeat all scenarios or wait in real time. */
+/** Simulations, fault runs, installations, and the suites that repeat all scenarios, try many random cases, start many processes or wait in real time. */
 const long = [
   `${FOLDERS}/**/*.long.test.ts`,
   'test/{durability,faults,fuzz,history,install,simulation,soak}/**/*.test.ts',
   'test/conformance/worker-suite/*.test.ts',
   'test/scenarios/{cluster,paged-out,restarts}.test.ts',
   'broker/src/shell/downstream/read-model/postgres.test.ts',
+  'broker/src/app/{lost-majority,restore/restore,restore/warnings}.test.ts',
+  'broker/src/cli/questions/{questions,retry-cluster}.test.ts',
+  'broker/src/core/engine/message-transfer.test.ts',
+  'broker/src/shell/downstream/exporters/failing-exporters.test.ts',
+  'broker/src/shell/partition/log/log-crash.test.ts',
+  'test/builder/{layout,random-programs}.test.ts',
+  'test/cluster/{enqueued-jobs,schedules}.test.ts',
+  'test/mcp/mcp.test.ts',
   'conformance/src/conformance.test.ts',
   'workers/src/testing/fault-gateway/faults.test.ts',
 ];
