@@ -56,6 +56,14 @@ export function takesMessages(list: FleetList, entry: FleetEntry, key: string): 
   return isPlaceAmong(list, entry, takingRivals(list, entry), list.ownerWeights, key);
 }
 
+/** The ids of the active clusters that take the messages of a key, the owner first. None if the cluster `ownId` takes them. */
+export function otherPlacesOf(list: FleetList, ownId: number, key: string): readonly number[] {
+  const places = list.clusters.filter((entry) => isLinked(entry) && takesMessages(list, entry, key));
+  if (places.some(({ id }) => id === ownId)) return [];
+  const ids = places.filter(({ state }) => state === 'active').map(({ id }) => id);
+  return ids.sort(orderOf(key, list.ownerWeights));
+}
+
 export function takingRivals(list: FleetList, entry: FleetEntry): number {
   return list.hasPlaces && isLinked(entry) ? ownerSet(list) | entry.formerRivals : 0;
 }

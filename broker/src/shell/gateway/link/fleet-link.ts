@@ -1,6 +1,7 @@
 /** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
 
 import type { FleetState } from '../../../core/engine/state/fleet.ts';
+import { otherPlacesOf } from '../../../core/protocol/message-places.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -104,6 +105,11 @@ export class FleetLink {
       holdsDueWork: isHolding,
     };
     replicas.observe({ roleChanged: () => this.#changed(false) });
+  }
+
+  async otherPlacesOf(correlationKey: string): Promise<readonly number[]> {
+    const list = (await this.#known())?.list;
+    return list === undefined ? [] : otherPlacesOf(list, this.own.id, correlationKey);
   }
 
   status(): readonly LinkStatus[] {

@@ -2,10 +2,8 @@
 
 import { entryOf, type FleetList, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { counterOfKey, partitionNumber, partitionOfKey, wireKey } from '../../../core/protocol/key.ts';
-import { takesMessages } from '../../../core/protocol/message-places.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { orderOf } from '../../../core/protocol/text-owner.ts';
 import type { Channel } from '../fleet/channel.ts';
 import type { DefinitionKeys } from '../fleet/definition-keys.ts';
 import { forwardMethod } from '../fleet/forward-method.ts';
@@ -37,15 +35,6 @@ export class MovedCommands {
   /** The ways to the same clusters, for questions. */
   async channels(): Promise<ReadonlyMap<number, Channel>> {
     return new Map((await this.#otherEntries()).map((entry) => [entry.id, this.#clusters.remote(entry).channel]));
-  }
-
-  /** The ids of the active clusters that take the messages of a key, the owner first. None if this cluster takes them. */
-  async placesOf(correlationKey: string): Promise<readonly number[]> {
-    const list = await this.#list();
-    const places = list?.clusters.filter((entry) => isLinked(entry) && takesMessages(list, entry, correlationKey)) ?? [];
-    if (places.some(({ id }) => id === this.#clusters.own.id)) return [];
-    const ids = places.filter(({ state }) => state === 'active').map(({ id }) => id);
-    return ids.sort(orderOf(correlationKey, list?.ownerWeights ?? []));
   }
 
   async #otherEntries(): Promise<FleetList['clusters']> {

@@ -27,7 +27,6 @@ export interface ClusterLink {
   /** Reaches the instances that have moved to other clusters, and those that wait there for a message. */
   readonly moved: {
     others(): Promise<readonly (readonly [number, Locate])[]>;
-    placesOf(correlationKey: string): Promise<readonly number[]>;
     forward<Request, Response>(
       clusterId: number,
       rpc: CommandRpc<Request, Response>,
@@ -36,6 +35,8 @@ export interface ClusterLink {
       answered: Answered<Response>,
     ): Promise<void>;
   };
+  /** See the function of this name in `core/protocol/message-places.ts`. */
+  otherPlacesOf(correlationKey: string): Promise<readonly number[]>;
   status(): readonly LinkStatus[];
 }
 

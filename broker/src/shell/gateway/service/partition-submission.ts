@@ -150,12 +150,12 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
 
   /** Passes a correlation on to the first place of its key that can be reached. `refused` is the answer if there is none. */
   async #toPlaces(refused: Response | Refusal, written: WrittenCommand | undefined): Promise<void> {
-    const moved = this.context.link?.moved;
-    const places = (await moved?.placesOf(this.rpc.textOf?.(this.request) ?? '')) ?? [];
+    const { link } = this.context;
+    const places = (await link?.otherPlacesOf(this.rpc.textOf?.(this.request) ?? '')) ?? [];
     const ask = (index: number, last: Response | Refusal, at: WrittenCommand | undefined): void => {
       const clusterId = places[index];
       if (clusterId === undefined || this.isOver) return this.end(last, at);
-      void moved?.forward(clusterId, this.rpc, this.request, this, (result, there) => {
+      void link?.moved.forward(clusterId, this.rpc, this.request, this, (result, there) => {
         if (isProblem<Refusal>(result) && (result.isUnwritten === true || result.reason?.name === 'NO_NEW_INSTANCES'))
           ask(index + 1, result, there);
         else this.end(result, there);
