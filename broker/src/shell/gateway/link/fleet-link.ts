@@ -1,7 +1,7 @@
 /** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
 
 import type { FleetState } from '../../../core/engine/state/fleet.ts';
-import { otherPlacesOf } from '../../../core/protocol/message-places.ts';
+import type { FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
@@ -67,9 +67,9 @@ export class FleetLink {
     this.own = new OwnCluster(clusterId, member, platform.timers, this.#output);
     const clusters = new Clusters(this.own, openChannel, () => this.#asSender(platform.random), platform);
     this.#clusters = clusters;
-    this.senders = new SenderCheck(clusters, platform.clock, async () => (await this.#known())?.list);
+    this.senders = new SenderCheck(clusters, platform.clock, () => this.list());
     requests.answer('linkProcess', async () => ({ processId: this.#processId ?? '' }));
-    this.moved = new MovedCommands(clusters, async () => (await this.#known())?.list);
+    this.moved = new MovedCommands(clusters, () => this.list());
     this.service = new BrokerFleet(clusters, platform);
     this.#keeper = new FleetKeeper({
       clusters,
@@ -107,9 +107,8 @@ export class FleetLink {
     replicas.observe({ roleChanged: () => this.#changed(false) });
   }
 
-  async otherPlacesOf(correlationKey: string): Promise<readonly number[]> {
-    const list = (await this.#known())?.list;
-    return list === undefined ? [] : otherPlacesOf(list, this.own.id, correlationKey);
+  async list(): Promise<FleetList | undefined> {
+    return (await this.#known())?.list;
   }
 
   status(): readonly LinkStatus[] {

@@ -2,6 +2,7 @@
 import type { ClusterReport } from '@millrace/proto/v1/fleet';
 import type { PartitionReport, ReportDetails } from '../../../core/engine/fleet/report.ts';
 import type { Arrival } from '../../../core/engine/move/released.ts';
+import type { FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { PlaceFindings } from '../../../core/protocol/message-places.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
@@ -35,8 +36,8 @@ export interface ClusterLink {
       answered: Answered<Response>,
     ): Promise<void>;
   };
-  /** See the function of this name in `core/protocol/message-places.ts`. */
-  otherPlacesOf(correlationKey: string): Promise<readonly number[]>;
+  /** The newest list of clusters that this member knows. */
+  list(): Promise<FleetList | undefined>;
   status(): readonly LinkStatus[];
 }
 

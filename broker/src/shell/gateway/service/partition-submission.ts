@@ -5,6 +5,7 @@ import { reasonOfRecord, withoutMoveRemark } from '../../../core/protocol/legacy
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { status } from '../../../core/protocol/status.ts';
+import type { Value } from '../../../core/protocol/value-types.ts';
 import { FLEET_LEVEL } from '../../../core/protocol/values/fleet.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import type { Caller } from './authorization/caller.ts';
@@ -12,6 +13,7 @@ import { limitedToTenants, refusalOfTarget, withScopes } from './authorization/c
 import type { GatewayContext } from './gateway-context.ts';
 import { hasCaughtUp } from './late-definitions.ts';
 import { followsMoves, keysOf } from './moved-keys.ts';
+import { askOtherPlaces } from './other-places.ts';
 import { followRedirections, isRedirection } from './redirects.ts';
 import { type Refusal, recordOrRefusal, refuse } from './refusal.ts';
 import { Submission } from './submission.ts';
@@ -144,24 +146,28 @@ export class PartitionSubmission<Request, Response> extends Submission<Request, 
     const written = answer.kind === 'record' ? { partitionNumber: partition.number, position: answer.position } : undefined;
     const missed = withoutRemark(answer);
     if (missed !== undefined) void this.follow(this.#result(partition, missed), written);
-    else if (needsOtherPlace(answer) && this.asker.isForwarded !== true) void this.#toPlaces(this.#result(partition, answer), written);
+    else if (command.valueType === 'MESSAGE_CORRELATION' && needsOtherPlace(answer) && this.asker.isForwarded !== true)
+      void this.#toPlaces(command.value, this.#result(partition, answer), written);
     else this.end(this.#result(partition, answer), written);
   }
 
-  /** Passes a correlation on to the first place of its key that can be reached. `refused` is the answer if there is none. */
-  async #toPlaces(refused: Response | Refusal, written: WrittenCommand | undefined): Promise<void> {
-    const { link } = this.context;
-    const places = (await link?.otherPlacesOf(this.rpc.textOf?.(this.request) ?? '')) ?? [];
-    const ask = (index: number, last: Response | Refusal, at: WrittenCommand | undefined): void => {
-      const clusterId = places[index];
-      if (clusterId === undefined || this.isOver) return this.end(last, at);
-      void link?.moved.forward(clusterId, this.rpc, this.request, this, (result, there) => {
-        if (isProblem<Refusal>(result) && (result.isUnwritten === true || result.reason?.name === 'NO_NEW_INSTANCES'))
-          ask(index + 1, result, there);
-        else this.end(result, there);
-      });
-    };
-    ask(0, refused, written);
+  /** `refused` is the answer if no other cluster can be asked. */
+  async #toPlaces(correlation: Value<'MESSAGE_CORRELATION'>, refused: Response | Refusal, at: WrittenCommand | undefined): Promise<void> {
+    const { link, cluster } = this.context;
+    const list = await link?.list();
+    if (link === undefined || list === undefined) return this.end(refused, at);
+    const { caller, actor } = this;
+    const outcome = await askOtherPlaces<Response>(
+      list,
+      cluster.clusterId,
+      correlation,
+      (id, claim) =>
+        new Promise((resolve) => {
+          if (this.isOver) return resolve({ result: refuse(status.CANCELLED, 'the caller has stopped waiting'), written: undefined });
+          void link.moved.forward(id, this.rpc, this.request, { caller, actor, claim }, (result, written) => resolve({ result, written }));
+        }),
+    );
+    this.end(outcome?.result ?? refused, outcome === undefined ? at : outcome.written);
   }
 
   /** Keys of a partition that is gone, or of several partitions, may be former keys of one instance. */
@@ -219,7 +225,6 @@ function withoutRemark(answer: Answer): Answer | undefined {
 function needsOtherPlace(answer: Answer): boolean {
   return (
     answer.kind === 'record' &&
-    answer.record.valueType === 'MESSAGE_CORRELATION' &&
     answer.record.recordType === 'COMMAND_REJECTION' &&
     reasonOfRecord(answer.record)?.name === 'NO_NEW_INSTANCES'
   );
