@@ -50,6 +50,11 @@ export function claimedEra({ era, ownerWeights, clusters }: TextHolders): number
   return ownerWeights.length > 0 || clusters.some(({ formerWeights }) => formerWeights.length > 0) ? era + WEIGHTED_ERAS : era;
 }
 
+/** Whether a claim has the era of a partition, but was made without its weights. */
+export function lacksWeights(claimed: number, ofPartition: number | undefined): boolean {
+  return claimed + WEIGHTED_ERAS === ofPartition;
+}
+
 /** The ids of the other clusters that may hold a text, ascending. A lost cluster holds nothing. */
 export function formerOwnersOf(list: TextHolders, text: string): readonly number[] {
   const formers = list.clusters.filter((cluster) => mayHold(cluster, text));

@@ -3,6 +3,7 @@
 import { CLAIMS } from '../../../core/protocol/claim.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { lacksWeights } from '../../../core/protocol/text-owner.ts';
 import type { ForwardedAnswer, ForwardedCommand, ForwardRequest, ForwardResponse } from '../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { BATCH_BYTES, forwardMethod } from '../../gateway/fleet/forward-method.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
@@ -33,6 +34,18 @@ export function addForwarding(server: ServiceHost, context: ServiceContext, comm
 /** A member of the fleet may give back a job that it could not deliver. It names the deadline, which no client of a proxy can. */
 function isUndelivered(operation: Operation, request: { readonly deadline?: number }): boolean {
   return operation === operations.giveBackJob && request.deadline !== undefined;
+}
+
+/**
+ * A proxy that knows no weights would tell its caller that the list is changing. It passes this text on, and later ones read the
+ * reason. To the text of a former owner, it would add the advice to declare that cluster lost.
+ */
+function explained(refusal: Refusal, { era, claim }: ForwardedCommand): Refusal {
+  const { reason } = refusal;
+  if (reason?.name !== 'OLD_EPOCH' || !lacksWeights(era, reason.epoch) || CLAIMS[claim] === 'IF_HELD') return refusal;
+  const problem =
+    "ids follow the weights of the clusters, which this proxy cannot: upgrade it, or run 'millrace clusters weight ID 100' for all";
+  return { ...refuse(status.UNAVAILABLE, problem, reason), isUnwritten: true };
 }
 
 class ForwardSession {
@@ -114,7 +127,8 @@ class ForwardSession {
       actor: command.actor === '' ? undefined : command.actor,
       claim: claim === 'NONE' ? undefined : { era, claim },
       isForwarded: true,
-      answer: (result, written) => this.#answer(id, isProblem<Refusal>(result) ? result : codec.response.write(result), written),
+      answer: (result, written) =>
+        this.#answer(id, isProblem<Refusal>(result) ? explained(result, command) : codec.response.write(result), written),
     });
     return undefined;
   }

@@ -1,5 +1,6 @@
 /** What an operator accepts with the commands that can lose work, or do it twice. */
 import { FLEET_MEMORY_LEVEL } from '../../../../core/protocol/values/fleet.ts';
+import { DEFAULT_WEIGHT } from '../../../../core/protocol/weighted-scores.ts';
 
 /** As the client lists it. */
 interface FleetCluster {
@@ -12,6 +13,14 @@ interface FleetCluster {
 
 export const ZERO_WEIGHT =
   "it still gets the instances whose business or request ids it owns, unless you 'drain' it. From feature level 3, it gives those ids up once all clusters answer";
+
+/** Clusters do not know their proxies, so nobody can tell whether it applies. */
+export function costOfWeight(weight: number | undefined): readonly string[] {
+  if (weight === undefined || weight === DEFAULT_WEIGHT) return [];
+  return [
+    `From feature level 3, ids follow the weights, and proxies of release 4f4a237c answer calls with ids with UNAVAILABLE. If you still run one, upgrade it, or set all weights to ${DEFAULT_WEIGHT}.`,
+  ];
+}
 
 const bullet = (line: string): string => `- ${line}`;
 
