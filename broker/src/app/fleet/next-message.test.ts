@@ -78,11 +78,15 @@ test('a silent cluster delays one answer, and is waited for again when it is bac
     await create(clusters, 'a');
     return clusters.scheduler.elapsedMs() - startMs;
   };
+  const expired = (): number | undefined => clusters.broker('a').member.replicas.metrics(OF_INSTANCE)['subscriptionWaitsExpired'];
+  await create(clusters, 'a');
+  expect(expired()).toBeUndefined();
   clusters.kill('b');
   expect(await virtualMsOfCreate()).toBeGreaterThanOrEqual(SUBSCRIPTION_WAIT_MS_MAX);
   expect(await virtualMsOfCreate()).toBeLessThan(clusters.linkDelayMs);
+  expect(expired()).toBe(1);
   await clusters.start('b');
   await clusters.until(() => clusters.state('a', OF_INSTANCE).processMessageSubscriptions.unanswered(1) === 0);
   await create(clusters, 'a');
-  expect(clusters.state('b', OF_MESSAGE).messageSubscriptions.table.size).toBe(3);
+  expect(clusters.state('b', OF_MESSAGE).messageSubscriptions.table.size).toBe(4);
 });

@@ -134,14 +134,27 @@ function addPartitions(registry: Registry, view: ManagementView): void {
     });
 }
 
+interface Total {
+  readonly name: string;
+  readonly help: string;
+  readonly divisor?: number;
+  /** It never had a gauge. */
+  readonly isCounterOnly?: boolean;
+}
+
 /** The numbers of a partition that only grow, as counters. Their gauges are deprecated, and stay for existing queries. */
-const totals: Readonly<Record<string, { readonly name: string; readonly help: string; readonly divisor?: number }>> = {
+const totals: Readonly<Record<string, Total>> = {
   commands: { name: 'commands', help: 'Commands processed' },
   commandsRefused: { name: 'commands_refused', help: 'Commands refused because of overload or a nearly full disk' },
   batches: { name: 'batches', help: 'Batches appended to the log' },
   records: { name: 'records', help: 'Records appended to the log' },
   syncs: { name: 'syncs', help: 'Syncs of the log' },
   syncMilliseconds: { name: 'sync_seconds', help: 'Time that syncs of the log have taken', divisor: 1000 },
+  subscriptionWaitsExpired: {
+    name: 'subscription_waits_expired',
+    help: 'Commands that were answered after 750 ms without their message subscriptions, so that the next message could miss them',
+    isCounterOnly: true,
+  },
 };
 
 /** Descriptions of the other numbers of a partition. */
@@ -163,16 +176,17 @@ function addCounters({ registry, counters }: Metrics, view: ManagementView): voi
     if (counters.has(name)) continue;
     counters.add(name);
     const total = totals[name];
-    new Gauge({
-      name: `millrace_partition_${snakeCase(name)}`,
-      help: total ? `Deprecated: use millrace_partition_${total.name}_total` : (gaugeHelp[name] ?? `${name}, as the partition counts it`),
-      labelNames: ['partition'],
-      registers: [registry],
-      collect() {
-        this.reset();
-        for (const { id } of view.partitions()) this.set({ partition: String(id) }, view.partitionMetrics(id)[name] ?? 0);
-      },
-    });
+    if (total?.isCounterOnly !== true)
+      new Gauge({
+        name: `millrace_partition_${snakeCase(name)}`,
+        help: total ? `Deprecated: use millrace_partition_${total.name}_total` : (gaugeHelp[name] ?? `${name}, as the partition counts it`),
+        labelNames: ['partition'],
+        registers: [registry],
+        collect() {
+          this.reset();
+          for (const { id } of view.partitions()) this.set({ partition: String(id) }, view.partitionMetrics(id)[name] ?? 0);
+        },
+      });
     if (total === undefined) continue;
     new Counter({
       name: `millrace_partition_${total.name}_total`,

@@ -4,12 +4,12 @@
  */
 import type { Step } from '../../../../core/engine/step.ts';
 import type { Cancel } from '../../../platform/timers.ts';
-import type { PartitionLoopParts } from './loop-parts.ts';
+import { count, type PartitionLoopParts } from './loop-parts.ts';
 
 /** Longest wait, in milliseconds. After a second, a proxy would take this cluster for one that hangs. */
 export const SUBSCRIPTION_WAIT_MS_MAX = 750;
 
-type Parts = Pick<PartitionLoopParts, 'engine' | 'timers' | 'effects'>;
+type Parts = Pick<PartitionLoopParts, 'engine' | 'timers' | 'effects' | 'metrics'>;
 
 interface Waiter {
   /** Of the subscriptions without an acknowledgement. */
@@ -81,6 +81,7 @@ export class SubscriptionWait {
   }
 
   #giveUp({ keys }: Waiter): void {
+    count(this.#parts.metrics, 'subscriptionWaitsExpired', 1);
     for (const key of keys) {
       const id = this.#awaitedPartition(key);
       if (id !== undefined) this.#silent.add(id);
