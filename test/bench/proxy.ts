@@ -14,7 +14,8 @@
  *
  * Flags: `--only cpu,latency,messages,growth`, `--fleets 4,8`, `--protocol zeebe,millrace`, `--clusters 2,4,8`, `--task-clusters 2` (for
  * `cpu` and `latency`), `--in-flight 128`, `--rounds 5` (pairs), `--seconds 4`, `--warm-up 15` (seconds for each cluster),
- * `--read-model off`, `--profile DIR` (writes a CPU profile of the proxy).
+ * `--read-model off`, `--business-id yes` (an instance has its correlation key as business id, so it starts at the key's owner),
+ * `--profile DIR` (writes a CPU profile of the proxy).
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
@@ -40,6 +41,7 @@ const { values: flags } = parseArgs({
     seconds: { type: 'string', default: '4' },
     'warm-up': { type: 'string', default: '15' },
     'read-model': { type: 'string', default: 'off' },
+    'business-id': { type: 'string', default: 'no' },
     profile: { type: 'string' },
   },
 });
@@ -55,7 +57,8 @@ const messageWait: Driver = ([commands], loop) => {
     start(slot) {
       const correlationKey = `order-${count++}`;
       const variables = JSON.stringify({ orderId: correlationKey });
-      const create = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'message-catch', version: -1, variables });
+      const businessId = flags['business-id'] === 'yes' ? correlationKey : undefined;
+      const create = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'message-catch', version: -1, variables, businessId });
       const message = PublishMessageRequest.fromPartial({ name: 'paid', correlationKey, timeToLive: 2000n });
       const publish = (attempt: number): void =>
         commands?.unary(gatewayPath('PublishMessage'), PublishMessageRequest.encode(message).finish(), (code) =>
