@@ -490,7 +490,8 @@ type ClusterReport struct {
 	Problems []*ClusterProblem `protobuf:"bytes,13,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The era for which all its partitions hold no ids that another cluster owns. 0: there is none.
 	SettledEra int32 `protobuf:"varint,14,opt,name=settled_era,json=settledEra,proto3" json:"settled_era,omitempty"`
-	// The clusters that still lack open message subscriptions of this one.
+	// The clusters that still lack open message subscriptions of this one. It names itself while it waits for
+	// those of the others after a restore or a promotion.
 	UninformedClusters []int32 `protobuf:"varint,15,rep,packed,name=uninformed_clusters,json=uninformedClusters,proto3" json:"uninformed_clusters,omitempty"`
 	// How much of its resources it uses.
 	Utilization   *ClusterUtilization `protobuf:"bytes,16,opt,name=utilization,proto3" json:"utilization,omitempty"`

@@ -1,7 +1,8 @@
 /** A message without a time to live reaches an instance whose wait has begun with a command that was answered before. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { file, message, path, referring, serviceTask, tag } from '../../core/model/testing/bpmn-xml.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
+import { StartHold } from '../../shell/gateway/link/start-hold.ts';
 import { SUBSCRIPTION_WAIT_MS_MAX } from '../../shell/partition/replica/leader/subscription-wait.ts';
 import { LinkedClusters, model } from './linked-clusters.suite.ts';
 
@@ -89,4 +90,14 @@ test('a silent cluster delays one answer, and is waited for again when it is bac
   await clusters.until(() => clusters.state('a', OF_INSTANCE).processMessageSubscriptions.unanswered(1) === 0);
   await create(clusters, 'a');
   expect(clusters.state('b', OF_MESSAGE).messageSubscriptions.table.size).toBe(4);
+});
+
+test('a cluster that waits for subscriptions after a restore names itself in its report', async () => {
+  const clusters = await distantSites();
+  const uninformed = async () =>
+    (await clusters.ok(clusters.fleet('b').listClusters({ localOnly: true }, {}))).reports[0]?.uninformedClusters;
+  expect(await uninformed()).toEqual([]);
+  const lacking = vi.spyOn(StartHold.prototype, 'lacksSubscriptions', 'get').mockReturnValue(true);
+  onTestFinished(() => lacking.mockRestore());
+  expect(await uninformed()).toEqual([1]);
 });

@@ -1,6 +1,5 @@
 /** Puts together all that a broker or gateway does for a fleet. While its cluster is in none, nothing runs. */
 
-import type { FleetState } from '../../../core/engine/state/fleet.ts';
 import type { FleetList } from '../../../core/protocol/fleet-list.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -86,12 +85,6 @@ export class FleetLink {
       returned: () => replicas.repeatRequests(),
     });
     const settings = (): Settings => settingsOf({ ...options, timeZone: member.clocks?.timeZone ?? options.timeZone });
-    const isHolding = (known: FleetState): boolean => this.#hold.isHolding(known);
-    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir), settings, isHolding);
-    requests.answer('linkReturned', async () => {
-      replicas.repeatRequests();
-      return {};
-    });
     this.#hold = new StartHold({
       clusters,
       timers: platform.timers,
@@ -99,10 +92,15 @@ export class FleetLink {
       fleet: () => this.#newest(),
       ended: () => replicas.repeatRequests(),
     });
+    answerAsLeader(member, platform.clock, () => this.#keeper.problems(), utilizationMeter(platform, dataDir), settings, this.#hold);
+    requests.answer('linkReturned', async () => {
+      replicas.repeatRequests();
+      return {};
+    });
     replicas.fleetLink = {
       send: (from, to, command) => this.#send(from, to, command),
       changed: (isAwaited) => this.#changed(isAwaited),
-      holdsDueWork: isHolding,
+      holdsDueWork: (known) => this.#hold.isHolding(known),
     };
     replicas.observe({ roleChanged: () => this.#changed(false) });
   }

@@ -1,5 +1,4 @@
 /** What a broker answers about the partitions that it leads: their reports, and whether they take commands of another cluster. */
-import type { FleetState } from '../../../core/engine/state/fleet.ts';
 import { isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
@@ -10,20 +9,23 @@ import type { Fleet, LinkAddress, Settings } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import { decodeCommands } from './link-codec.ts';
 import type { LeaderReport } from './member-cluster.ts';
+import type { StartHold } from './start-hold.ts';
 
 /** A partition takes no commands of other clusters while so many of its records are not processed. */
 const UNPROCESSED_RECORDS_MAX = 100_000;
 /** The load is the average over at least this time, in milliseconds. */
 const LOAD_MS = 1_000;
 
-/** Registers the answers. `problems`: those that this broker has found as the leader of partition 1. `isHolding`: see `start-hold.ts`. */
+type Hold = Pick<StartHold, 'isHolding' | 'lacksSubscriptions'>;
+
+/** Registers the answers. `problems`: those that this broker has found as the leader of partition 1. */
 export function answerAsLeader(
   { requests, replicas }: Member,
   clock: Clock,
   problems: () => LeaderReport['problems'],
   measure: () => LeaderReport['utilization'],
   settings: () => Settings,
-  isHolding: (known: FleetState) => boolean,
+  hold: Hold,
 ): void {
   const loads = new Map<number, { readonly atMs: number; readonly creates: number; readonly perSecond: number }>();
   const loadOf = (partitionId: number): number => {
@@ -41,21 +43,16 @@ export function answerAsLeader(
       const { term, inbox } = replica.partition.status();
       const found = partitionId === 1 ? problems() : [];
       const load = { backlog: inbox.commands, instancesPerSecond: loadOf(partitionId), utilization: measure() };
-      return { ...report, ...load, partitionId, term, problems: found, settings: settings() };
+      return { ...report, ...load, partitionId, term, problems: found, settings: settings(), lacksSubscriptions: hold.lacksSubscriptions };
     }),
   );
   requests.answer('linkCommands', async (_, { address, commands }) => {
-    const refusal = receive(replicas.leading(address.partitionId), address, Buffer.from(commands, 'base64'), isHolding);
+    const refusal = receive(replicas.leading(address.partitionId), address, Buffer.from(commands, 'base64'), hold);
     return refusal === undefined ? {} : { refusal: { code: refusal.code, text: refusal.problem } };
   });
 }
 
-function receive(
-  replica: LocalReplica | undefined,
-  address: LinkAddress,
-  bytes: Uint8Array,
-  isHolding: (known: FleetState) => boolean,
-): Refusal | undefined {
+function receive(replica: LocalReplica | undefined, address: LinkAddress, bytes: Uint8Array, hold: Hold): Refusal | undefined {
   if (replica === undefined) return refuse(status.UNAVAILABLE, `partition ${address.partitionId} has another leader`);
   const { value, isRestored } = replica.state().fleet;
   const problem = isRestored ? 'the cluster was restored from a backup, and is not activated yet' : linkProblem(value, address);
@@ -67,7 +64,8 @@ function receive(
   if (isProblem(commands)) return commands;
   // A cluster that may lack subscriptions invites no message, so that goes to another place.
   for (const command of commands)
-    if (command.valueType !== 'FLEET_DELIVERY' || command.intent !== 'ASK' || !isHolding(replica.state().fleet)) replica.receive(command);
+    if (command.valueType !== 'FLEET_DELIVERY' || command.intent !== 'ASK' || !hold.isHolding(replica.state().fleet))
+      replica.receive(command);
   return undefined;
 }
 

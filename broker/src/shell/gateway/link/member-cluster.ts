@@ -21,6 +21,8 @@ export interface LeaderReport extends PartitionReport {
   readonly problems: readonly { readonly clusterId: number; readonly text: string; readonly reason?: string }[];
   /** Those of its broker. One of an earlier release reports none. */
   readonly settings?: Settings;
+  /** See `StartHold`. */
+  readonly lacksSubscriptions?: boolean;
 }
 
 /** A problem would lose its status between brokers. */

@@ -193,7 +193,9 @@ export class OwnCluster implements MemberCluster {
         batchOperations: BigInt(sum(({ batchOperations }) => batchOperations)),
       },
       problems: [...(first?.problems ?? []), ...paused],
-      uninformedClusters: [...new Set(reports.flatMap(({ behind }) => behind))],
+      uninformedClusters: [
+        ...new Set(reports.flatMap(({ behind, lacksSubscriptions }) => (lacksSubscriptions === true ? [...behind, this.id] : behind))),
+      ],
     };
   }
 }

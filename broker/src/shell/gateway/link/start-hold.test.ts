@@ -18,7 +18,7 @@ function fleetOf(version: number, timeline: number): Fleet {
 }
 
 /** The hold of cluster 1, which was restored. */
-function setUp() {
+function setUp(isRestored = true) {
   const scheduler = createSimScheduler(createSeededRandom(1));
   const known = { own: fleetOf(1, 0), other: fleetOf(1, 0), uninformedClusters: [] as number[], isSilent: false };
   const inspection = (clusterId: number, value: Fleet, more: object) => ({
@@ -39,13 +39,13 @@ function setUp() {
     fleet: () => known.own,
     ended: () => undefined,
   });
-  const isHolding = (): boolean => hold.isHolding({ list: known.own.list, isRestored: true } as FleetState);
+  const isHolding = (): boolean => hold.isHolding({ list: known.own.list, isRestored } as FleetState);
   const holdsAfter = async (ms: number): Promise<boolean> => {
     isHolding();
     await scheduler.runFor(ms);
     return isHolding();
   };
-  return { known, holdsAfter };
+  return { known, hold, holdsAfter };
 }
 
 test('it waits until both lists have its timeline, and the other cluster has sent its subscriptions', async () => {
@@ -68,6 +68,13 @@ test('the silence of a cluster counts from its last answer', async () => {
   expect(await holdsAfter(1_000)).toBe(true);
   known.isSilent = true;
   expect([await holdsAfter(4_000), await holdsAfter(2_000)]).toEqual([true, false]);
+});
+
+test.each([true, false])('only a restored cluster (%s) lacks subscriptions while another one is silent', async (isRestored) => {
+  const { known, hold, holdsAfter } = setUp(isRestored);
+  known.isSilent = true;
+  expect([await holdsAfter(4_000), hold.lacksSubscriptions]).toEqual([true, isRestored]);
+  expect([await holdsAfter(2_000), hold.lacksSubscriptions]).toEqual([false, false]);
 });
 
 test('it goes on at the limit if nobody accepts it', async () => {

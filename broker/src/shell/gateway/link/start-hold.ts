@@ -33,6 +33,7 @@ export class StartHold {
   /** The timers of the awaited clusters that have not been silent for too long, by id. */
   readonly #timeouts = new Map<number, Cancel>();
   #phase: 'new' | 'holding' | 'over' = 'new';
+  #isAfterRestore = false;
   #cancelLimit: Cancel | undefined;
 
   constructor(parts: StartHoldParts) {
@@ -45,6 +46,11 @@ export class StartHold {
     return this.#phase === 'holding';
   }
 
+  /** A restored cluster has dropped the subscriptions of the others, and a silent one cannot tell the proxies so. */
+  get lacksSubscriptions(): boolean {
+    return this.#phase === 'holding' && this.#isAfterRestore;
+  }
+
   close(): void {
     this.#phase = 'over';
     this.#cancelLimit?.();
@@ -54,6 +60,7 @@ export class StartHold {
   #begin(known: FleetState): void {
     const { clusters, timers } = this.#parts;
     const { list } = known;
+    this.#isAfterRestore = known.isRestored;
     const members = list === undefined || entryOf(list, clusters.own.id) === undefined ? [] : list.clusters.filter(isLinked);
     for (const { id } of members) if (id !== clusters.own.id) this.#awaited.set(id, 'silent');
     this.#phase = this.#awaited.size === 0 ? 'over' : 'holding';

@@ -20,6 +20,8 @@ export function lackOf(clusters: Pick<Clusters, 'all'>, cluster: ProxiedCluster,
 /** Nobody knows how long that lasts, so a message with any time to live could expire before its subscription arrives. */
 export function subscriptionLackOf(clusters: Pick<Clusters, 'all'>, cluster: ProxiedCluster): string | undefined {
   const sender = clusters.all.find((other) => isWitness(other) && other.report?.uninformedClusters.includes(cluster.id) === true);
+  if (sender?.id === cluster.id)
+    return 'was restored or promoted, and has not received the message subscriptions of all other clusters yet';
   return sender && `has not received all message subscriptions of cluster ${sender.id} yet`;
 }
 

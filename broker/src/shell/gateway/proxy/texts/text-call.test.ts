@@ -173,6 +173,14 @@ test.each([0n, 86_400_000n])('a cluster that lacks subscriptions gets no message
   expect(await fleet.publish({ messageId: 'm' })).toEqual({ id: 0 });
 });
 
+test('a promoted cluster that waits for the subscriptions of a silent one gets no message', async () => {
+  const fleet = new Fleet();
+  fleet.reports[0] = { uninformedClusters: [0] };
+  fleet.silent.add(1);
+  expect(await fleet.publish()).toMatchObject({ ...UNWRITTEN, problem: expect.stringContaining('cluster 0 was restored or promoted') });
+  expect(fleet.calls).toEqual([]);
+});
+
 test('an owner that lacks a deployment gets the call when it has it', async () => {
   const fleet = new Fleet();
   fleet.reports[1] = { revision: 2n };

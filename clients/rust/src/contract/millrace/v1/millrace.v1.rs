@@ -1193,7 +1193,8 @@ pub struct ClusterReport {
     /// The era for which all its partitions hold no ids that another cluster owns. 0: there is none.
     #[prost(int32, tag="14")]
     pub settled_era: i32,
-    /// The clusters that still lack open message subscriptions of this one.
+    /// The clusters that still lack open message subscriptions of this one. It names itself while it waits for
+    /// those of the others after a restore or a promotion.
     #[prost(int32, repeated, tag="15")]
     pub uninformed_clusters: ::prost::alloc::vec::Vec<i32>,
     /// How much of its resources it uses.
