@@ -167,7 +167,9 @@ class InProcessTestBroker implements TestBroker {
     for (let stops = 0; this.#clockMs < targetMs; stops += 1) {
       if (stops === STOPS_MAX) throw new Error(`More than ${STOPS_MAX} due dates are on the way: advance in shorter steps`);
       const ahead = dueDates(this.#waits, this.#engine.restraints()).filter(({ atMs }) => atMs > this.#clockMs);
-      await this.#moveClock(ahead.reduce((least, { atMs }) => Math.min(least, atMs), targetMs));
+      // Set first: a job can overtake the answer.
+      this.#clockMs = ahead.reduce((least, { atMs }) => Math.min(least, atMs), targetMs);
+      this.#clockMs = (await this.client.pinClock({ time: this.#clockMs })).timeMs;
       await this.untilIdle(options);
     }
   };
@@ -258,17 +260,6 @@ class InProcessTestBroker implements TestBroker {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
-  }
-
-  /** A job that falls due can reach its handler before the broker's answer comes, so `nowMs` moves first. */
-  async #moveClock(time: number): Promise<void> {
-    let clockMs = this.#clockMs;
-    this.#clockMs = time;
-    try {
-      clockMs = (await this.client.pinClock({ time })).timeMs;
-    } finally {
-      this.#clockMs = clockMs;
-    }
   }
 
   /** Reads what is new. One read follows the other, because the records of a log have an order. */
