@@ -136,7 +136,7 @@ export class Clients {
     });
   }
 
-  /** Publishes a message without a time to live as soon as its instance is confirmed. Only a healthy fleet promises that it arrives. */
+  /** Publishes a message without a time to live as soon as its instance is confirmed. It must arrive if the proxies reach all clusters. */
   async createAndPay(): Promise<void> {
     const key = `k${this.asks.length}`;
     if ((await this.create('wait', { key })).outcome === 'acknowledged') await this.publish('paid', key, false, 0n);

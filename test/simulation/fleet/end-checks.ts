@@ -18,6 +18,8 @@ const EXPIRY_MS = 2 * 3_600_000;
 const TURNS_MAX = 3;
 /** Instances of a healed fleet that get a message right after their create. */
 const NEXT_MESSAGES = 4;
+/** Longest delay of the link meanwhile, in milliseconds. It outlasts the wait of an answer for its subscriptions. */
+const LINK_DELAY_MS_MAX = 3_000;
 /** An owner, a deputy, and one at the other site. */
 const PLACES_MAX = 3;
 
@@ -37,7 +39,7 @@ export class EndChecks implements Part {
     const { members } = this.#recovery;
     await this.#finishWork();
     await this.#checkTurns(members);
-    await this.#checkNextMessages();
+    await this.#checkNextMessages(members);
     await this.#checkPlaces(members);
     await this.#checkBuffered();
     await this.#drainOne(members);
@@ -94,11 +96,28 @@ export class EndChecks implements Part {
     if (starved !== undefined) throw new Error(`starves: cluster ${starved} waited while the worker got jobs of ${served.join(', ')}`);
   }
 
-  /** No message may overtake the subscription of an instance that was confirmed before it. */
-  async #checkNextMessages(): Promise<void> {
-    const { world, clients } = this.#actors;
-    await world.retry(async () => void (await Promise.all(Array.from({ length: NEXT_MESSAGES }, () => clients.createAndPay()))));
+  /** No message may overtake the subscription of an instance that was confirmed before it, also while the link to a cluster stands still. */
+  async #checkNextMessages(members: readonly ClusterEntry[]): Promise<void> {
+    const { world, fleet, clients } = this.#actors;
+    const payAll = (): Promise<unknown> => Promise.all(Array.from({ length: NEXT_MESSAGES }, () => clients.createAndPay()));
+    await world.retry(async () => {
+      await payAll();
+      if (members.length > 1) await Promise.all([this.#delayLinkTo(fleet.anyOf(members).id), payAll().then(payAll)]);
+      return undefined;
+    });
     await this.#finishWork();
+  }
+
+  /** The proxies still reach the cluster. */
+  async #delayLinkTo(id: number): Promise<void> {
+    const { world, fleet } = this.#actors;
+    const { brokers } = fleet.cluster(id);
+    const senders = fleet.brokers.filter((broker) => !brokers.includes(broker));
+    const repairs = senders.flatMap((from) => brokers.map((to) => fleet.grpc.lines.cut(from.host, to.host)));
+    const delayMs = world.random.integer(LINK_DELAY_MS_MAX);
+    fleet.tell('fault', `DELAY the link to cluster ${id} by ${delayMs} ms`);
+    await fleet.pause(delayMs);
+    for (const repair of repairs) repair();
   }
 
   /** Whatever has happened to the list, a new key has few places at last, and each of them takes its messages. */

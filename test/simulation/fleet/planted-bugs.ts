@@ -118,6 +118,7 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   reported('the target of a released move returns with its copies', 9, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
   reported('a cluster with another time zone is added', 1, /^two time zones/, { mistakes: ['otherTimeZone'] }),
   reported('a message overtakes its subscription', 2, /^message lost/, { delayMsMax: 80 }),
+  reported('an answer leaves before the proxies know of a late link', 1, /^message lost/, {}),
   reported('a cluster believes the clone of another', 19, /^message lost/, CLONED),
 ];
 

@@ -6,6 +6,7 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { OwnCluster } from '../../../broker/src/shell/gateway/link/own-cluster.ts';
 import { SenderCheck } from '../../../broker/src/shell/gateway/link/sender-check.ts';
 import { StartHold } from '../../../broker/src/shell/gateway/link/start-hold.ts';
+import { LaggingPartitions } from '../../../broker/src/shell/partition/replica/leader/lagging-partitions.ts';
 import { SubscriptionWait } from '../../../broker/src/shell/partition/replica/leader/subscription-wait.ts';
 import type { PlantedMember } from '../planted-member.ts';
 import { around } from './refuted-designs.ts';
@@ -32,5 +33,6 @@ export const reportedFaults = {
   'the target of a released move returns with its copies': [Moves.prototype, 'verdicts', { value: () => [] }],
   'a cluster with another time zone is added': [OwnCluster.prototype, 'inspect', { value: hideSettings }],
   'a message overtakes its subscription': [SubscriptionWait.prototype, 'processed', { value: () => [] }],
+  'an answer leaves before the proxies know of a late link': [LaggingPartitions.prototype, 'isKnown', { value: () => true }],
   'a cluster believes the clone of another': [SenderCheck.prototype, 'refuse', { value: () => Promise.resolve(undefined) }],
 } as const satisfies Readonly<Record<string, PlantedMember>>;

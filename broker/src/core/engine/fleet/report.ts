@@ -13,6 +13,8 @@ import { timelineOf } from './membership.ts';
 import { type StartEvent, startEventsOf } from './start-events.ts';
 import { startTimerKeys } from './succession.ts';
 
+/** So often does each proxy read the report of each cluster, in milliseconds. */
+export const REPORT_INTERVAL_MS = 1_000;
 /** Most schedules that a report names. Clusters ask each other every second. */
 export const SCHEDULE_NAMES_MAX = 20;
 

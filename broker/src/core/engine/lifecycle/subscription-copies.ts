@@ -16,6 +16,7 @@ import { sendSubscription } from './subscription-kinds.ts';
 
 type Subscription = Value<'PROCESS_MESSAGE_SUBSCRIPTION'>;
 type LinkedCluster = Value<'LINKED_CLUSTER'>;
+type Reader = Pick<Processing, 'state' | 'config'>;
 
 /** Opens the copies of a new subscription. A cluster that does not answer gets its copy when it does again. */
 export function openCopies(p: Processing, original: Subscription): void {
@@ -26,7 +27,22 @@ export function openCopies(p: Processing, original: Subscription): void {
   }
 }
 
-function needsCopy(p: Processing, { clusterId }: LinkedCluster, { correlationKey }: Subscription): boolean {
+/** Ids of the partitions that have not confirmed an open subscription or a copy of it. That includes copies that were put off. */
+export function unconfirmedPartitions(p: Reader, originalKey: number): readonly number[] {
+  const { processMessageSubscriptions: subscriptions, linkedClusters } = p.state;
+  const row = subscriptions.get(originalKey);
+  if (row === undefined || row.state === 'DELETING') return [];
+  const ids = row.state === 'CREATING' ? [row.value.subscriptionPartitionId] : [];
+  if (linkedClusters.all.length === 0) return ids;
+  const copies = siblingsOf(p, { ...row.value, subscriptionKey: originalKey });
+  for (const copy of copies) if (subscriptions.get(copy.subscriptionKey)?.state === 'CREATING') ids.push(copy.subscriptionPartitionId);
+  for (const cluster of linkedClusters.all)
+    if (cluster.phase === 'COPYING' && needsCopy(p, cluster, row.value) && !copies.some(({ clusterId }) => clusterId === cluster.clusterId))
+      ids.push(partitionOfCopy(p, row.value, cluster.clusterId));
+  return ids;
+}
+
+function needsCopy(p: Reader, { clusterId }: LinkedCluster, { correlationKey }: Subscription): boolean {
   const { list } = p.state.fleet;
   const entry = list && entryOf(list, clusterId);
   return list === undefined || entry === undefined || getsSubscriptions(list, entry, correlationKey);
@@ -50,15 +66,19 @@ export function openMissingCopy(p: Processing, key: number, cluster: LinkedClust
   if (!siblingsOf(p, original).some(({ clusterId }) => clusterId === cluster.clusterId)) openCopy(p, original, cluster);
 }
 
-function openCopy(p: Processing, original: Subscription, { clusterId, pairing }: LinkedCluster): void {
+function partitionOfCopy(p: Reader, { correlationKey }: Subscription, clusterId: number): number {
   const { list } = p.state.fleet;
   // The count may be out of date. Then the partition that is asked passes the request on.
   const routedCount = (list && entryOf(list, clusterId)?.routedCount) || 1;
+  return partitionIn(clusterId - clusterIdOf(p.config), partitionOfMessage(correlationKey, routedCount));
+}
+
+function openCopy(p: Processing, original: Subscription, { clusterId, pairing }: LinkedCluster): void {
   const subscriptionKey = p.nextKey();
   const { value } = p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING', subscriptionKey, {
     ...original,
     subscriptionKey,
-    subscriptionPartitionId: partitionIn(clusterId - clusterIdOf(p.config), partitionOfMessage(original.correlationKey, routedCount)),
+    subscriptionPartitionId: partitionOfCopy(p, original, clusterId),
     messageKey: -1n,
     variables: '{}',
     offer: 0,
@@ -80,7 +100,7 @@ export function closeSiblings(p: Processing, taken: Subscription): void {
 }
 
 /** The other open rows of the same subscription. */
-function siblingsOf(p: Processing, { subscriptionKey, originalKey, elementInstanceKey }: Subscription): readonly Subscription[] {
+function siblingsOf(p: Reader, { subscriptionKey, originalKey, elementInstanceKey }: Subscription): readonly Subscription[] {
   const { processMessageSubscriptions: subscriptions } = p.state;
   const first = originalKey < 0 ? subscriptionKey : originalKey;
   return subscriptions.ofElement(elementInstanceKey).flatMap((key) => {

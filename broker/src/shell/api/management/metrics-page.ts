@@ -152,7 +152,7 @@ const totals: Readonly<Record<string, Total>> = {
   syncMilliseconds: { name: 'sync_seconds', help: 'Time that syncs of the log have taken', divisor: 1000 },
   subscriptionWaitsExpired: {
     name: 'subscription_waits_expired',
-    help: 'Commands that were answered after 750 ms without their message subscriptions, so that the next message could miss them',
+    help: 'Commands whose answers have waited in vain for another partition to confirm their message subscriptions',
     isCounterOnly: true,
   },
 };

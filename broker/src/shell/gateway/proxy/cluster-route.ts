@@ -58,6 +58,8 @@ export class ClusterRoute implements ProxiedCluster {
   #mismatch: string | undefined;
   /** When it was ready again after an outage. Infinity: it may still lack deployments. */
   #returnedMs = Number.NEGATIVE_INFINITY;
+  /** Since when its reports have named each of their uninformed clusters, by id. */
+  #uninformedSinceMs = new Map<number, number>();
   #homeId: number;
   /** The highest timeline that any list has named for this identity. The list of a forced home may name a lower one. */
   #timeline: number;
@@ -185,8 +187,15 @@ export class ClusterRoute implements ProxiedCluster {
   /** `revision`: the newest one that any cluster has reported. */
   reported(report: ClusterReport, revision: bigint): void {
     this.report = report;
+    const nowMs = this.#parts.clock.monotonicMs();
+    this.#uninformedSinceMs = new Map(report.uninformedClusters.map((id) => [id, this.#uninformedSinceMs.get(id) ?? nowMs]));
     this.#compare();
-    if (this.#returnedMs === Number.POSITIVE_INFINITY && report.revision >= revision) this.#returnedMs = this.#parts.clock.monotonicMs();
+    if (this.#returnedMs === Number.POSITIVE_INFINITY && report.revision >= revision) this.#returnedMs = nowMs;
+  }
+
+  uninformedMs(clusterId: number): number | undefined {
+    const sinceMs = this.#uninformedSinceMs.get(clusterId);
+    return sinceMs === undefined ? undefined : this.#parts.clock.monotonicMs() - sinceMs;
   }
 
   /** Closes the connection when the open commands are answered, or at once. */

@@ -25,6 +25,8 @@ export interface ProxiedCluster {
   readonly sendsJobs: boolean;
   /** Whether it is up, and has finished no create or message for the silence time-out although some wait. */
   readonly isHung?: boolean;
+  /** For how long its reports have said that a cluster lacks its subscriptions, in milliseconds. Undefined if they do not. */
+  uninformedMs?(clusterId: number): number | undefined;
   /** Its calls end with UNAVAILABLE when the cluster falls silent. */
   readonly channel: Channel;
   readonly definitionKeys: DefinitionKeys;

@@ -1,5 +1,6 @@
 /** Keeps the {@link Clusters} of a proxy up to date: takes the newest list, probes each cluster, and divides new work. */
 import { FleetService } from '@millrace/proto/v1/fleet';
+import { REPORT_INTERVAL_MS } from '../../../core/engine/fleet/report.ts';
 import { CLUSTERS_MAX, type FleetList, isNewerList } from '../../../core/protocol/fleet-list.ts';
 import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
@@ -17,7 +18,7 @@ import { REPORT_TIMEOUT_MS, type Seed, type SeedProblem, Seeds } from './seeds.t
 import { Rotation, sharesOf } from './shares.ts';
 
 /** The clusters are asked for their list and report with every so many probes. */
-const PROBES_PER_REPORT = 4;
+const PROBES_PER_REPORT = REPORT_INTERVAL_MS / PROBE_MS;
 /**
  * New work of one round of the event loop stays with one cluster, because each part of a split batch costs a write and a
  * commit. A cluster gets at most its share of this much recent work in a row, ms, and of so many commands. So light

@@ -56,7 +56,10 @@ export async function openPartition(
     leases: () => new Map([...replica.state.jobs.leases.dueDates()].filter(([key]) => !replica.state.moves.cameLeased(key))),
     activationsAnswered: () => replica.dispatch.answered(),
     state: () => replica.state,
-    fleetReport: (details) => partitionReport(replica.state, engineConfigOf(options), platform.clock.nowMs(), details),
+    fleetReport: (details) => {
+      const report = partitionReport(replica.state, engineConfigOf(options), platform.clock.nowMs(), details);
+      return { ...report, behind: [...new Set([...report.behind, ...replica.laggingClusters()])] };
+    },
     members: () => replica.consensus.members,
     others: () => replica.consensus.handOver.others,
     handOver: (to) => replica.handOver(to),

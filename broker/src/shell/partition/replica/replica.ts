@@ -188,6 +188,11 @@ export class Replica implements Partition, CommittedLog {
     this.#state.leader?.effects.forwarded.repeat();
   }
 
+  /** Ids of the clusters that are late with the message subscriptions of this partition. Only the leader knows them. */
+  laggingClusters(): readonly number[] {
+    return this.#loop?.laggingClusters() ?? [];
+  }
+
   /** Handles a packet of another replica. A snapshot is fetched before Raft hears of it. */
   receivePacket(packet: Packet): void {
     if (packet.kind === 'snapshot' && packet.snapshot !== null) this.#receiver.offered({ ...packet, snapshot: packet.snapshot });

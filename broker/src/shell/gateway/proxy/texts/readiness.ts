@@ -2,6 +2,9 @@
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
 import type { Subject } from './subject.ts';
 
+/** A lack of subscriptions that is younger than this may be a mere pause. Milliseconds. */
+const BRIEF_LACK_MS = 1_500;
+
 /** What a silent cluster has reported is out of date, and it cannot help. */
 function isWitness({ health, entry }: ProxiedCluster): boolean {
   return health === 'up' && entry.state !== 'lost';
@@ -23,6 +26,12 @@ export function subscriptionLackOf(clusters: Pick<Clusters, 'all'>, cluster: Pro
   if (sender?.id === cluster.id)
     return 'was restored or promoted, and has not received the message subscriptions of all other clusters yet';
   return sender && `has not received all message subscriptions of cluster ${sender.id} yet`;
+}
+
+/** Whether a cluster has only just begun to lack subscriptions. Its messages wait for it then, because a deputy cannot keep their order. */
+export function lacksBriefly({ all }: Pick<Clusters, 'all'>, clusterId: number): boolean {
+  const ages = all.filter(isWitness).flatMap((other) => other.uninformedMs?.(clusterId) ?? []);
+  return ages.length > 0 && Math.max(...ages) < BRIEF_LACK_MS;
 }
 
 /** Says why a message that met no subscription in a cluster may have one that waits for it; undefined if it has none. */

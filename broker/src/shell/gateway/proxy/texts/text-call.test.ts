@@ -39,6 +39,8 @@ class Fleet {
   readonly answers = new Map<string, Refusal | 'never'>();
   readonly silent = new Set<number>();
   readonly reports: Partial<ClusterReport>[] = [];
+  /** For how long the reports have named their uninformed clusters. */
+  lackMs = 60_000;
   refreshed = (): void => {};
 
   constructor(entries: readonly Partial<FleetEntry>[] = [{}, {}]) {
@@ -58,7 +60,9 @@ class Fleet {
       if (answer !== 'never') answered(answer as never, undefined);
     };
     const [entry, report] = [this.list.clusters[id], ClusterReport.fromPartial(this.reports[id] ?? {})];
-    return { id, entry, report, health: unavailable ? 'silent' : 'up', unavailable, forward, counts: { failOvers: 0 } } as ProxiedCluster;
+    const uninformedMs = (other: number) => (report.uninformedClusters.includes(other) ? this.lackMs : undefined);
+    const health = unavailable ? 'silent' : 'up';
+    return { id, entry, report, health, unavailable, forward, uninformedMs, counts: { failOvers: 0 } } as ProxiedCluster;
   }
 
   pick(tried: readonly ProxiedCluster[] = []): ProxiedCluster | undefined {
@@ -171,6 +175,20 @@ test.each([0n, 86_400_000n])('a cluster that lacks subscriptions gets no message
   expect(fleet.calls).toEqual(['1 IF_FREE']);
   fleet.silent.add(1);
   expect(await fleet.publish({ messageId: 'm' })).toEqual({ id: 0 });
+});
+
+test.each([
+  [0, 3, '0 AS_OWNER'],
+  [0, Infinity, '1 IF_FREE'],
+  [60_000, 3, '1 IF_FREE'],
+])('if the owner has lacked subscriptions for %i ms and does for %d more reports, a message goes to %s', async (lackMs, reports, call) => {
+  const fleet = new Fleet();
+  let read = 0;
+  fleet.lackMs = lackMs;
+  fleet.reports[1] = { uninformedClusters: [0] };
+  fleet.refreshed = () => void (fleet.reports[1] = { uninformedClusters: ++read > reports ? [] : [0] });
+  await fleet.publish();
+  expect(fleet.calls).toEqual([call]);
 });
 
 test('a promoted cluster that waits for the subscriptions of a silent one gets no message', async () => {

@@ -16,7 +16,7 @@ import type { CommandRpc } from '../../service/command-rpc.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Answered, ForwardOptions, WrittenCommand } from '../../service/submit.ts';
 import type { Clusters, ProxiedCluster } from '../clusters.ts';
-import { doubtOf, lackOf, lacksDeployments, subscriptionLackOf } from './readiness.ts';
+import { doubtOf, lackOf, lacksBriefly, lacksDeployments, subscriptionLackOf } from './readiness.ts';
 import type { Subject } from './subject.ts';
 
 /** So often is a call routed again because a list or a cluster was out of date: once at once, then with pauses of about 1.6 s in all. */
@@ -68,7 +68,7 @@ export class TextCall<Request, Response> {
     for (let attempt = 0; ; attempt++) {
       const { list } = clusters;
       if (list === undefined) return { result: clusters.noneAvailable() };
-      const outcome = await (this.#subject.isFree ? this.#sendFree(list, attempt > 0) : this.#sendBound(list));
+      const outcome = await (this.#subject.isFree ? this.#sendFree(list, attempt) : this.#sendBound(list));
       if (outcome.isEarly !== true || attempt === REPEATS_MAX || this.#options.isOver === true) return outcome;
       if (attempt > 0) await sleep(timers, backoff.nextMs());
       await clusters.refresh();
@@ -76,12 +76,12 @@ export class TextCall<Request, Response> {
   }
 
   /** A message without an id prefers the owner of its correlation key, which keeps the order. Only the cluster knows whether it starts a process. */
-  async #sendFree(list: FleetList, isRefreshed: boolean): Promise<Outcome<Response>> {
+  async #sendFree(list: FleetList, attempt: number): Promise<Outcome<Response>> {
     const { text } = this.#subject;
     const isSimple = text !== '' && formerOwnersOf(list, text).length === 0;
     const isOwnerHung = isSimple && this.#parts.clusters.all.some(({ id, isHung }) => isHung === true && id === ownerOf(list, text));
     const first = isSimple && !isOwnerHung ? await this.#askOwner(list, 'AS_OWNER') : undefined;
-    if (first !== undefined && (!isUntouched(first) || (first.isEarly === true && !isRefreshed))) return first;
+    if (first !== undefined && (!isUntouched(first) || (first.isEarly === true && this.#awaitsOwner(list, attempt)))) return first;
     const places = this.#places(list);
     let outcome: Outcome<Response> =
       places === undefined || first?.isEarly === true ? (first ?? { result: this.#parts.clusters.noneAvailable() }) : noPlace(places);
@@ -99,6 +99,11 @@ export class TextCall<Request, Response> {
       cluster.counts.failOvers++;
     }
     return outcome;
+  }
+
+  /** The first attempt may have had old reports, and the last one is for the deputy. */
+  #awaitsOwner(list: FleetList, attempt: number): boolean {
+    return attempt === 0 || (attempt < REPEATS_MAX && lacksBriefly(this.#parts.clusters, ownerOf(list, this.#subject.text)));
   }
 
   /** The ids of the active clusters that may take the message; undefined if all may. A cluster checks that itself, too. */

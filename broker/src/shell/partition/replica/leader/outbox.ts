@@ -37,6 +37,11 @@ export class Outbox {
     return build === undefined || (this.#committedPin === build && engine.state.partition.configuration.pin === build);
   }
 
+  /** See {@link SubscriptionWait.laggingClusters}. */
+  laggingClusters(): readonly number[] {
+    return this.#subscriptions.laggingClusters();
+  }
+
   /** Must be called with every step. `position`: that of its command. */
   answer(step: Step, position: number): void {
     const opened = this.#subscriptions.processed(step);

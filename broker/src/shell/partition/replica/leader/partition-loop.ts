@@ -114,6 +114,11 @@ export class PartitionLoop {
     if (command?.valueType === 'PARTITION') this.#admission.comingLevel = command.value.level;
   }
 
+  /** See {@link Outbox.laggingClusters}. */
+  laggingClusters(): readonly number[] {
+    return this.#outbox.laggingClusters();
+  }
+
   /** See {@link DueCommands.repeatRequests}. */
   repeatRequests(): void {
     this.#due.repeatRequests();

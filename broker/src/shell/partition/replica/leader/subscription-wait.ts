@@ -1,73 +1,109 @@
 /**
- * Holds the answer to a command until the message subscriptions that it has opened are at the partitions of their messages.
- * Otherwise a message that the caller publishes next could overtake them, and end without a receiver.
+ * Holds the answer to a command until the message subscriptions that it has opened are at the partitions of their messages, or
+ * until the proxies know that they are not. Otherwise a message that the caller publishes next could overtake them, and end
+ * without a receiver.
  */
+import { unconfirmedPartitions } from '../../../../core/engine/lifecycle/subscription-copies.ts';
 import type { Step } from '../../../../core/engine/step.ts';
 import type { Cancel } from '../../../platform/timers.ts';
+import { LaggingPartitions, NOTICE_MS } from './lagging-partitions.ts';
 import { count, type PartitionLoopParts } from './loop-parts.ts';
 
-/** Longest wait, in milliseconds. After a second, a proxy would take this cluster for one that hangs. */
-export const SUBSCRIPTION_WAIT_MS_MAX = 750;
+/** A partition lags if it confirms nothing for so long, or takes so long for one subscription. Milliseconds. */
+const SILENT_MS = 500;
+const SLOW_MS = 2_000;
+/** Longest wait, in milliseconds. */
+const SUBSCRIPTION_WAIT_MS_MAX = SLOW_MS + NOTICE_MS;
+const TICK_MS = 100;
 
 type Parts = Pick<PartitionLoopParts, 'engine' | 'timers' | 'effects' | 'metrics'>;
 
 interface Waiter {
-  /** Of the subscriptions without an acknowledgement. */
+  /** Of the subscriptions that a partition lacks. An original stands for its copies. */
   readonly keys: Set<number>;
+  readonly sinceMs: number;
   readonly answer: () => void;
-  readonly cancel: Cancel;
 }
 
 const NONE: readonly number[] = [];
 
 export class SubscriptionWait {
   readonly #parts: Parts;
-  /** By the key of a subscription. Limited by the commands of {@link SUBSCRIPTION_WAIT_MS_MAX}. */
+  /** By the key of a subscription, the oldest first. Limited by the commands of {@link SUBSCRIPTION_WAIT_MS_MAX}. */
   readonly #waiters = new Map<number, Waiter>();
-  /** Ids of the partitions that have not answered since a wait for them has reached its limit. Nobody waits for them. */
-  readonly #silent = new Set<number>();
+  /** When each partition has last confirmed something, by its id. */
+  readonly #confirmedMs = new Map<number, number>();
+  readonly #lagging: LaggingPartitions;
+  /** The sum of the ticks. A broker that stands still hears nothing and reports nothing, so that time must not count. */
+  #nowMs = 0;
+  #cancelTick: Cancel | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#lagging = new LaggingPartitions(parts.engine, () => this.#nowMs);
+  }
+
+  /** Ids of the other clusters that must get no messages, because answers may leave without their subscriptions. */
+  laggingClusters(): readonly number[] {
+    return this.#lagging.clusters();
   }
 
   /** Must be called with every step. Returns the keys of the subscriptions that its answers must wait for. */
   processed({ records, answers, effects }: Step): readonly number[] {
-    const mayWait = answers.length > 0 && effects.length > 0;
-    if (!mayWait && this.#waiters.size === 0 && this.#silent.size === 0) return NONE;
-    let opened = NONE;
+    // A copy that is put off has no effect.
+    const mayWait = answers.length > 0 && (effects.length > 0 || this.#parts.engine.state.linkedClusters.all.length > 0);
+    if (!mayWait && this.#waiters.size === 0 && this.#lagging.isEmpty) return NONE;
+    let opened: number[] | undefined;
     for (const { recordType, valueType, intent, key, value } of records) {
+      if (valueType === 'LINKED_CLUSTER' && recordType === 'EVENT') this.#lagging.copied(value.clusterId);
       if (valueType !== 'PROCESS_MESSAGE_SUBSCRIPTION' || recordType !== 'EVENT' || intent === 'MIGRATED') continue;
-      if (intent !== 'CREATING') this.#settle(key);
-      else if (mayWait && this.#awaitedPartition(key) !== undefined) opened = [...opened, key];
-      if (intent !== 'CREATING' && intent !== 'DELETING') this.#silent.delete(value.subscriptionPartitionId);
+      const originalKey = value.originalKey < 0 ? key : value.originalKey;
+      if (intent !== 'CREATING' && intent !== 'DELETING') this.#confirmed(value.subscriptionPartitionId);
+      if (intent !== 'CREATING') this.#settleIfDue(originalKey);
+      else if (mayWait && opened?.at(-1) !== originalKey) (opened ??= []).push(originalKey);
     }
-    return opened;
+    return opened ?? NONE;
   }
 
-  /** Calls `answer` once: when no subscription of these is under way, or at the limit. */
+  /** Calls `answer` once: when no message through a proxy can overtake these subscriptions. */
   hold(subscriptionKeys: readonly number[], answer: () => void): void {
-    const keys = new Set(subscriptionKeys.filter((key) => this.#awaitedPartition(key) !== undefined));
+    const keys = new Set(subscriptionKeys.filter((key) => this.#mustWait(key)));
     if (keys.size === 0) return answer();
-    const waiter: Waiter = { keys, answer, cancel: this.#parts.timers.schedule(SUBSCRIPTION_WAIT_MS_MAX, () => this.#giveUp(waiter)) };
+    const waiter: Waiter = { keys, sinceMs: this.#nowMs, answer };
     for (const key of keys) {
       // A migration may ask again for a subscription that is under way. Then only its caller waits for that one.
       this.#settle(key);
       this.#waiters.set(key, waiter);
     }
+    this.#scheduleTick();
   }
 
   /** The leader ends. The commands have taken effect, so their callers get their answers. */
   close(): void {
+    this.#cancelTick?.();
     for (const key of this.#waiters.keys()) this.#settle(key);
   }
 
   /** A partition that this broker leads has the request in its inbox before any message of the caller. */
-  #awaitedPartition(key: number): number | undefined {
-    const row = this.#parts.engine.state.processMessageSubscriptions.get(key);
-    if (row?.state !== 'CREATING') return undefined;
-    const id = row.value.subscriptionPartitionId;
-    return this.#silent.has(id) || this.#parts.effects.isLedHere(id) ? undefined : id;
+  #lacking(key: number): readonly number[] {
+    return unconfirmedPartitions(this.#parts.engine, key).filter((id) => !this.#parts.effects.isLedHere(id));
+  }
+
+  /** Answers wait again for a partition that catches up. Otherwise it would lag for as long as instances are created. */
+  #mustWait(key: number): boolean {
+    const ids = this.#lacking(key);
+    if (!ids.every((id) => this.#lagging.isSilent(id) && this.#lagging.isKnown(id))) return true;
+    for (const id of ids) this.#lagging.add(id, true);
+    return false;
+  }
+
+  #confirmed(partitionId: number): void {
+    this.#confirmedMs.set(partitionId, this.#nowMs);
+    this.#lagging.confirmed(partitionId);
+  }
+
+  #settleIfDue(key: number): void {
+    if (this.#waiters.has(key) && !this.#mustWait(key)) this.#settle(key);
   }
 
   #settle(key: number): void {
@@ -75,17 +111,37 @@ export class SubscriptionWait {
     if (waiter === undefined) return;
     this.#waiters.delete(key);
     waiter.keys.delete(key);
-    if (waiter.keys.size > 0) return;
-    waiter.cancel();
-    waiter.answer();
+    if (waiter.keys.size === 0) waiter.answer();
   }
 
-  #giveUp({ keys }: Waiter): void {
-    count(this.#parts.metrics, 'subscriptionWaitsExpired', 1);
-    for (const key of keys) {
-      const id = this.#awaitedPartition(key);
-      if (id !== undefined) this.#silent.add(id);
+  #scheduleTick(): void {
+    this.#cancelTick ??= this.#parts.timers.schedule(TICK_MS, () => {
+      this.#cancelTick = undefined;
+      this.#tick();
+      if (this.#waiters.size > 0) this.#scheduleTick();
+    });
+  }
+
+  #tick(): void {
+    this.#nowMs += TICK_MS;
+    this.#lagging.forgetCaughtUp();
+    for (const [key, { keys, sinceMs }] of this.#waiters) {
+      const waitedMs = this.#nowMs - sinceMs;
+      if (waitedMs < SILENT_MS && this.#lagging.isEmpty) break;
+      const ids = this.#lacking(key);
+      const awaited = ids.filter((id) => !this.#giveUp(id, waitedMs));
+      if (awaited.length > 0 && waitedMs < SUBSCRIPTION_WAIT_MS_MAX) continue;
+      if (ids.length > 0 && keys.size === 1) count(this.#parts.metrics, 'subscriptionWaitsExpired', 1);
       this.#settle(key);
     }
+  }
+
+  /** Notes a partition that lags. Returns whether the wait for it is over. */
+  #giveUp(id: number, waitedMs: number): boolean {
+    const silentMs = Math.min(waitedMs, this.#nowMs - (this.#confirmedMs.get(id) ?? 0));
+    const isSilent = silentMs >= SILENT_MS || this.#lagging.isSilent(id);
+    if (!isSilent && waitedMs < SLOW_MS) return false;
+    this.#lagging.add(id, isSilent);
+    return this.#lagging.isKnown(id);
   }
 }
