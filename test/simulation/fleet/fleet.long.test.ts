@@ -8,7 +8,7 @@ testNewSeeds('fleet', 3, runSeed, async ([outcome], first) => expect((await runS
 
 testEvent(
   'a job that dies with its broker waits for its lease',
-  8,
+  9,
   (seed) => runSeed(seed, { ...CALM, callRate: 20, cutRate: 3, brokerRate: 1.5, faultMsMax: 1_500, delayMsMax: 80 }),
   'exempt.jobNotSent.dying',
 );

@@ -78,7 +78,7 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
     ...{ clusters: 4, founders: 1, proxies: 1 },
     ...{ isMeetingsOnly: true, callRate: 20, changeRate: 3 },
   }),
-  refuted('a thrown message goes to the deputy after it was sent to the owner', 15, /^message twice/, {
+  refuted('a thrown message goes to the deputy after it was sent to the owner', 21, /^message twice/, {
     ...{ isMeetingsOnly: true, callRate: 40 },
     ...{ cutRate: 1.5, faultMsMax: 4_000, delayMsMax: 80 },
   }),
@@ -104,7 +104,7 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   shortcut('the source forgets an instance before its subscriptions are readdressed', 1, /^message lost/),
   shortcut('the number of the last offer does not move', 2, /^message twice/),
   shortcut('a frozen instance accepts the outcome of a job', 2, /^job not completed/),
-  reported('clusters lost drops the messages of the outage', 7, /^message lost/, {
+  reported('clusters lost drops the messages of the outage', 16, /^message lost/, {
     mistakes: ['lostAndActivated'],
     outage: 'cutFromClusters',
     isMeetingsOnly: true,
@@ -115,11 +115,11 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
     outage: 'killed',
   }),
   reported('a forced home begins its cycles again', 39, /^timer twice: a cycle/, { mistakes: ['formerHomeReturns'], outage: 'killed' }),
-  reported('the target of a released move returns with its copies', 9, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
+  reported('the target of a released move returns with its copies', 12, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
   reported('a cluster with another time zone is added', 1, /^two time zones/, { mistakes: ['otherTimeZone'] }),
   reported('a message overtakes its subscription', 2, /^message lost/, { delayMsMax: 80 }),
   reported('an answer leaves before the proxies know of a late link', 1, /^message lost/, {}),
-  reported('a cluster believes the clone of another', 19, /^message lost/, CLONED),
+  reported('a cluster believes the clone of another', 30, /^message lost/, CLONED),
 ];
 
 export function runPlanted({ member, knobs }: PlantedFleetBug, seed: number): Promise<Outcome> {
