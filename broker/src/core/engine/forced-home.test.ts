@@ -4,7 +4,7 @@ import type { FleetEntry } from '../protocol/fleet-list.ts';
 import { formerOwnersOf, ownerOf, settled, withEra } from '../protocol/text-owner.ts';
 import { clusterEntry, fleet as fleetType } from '../protocol/values/fleet.ts';
 import { timeline } from '../protocol/values/timeline.ts';
-import { activated } from './fleet/list-changes.ts';
+import { activated, relocated } from './fleet/list-changes.ts';
 import { EngineFleet } from './testing/engine-fleet.suite.ts';
 
 function force(identity: string) {
@@ -40,7 +40,10 @@ test('a promoted cluster keeps clear of the keys of its former site, which a for
   expect(promoted).toBeGreaterThan(firstKey + 2 ** 35);
 });
 
-test('a restored cluster is asked about the ids that it has owned at the time of its backup', () => {
+test.each([
+  ['restored', activated],
+  ['promoted', relocated],
+])('a %s cluster is asked about the ids that it has owned at its cut', (_, change) => {
   const fleet = new EngineFleet([1, 1, 1], []);
   fleet.change({ 0: 'active', 1: 'active' });
   const ids = Array.from({ length: 40 }, (_, index) => `order-${index}`).filter((id) => ownerOf(fleet.list, id) === 1);
@@ -48,7 +51,7 @@ test('a restored cluster is asked about the ids that it has owned at the time of
   const before = settled(fleet.list, 1, fleet.list.era);
   expect(ids.some((id) => ownerOf(before, id) === 2)).toBe(true);
   const clusters = before.clusters.map((entry) =>
-    entry.id === 1 ? (activated(entry, { ...entry, timeline: 7 }, before) as FleetEntry) : entry,
+    entry.id === 1 ? (change(entry, { ...entry, timeline: 7 }, before, 7) as FleetEntry) : entry,
   );
   const after = withEra(before, { ...before, clusters });
   expect(ids.filter((id) => !formerOwnersOf(after, id).includes(1))).toEqual([]);

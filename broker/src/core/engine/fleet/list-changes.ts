@@ -19,7 +19,7 @@ export const activated: EntryChange = (entry, { timeline }, list) => {
   if (entry.state !== 'lost' && timeline === entry.timeline) return entry.state === 'draining' ? { ...entry, state: 'active' } : entry;
   // Somebody must own the ids.
   const state = isLastOwner(entry, list) ? 'active' : 'joining';
-  // A backup may be older than any change of the owners, so the cluster is asked about all ids until it has looked at its own.
+  // Its cut may lie before a change of the owners or the end of an id, so the cluster is asked about all ids until it has looked at its own.
   return { ...entry, ...(timeline !== entry.timeline && formerOwnerOfAll(entry.id)), state, timeline, joinedAt: list.version + 1 };
 };
 
@@ -32,8 +32,7 @@ export function relocated(entry: FleetEntry, asked: FleetEntry, list: FleetList,
   if (identity !== entry.identity || timeline < entry.timeline) return refused(entry, 'relocate', 'another copy of it has taken its place');
   if (timeline === entry.timeline) return entry;
   if (entry.state !== 'lost' && completeSince <= entry.timeline) return { ...entry, timeline, addresses };
-  const { formerSets, formerWeights } = entry;
-  const rejoined = { ...(activated(entry, asked, list) as FleetEntry), addresses, formerSets, formerWeights };
+  const rejoined = { ...(activated(entry, asked, list) as FleetEntry), addresses };
   return entry.state === 'draining' ? { ...rejoined, state: 'draining' } : rejoined;
 }
 
