@@ -12,7 +12,7 @@ import { workerAlerts } from './parts/alerts.ts';
 import { archive, lastLogChunks } from './parts/archive.ts';
 import { batchOperations, dataFolder, leaderHandOver, replicas, singleUpgrade, storage } from './parts/data.ts';
 import { exporters, readModel } from './parts/exporters.ts';
-import { fence } from './parts/fence.ts';
+import { fence, fleetFence } from './parts/fence.ts';
 import { fleetLink } from './parts/fleet.ts';
 import { folderCopy } from './parts/folder-copy.ts';
 import { brokerMember, clusterView, gatewayMember, knownLeaders } from './parts/member.ts';
@@ -65,6 +65,7 @@ const BROKER: readonly Part[] = [
   fence,
   // A part that observes the replicas comes before this one.
   replicas,
+  fleetFence,
   singleUpgrade,
   folderCopy,
   readModel,

@@ -134,6 +134,18 @@ test('a home is lost after a hand-over of which only its standby knows, and the 
   expect(await listed()).toMatchObject({ list: { clusters: [{ addresses: [second.process.address] }, {}] } });
 });
 
+test('a replaced broker that boots without its archive learns of its end from the fleet, before it serves a client', async () => {
+  const { first, second, until, answerOf, listed } = await followedFleet();
+  first.process.kill();
+  await answerOf(Promise.resolve(second.standby?.promote('forced')));
+  await listed();
+  first.reachesArchive = false;
+  first.process.gateway = undefined;
+  first.process.start();
+  await until(() => first.isFenced);
+  expect(first.process.gateway === undefined).toBe(true);
+});
+
 test('a proxy learns the address of a promoted home from a cluster that was declared lost', async () => {
   const { fleet, scheduler, first, second, answerOf, listed } = await followedFleet();
   await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 1 }));

@@ -3,7 +3,8 @@ import type { Assembly, Part } from '../../../broker/src/app/assembly.ts';
 import { ARCHIVE_DEFAULTS } from '../../../broker/src/app/config/options/archive.ts';
 import { partitionFolder, supersededProblem } from '../../../broker/src/app/data-folder.ts';
 import { useArchiver } from '../../../broker/src/app/parts/archive.ts';
-import { fence } from '../../../broker/src/app/parts/fence.ts';
+import { replicas } from '../../../broker/src/app/parts/data.ts';
+import { fence, fleetFence } from '../../../broker/src/app/parts/fence.ts';
 import { fleetLink } from '../../../broker/src/app/parts/fleet.ts';
 import { markPromoted } from '../../../broker/src/app/restore/standby-folder.ts';
 import { compressAtOnce, SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
@@ -39,7 +40,9 @@ export class SimSite {
     process.changeParts = (usual, openStore) => [
       (assembly) => (role === 'standby' ? this.#follow(assembly, openStore) : undefined),
       (assembly) => assembly.onStop(() => assembly === process.assembly && this.#fenced()),
-      ...usual.flatMap((part) => (part === fleetLink ? [this.#archiver, part, fence] : part)).map((part) => this.#unlessFenced(part)),
+      ...usual
+        .flatMap((part) => (part === fleetLink ? [this.#archiver, part, fence] : part === replicas ? [part, fleetFence] : part))
+        .map((part) => this.#unlessFenced(part)),
     ];
   }
 

@@ -44,3 +44,11 @@ export async function fence(assembly: Assembly): Promise<void> {
   await marked;
   throw new StartError(problem);
 }
+
+/** The archive may be out of reach. This comes before the ports, because a proxy with an old list would send work at once. */
+export async function fleetFence(assembly: Assembly): Promise<void> {
+  if (assembly.find('archiver') === undefined || !(await assembly.get('fleetLink').isReplaced())) return;
+  const folder = assembly.get('folder');
+  await folder.setSuperseded();
+  throw new StartError(supersededProblem(folder.path).problem);
+}

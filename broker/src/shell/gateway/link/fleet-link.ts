@@ -18,13 +18,14 @@ import { Clusters } from './clusters.ts';
 import { FleetKeeper } from './fleet-keeper.ts';
 import { answerAsLeader } from './leader-answers.ts';
 import { LinkSender } from './link-sender.ts';
-import { newestOf } from './member-cluster.ts';
+import { adoptCommand, newestOf } from './member-cluster.ts';
 import { MovedCommands } from './moved-commands.ts';
 import { OutputCommit } from './output-commit.ts';
 import { OwnCluster } from './own-cluster.ts';
 import { SenderCheck } from './sender-check.ts';
 import { type SharedOptions, settingsOf } from './shared-settings.ts';
 import { StartHold } from './start-hold.ts';
+import { Survey } from './survey.ts';
 import { utilizationMeter } from './utilization.ts';
 
 export interface FleetLinkParts {
@@ -109,6 +110,18 @@ export class FleetLink {
     return (await this.#known())?.list;
   }
 
+  /** Asks all clusters once whether their list names a later timeline of this one. One that was just restored or promoted does not ask. */
+  async isReplaced(): Promise<boolean> {
+    const known = this.#newest();
+    if (known !== undefined && ![...this.#member.replicas.byId.values()].some((replica) => replica.state().fleet.isRestored)) {
+      const { fleet } = await Survey.of(this.#clusters, known);
+      // The log decides, because a replica that is behind may not know its own timeline yet.
+      if (fleet.list.clusters.some(({ identity, timeline }) => identity === known.identity && timeline > known.timeline))
+        await this.own.submit(adoptCommand(fleet));
+    }
+    return this.#isSuperseded;
+  }
+
   status(): readonly LinkStatus[] {
     return [...this.#sender.status(), ...this.#keeper.status()];
   }
@@ -144,7 +157,7 @@ export class FleetLink {
   }
 
   #changed(isAwaited: boolean): void {
-    if ([...this.#member.replicas.byId.values()].some((replica) => replica.state().fleet.isSuperseded)) this.onSuperseded();
+    if (this.#isSuperseded) this.onSuperseded();
     this.#keeper.wake(isAwaited);
     // A follower hears of the others now, so that it need not wait when it becomes the leader.
     for (const replica of this.#member.replicas.byId.values())
@@ -164,6 +177,10 @@ export class FleetLink {
     if (this.#member.replicas.byId.size > 0) return this.#newest();
     const inspection = await this.own.inspect();
     return isProblem(inspection) ? undefined : inspection.fleet;
+  }
+
+  get #isSuperseded(): boolean {
+    return [...this.#member.replicas.byId.values()].some((replica) => replica.state().fleet.isSuperseded);
   }
 
   #newest(): Fleet | undefined {
