@@ -15,7 +15,7 @@ const ALL_ARRIVE: Network = () => [0];
 const UNANSWERED: Network = (_command, from, to) => (from === 1 && to === 0 ? [] : [0]);
 
 function twoClusters(level = 3): EngineFleet {
-  const fleet = new EngineFleet([1, 1], ['message-catch', 'signal-catch', 'message-start', STREAM]);
+  const fleet = new EngineFleet([1, 1], ['message-catch', 'message-catch-twice', 'signal-catch', 'message-start', STREAM]);
   for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level });
   fleet.change({ 0: 'active', 1: 'active' });
   fleet.pass(1);
@@ -138,6 +138,38 @@ test.each([0, 3_600_000])('a message with a time to live of %i ms that a rolled-
   mend(fleet, rollBack);
   expect([takenIn(fleet, 1), fleet.engine(0).state.messageSubscriptions.offeredAbroad]).toEqual([[1], 0]);
   fleet.checkReplay();
+});
+
+/** How far the keys and the timeline of a restored cluster go ahead. */
+const JUMP = 1_000_000;
+
+test('a message for a wait that began in the lost seconds reaches that instance when it waits again, and no other one', () => {
+  const fleet = twoClusters();
+  const endFirstWait = () => fleet.submit(1, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'k', variables: '{"n":1}' });
+  create(fleet, 1, 'message-catch-twice');
+  const rollBack = fleet.backUp(1, JUMP);
+  endFirstWait();
+  fleet.pass(1);
+  fleet.cut.add(1);
+  publish(fleet, 'paid', 2);
+  mend(fleet, rollBack);
+  const reopened = fleet.events('MESSAGE_SUBSCRIPTION', 'CREATED').at(-1)?.value;
+  const other = { processInstanceKey: wireKey(65, 1), elementInstanceKey: wireKey(65, 2 * JUMP), subscriptionKey: wireKey(65, 3 * JUMP) };
+  fleet.submit(0, 'MESSAGE_SUBSCRIPTION', 'CREATE', { ...reopened, ...other });
+  fleet.pass(1);
+  fleet.engine(1).state.partition.useKey(JUMP);
+  endFirstWait();
+  fleet.pass(1);
+  expect([takenIn(fleet, 1), fleet.engine(0).state.messageSubscriptions.offeredAbroad]).toEqual([[1, 2], 0]);
+});
+
+test('a message that was taken before the cut does not end the wait that followed it', () => {
+  const fleet = twoClusters();
+  create(fleet, 1, 'message-catch-twice');
+  fleet.network = UNANSWERED;
+  publish(fleet, 'paid', 1);
+  mend(fleet, fleet.backUp(1, JUMP));
+  expect(takenIn(fleet, 1)).toEqual([1]);
 });
 
 test.each([

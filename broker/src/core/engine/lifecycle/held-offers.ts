@@ -2,7 +2,8 @@
  * An offer that has no answer when a cluster is declared lost or restored may have been taken or not. It is held, so that no other
  * instance gets the message. If the element subscribes again after the cluster's return, it still waits, and gets the offer.
  */
-import { clusterOfKey } from '../../protocol/key.ts';
+import { entryOf } from '../../protocol/fleet-list.ts';
+import { clusterOfKey, counterOfKey } from '../../protocol/key.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { Processing } from '../processing.ts';
 import type { MessageSubscriptionRow } from '../state/message-subscriptions.ts';
@@ -53,7 +54,11 @@ export function releaseSubscription(p: Processing, key: number, row: MessageSubs
 
 /** Passes a held offer on to the new subscription of its element, and returns whether there was one. */
 export function renewHeldOffer(p: Processing, newKey: number, request: Value<'MESSAGE_SUBSCRIPTION'>): boolean {
-  for (const key of [...p.state.messageSubscriptions.offeredAbroadTo(request), ...heldForMoved(p, request)]) {
+  for (const key of [
+    ...p.state.messageSubscriptions.offeredAbroadTo(request),
+    ...heldForMoved(p, request),
+    ...heldForLostWait(p, request),
+  ]) {
     const row = p.state.messageSubscriptions.get(key);
     if (row === undefined || row.value.pairing === request.pairing || row.value.correlationKey !== request.correlationKey) continue;
     passOffer(p, key, row, newKey, request);
@@ -92,6 +97,21 @@ function heldForMoved(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): re
     if (pairing > 0 && pairing !== value.pairing) return [key];
   }
   return [];
+}
+
+/**
+ * An instance that repeats the work of the lost seconds waits in a new element. A timeline and its keys begin at the same number,
+ * unless the clock of the restore was behind.
+ */
+function heldForLostWait(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): readonly number[] {
+  const { fleet, messageSubscriptions } = p.state;
+  if (request.pairing === 0 || fleet.list === undefined) return [];
+  const timeline = entryOf(fleet.list, clusterOfKey(request.subscriptionKey))?.timeline ?? 0;
+  if (counterOfKey(request.processInstanceKey) >= timeline || counterOfKey(request.elementInstanceKey) < timeline) return [];
+  return [...messageSubscriptions.offeredAbroadLike(request)].filter((key) => {
+    const value = messageSubscriptions.get(key)?.value;
+    return value?.processInstanceKey === request.processInstanceKey && counterOfKey(value.subscriptionKey) < timeline;
+  });
 }
 
 /**

@@ -94,8 +94,11 @@ export class EngineFleet {
     for (const clusterId of this.#firstCounts.keys()) if (!untold.includes(clusterId)) this.tell(clusterId);
   }
 
-  /** Returns a function that puts a cluster back into its present state, and lets it join again, as after a forced promotion. */
-  backUp(clusterId: number): () => void {
+  /**
+   * Returns a function that puts a cluster back into its present state, and lets it join again, as after a forced promotion.
+   * `jump`: by how much its timeline rises.
+   */
+  backUp(clusterId: number, jump = 1): () => void {
     const count = this.records.length;
     return () => {
       const later = this.records.splice(count).filter((written) => written.clusterId !== clusterId);
@@ -106,7 +109,7 @@ export class EngineFleet {
         if (written.clusterId === clusterId) engine.replay(written.record);
         this.records.push({ ...written, engine });
       }
-      const rejoined = (entry: FleetEntry): FleetEntry => ({ ...entry, timeline: entry.timeline + 1, joinedAt: this.list.version + 1 });
+      const rejoined = (entry: FleetEntry): FleetEntry => ({ ...entry, timeline: entry.timeline + jump, joinedAt: this.list.version + 1 });
       this.list = { ...this.list, clusters: this.list.clusters.map((entry) => (entry.id === clusterId ? rejoined(entry) : entry)) };
       this.change({});
     };
