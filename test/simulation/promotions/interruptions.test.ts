@@ -146,6 +146,16 @@ test('a replaced broker that boots without its archive learns of its end from th
   expect(first.process.gateway === undefined).toBe(true);
 });
 
+test('a broker that opens its ports late is not told that it may be a clone', async () => {
+  const { fleet, scheduler, first } = await followedFleet();
+  const { changeParts } = first.process;
+  first.process.changeParts = (usual, openStore) => changeParts(usual, openStore).toSpliced(-1, 0, () => fleet.pause(1_500));
+  restart(first);
+  await scheduler.runFor(10_000);
+  expect(first.process.isReady).toBe(true);
+  expect(fleet.story.filter((line) => line.includes('refuses the commands of this broker'))).toEqual([]);
+});
+
 test('a proxy learns the address of a promoted home from a cluster that was declared lost', async () => {
   const { fleet, scheduler, first, second, answerOf, listed } = await followedFleet();
   await answerOf(fleet.call(FleetService.declareClusterLost, { clusterId: 1 }));

@@ -50,6 +50,8 @@ interface Watch {
   problem?: string | undefined;
   /** Why it does not take this broker for the cluster. */
   refusal?: string | undefined;
+  /** Whether the own gateway was open at the last look. The cluster checks this broker there, and tells the result at the next look. */
+  wasOpen?: boolean;
   /** The revision that it is known to have. */
   revision: number;
   /** Whether it has had the present revision, and has answered ever since. If not, it may have missed calls of the proxies. */
@@ -195,6 +197,8 @@ export class FleetKeeper {
     const state = this.#parts.state();
     if (entry.id === clusters.own.id && state !== undefined && mustRejoin(state)) return this.#rejoin(state, watch);
     const before = watch.seen;
+    const { wasOpen } = watch;
+    watch.wasOpen = this.#parts.addresses().length > 0;
     const seen = await clusters.of(entry).inspect();
     const fleet = this.#fleet;
     watch.seen = undefined;
@@ -206,7 +210,7 @@ export class FleetKeeper {
       Object.assign(watch, { seen: before, isWoken: true });
       return undefined;
     }
-    this.#noteRefusal(entry, watch, seen, fleet);
+    if (wasOpen === true) this.#noteRefusal(entry, watch, seen, fleet);
     const problem = memberProblem(fleet.list, entryOf(fleet.list, entry.id) ?? entry, seen);
     // A promoted standby may know only the former address of a home that was promoted, too.
     if (problem !== undefined && this.#isHome && lacksList(entry, seen, fleet)) await clusters.of(entry).submit(adoptCommand(fleet));
