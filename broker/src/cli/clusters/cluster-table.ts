@@ -39,7 +39,7 @@ function faultsOf({ clusterId, state, reachable, problems, report, addresses }: 
   if (silent.length > 0) faults.push(`cluster ${clusterId} has partitions that do not answer: ${silent.join(', ')}. See '${status}'`);
   if (reachable === false)
     faults.push(
-      `The instances of cluster ${clusterId} wait for it. See '${status}'; if you cannot wait, see 'millrace help clusters lost'`,
+      `The instances of cluster ${clusterId} wait for it. See '${status}'; if you cannot wait, promote its standby ('millrace help admin promote'), or else see 'millrace help clusters lost'`,
     );
   return faults;
 }
@@ -70,7 +70,10 @@ export function printClusters(fleet: FleetState): boolean {
 
 function printIfBack({ clusterId, reachable, report, problems }: FleetCluster): void {
   if (reachable !== true && report === undefined) return;
-  const cure = reachable === false ? problems.join('; ') : `'millrace clusters activate ${clusterId}' takes it back`;
+  const cure =
+    reachable === false
+      ? problems.join('; ')
+      : `'millrace clusters activate ${clusterId}' takes it back. Until then, messages do not reach its instances`;
   print(`cluster ${clusterId} is declared lost, but answers: ${cure}`);
 }
 

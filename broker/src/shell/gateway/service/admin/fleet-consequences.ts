@@ -43,7 +43,7 @@ export function risksOfLoss(id: number, isForeign: boolean): readonly string[] {
     'Request, business and message ids that it holds can be used a second time, so a repeated call can start a second instance.',
     'Its instances, and the messages that it has accepted, are out of reach. Searches leave it out.',
     'Messages that were offered to its instances are kept, and so are the newest 10,000 signals of each partition (from feature level 3).',
-    'Later messages for its instances wait for it only within their time to live.',
+    'Later messages for its instances wait for it only within their time to live. That lasts until you activate it, even if it is back and its jobs run.',
     'Its schedules are gone until you set them again. Setting all schedules is safe, because the others stay as they are.',
     'If it is only cut off, its instances, timers, schedules and workers go on there, so a schedule that is set again starts twice.',
     `Instances that were moving to it stay frozen until you activate it, or run 'millrace clusters remove ${id}'.`,
