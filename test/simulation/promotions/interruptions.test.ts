@@ -223,3 +223,27 @@ test.each(PROMOTION_MODES)('of two standbys that are promoted at once, one remai
       );
   }
 });
+
+test.each(['former', 'promoted'])('a damaged fence holds while the %s site runs', async (running) => {
+  const { archive, first, second, until } = await followedCluster();
+  first.process.kill();
+  void second.standby?.promote('forced');
+  await until(() => second.process.leaders.length > 0);
+  const [key, fence] = [...archive].find(([name]) => name.startsWith('promotions/')) as [string, Uint8Array];
+  archive.set(key, new Uint8Array());
+  if (running === 'former') second.process.kill();
+  else await until(() => archive.get(key)?.length === fence.length);
+  first.process.start();
+  await until(() => first.isFenced);
+});
+
+test('the status of a running broker names a fence that it cannot read, until that is cured', async () => {
+  const { archive, first, second, until } = await followedCluster();
+  const key = `promotions/${second.standby?.status().timeline}.json`;
+  const problem = () => first.process.assembly?.get('archiver').status()[0]?.problem;
+  archive.set(key, new Uint8Array());
+  await until(() => problem()?.includes(key) === true);
+  archive.delete(key);
+  await until(() => problem() === '');
+  expect(first.isFenced).toBe(false);
+});

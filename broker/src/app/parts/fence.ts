@@ -40,6 +40,7 @@ export async function fence(assembly: Assembly): Promise<void> {
   const watch = new PromotionWatch({ timers, log, archiver, replicas, promotedFrom: folder.promotedFrom, timeline, superseded });
   assembly.onStop(() => watch.close());
   await Promise.race([watch.looked, new Promise<void>((resolve) => assembly.onStop(timers.schedule(ARCHIVE_MS_MAX, resolve)))]);
+  if (watch.damage !== undefined) throw new StartError(watch.damage);
   if (marked === undefined) return;
   await marked;
   throw new StartError(problem);

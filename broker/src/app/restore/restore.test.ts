@@ -234,3 +234,11 @@ describe('nothing is written', { timeout }, () => {
     expect(readdirSync(killed).sort()).toEqual(['broker.json', 'exporters', 'partitions']);
   });
 });
+
+test('a broker with a damaged fence and no claim does not start', { timeout }, async () => {
+  const flags = { archive: place('unclear-archive'), dataDir: place('unclear'), partitions: '1' };
+  await withBroker(flags, (client) => client.takeBackup());
+  mkdirSync(`${flags.archive}/promotions`);
+  writeFileSync(`${flags.archive}/promotions/${readdirSync(`${flags.archive}/timelines`)[0]}.json`, '');
+  await expect(withBroker(flags, async () => undefined)).rejects.toThrow(/promotions.* is damaged.*put it back/);
+});

@@ -4,7 +4,8 @@ import { timeline as timelineValue } from '../../../core/protocol/values/timelin
 import type { LocalReplica, LocalReplicas } from '../../cluster/replicas/local-replicas.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
-import { decideCut, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
+import { DamagedObject } from '../archive/format/objects.ts';
+import { ensureCut, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
 import { pauseAfter } from '../archive/pace.ts';
 import type { Archiver } from '../archive/writing/archiver.ts';
 import type { Promoted } from './standby-parts.ts';
@@ -40,12 +41,18 @@ export class PromotionWatch {
   /** Ids of the partitions whose command is under way. */
   readonly #busy = new Set<number>();
   #claims = 0;
+  #damage: string | undefined;
   #cancel: Cancel | undefined;
   #isClosed = false;
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
     this.looked = this.#look();
+  }
+
+  /** The message, if the last look found the own promotion damaged. Then the cluster may have been replaced. */
+  get damage(): string | undefined {
+    return this.#damage;
   }
 
   close(): void {
@@ -55,8 +62,7 @@ export class PromotionWatch {
 
   async #look(): Promise<void> {
     const { timers, replicas, superseded } = this.#parts;
-    // The archiver reports a store that does not work.
-    const promotion = await this.#read().catch(() => undefined);
+    const promotion = await this.#read();
     if (this.#isClosed) return;
     if (promotion?.state === 'promoted') return superseded(promotion.isPlanned);
     for (const id of replicas.byId.keys()) {
@@ -81,19 +87,22 @@ export class PromotionWatch {
   }
 
   async #read(): Promise<Promotion | undefined> {
-    const { store } = this.#parts.archiver;
+    const { archiver, promotedFrom } = this.#parts;
     const timeline = this.#parts.timeline();
-    const own = timeline === undefined ? undefined : await getPromotion(store, timeline);
-    const { promotedFrom } = this.#parts;
-    if (promotedFrom === undefined || this.#claims === CLAIMS_MAX || own?.state === 'promoted') return own;
-    return (await this.#claim(promotedFrom)) ?? own;
+    const errors: Error[] = [];
+    const note = (error: Error): undefined => void errors.push(error);
+    const own = timeline === undefined ? undefined : await getPromotion(archiver.store, timeline).catch(note);
+    this.#damage = errors.find((error) => error instanceof DamagedObject)?.message;
+    const mustClaim = promotedFrom !== undefined && this.#claims < CLAIMS_MAX && own?.state !== 'promoted' && errors.length === 0;
+    const fence = mustClaim ? await this.#claim(promotedFrom).catch(note) : undefined;
+    if (!this.#isClosed) archiver.noteFenceError(errors[0]);
+    return fence ?? own;
   }
 
   /** Two standbys may have been promoted. The one whose cut the archive keeps is the cluster, and the other gets its own fence. */
   async #claim({ formerTimeline, promotion }: PromotedFrom): Promise<Promotion | undefined> {
     const { store } = this.#parts.archiver;
-    const last = await getPromotion(store, formerTimeline);
-    const found = last?.cutPositions === undefined ? await decideCut(store, formerTimeline, promotion) : last;
+    const found = await ensureCut(store, formerTimeline, promotion);
     if (found.successor !== promotion.successor) {
       const fence = { ...promotion, isPlanned: false, successor: found.successor };
       // It tells the other brokers and the standbys of this timeline. This broker must stop without it, too.

@@ -9,6 +9,7 @@ import {
   damaged,
   getCompressed,
   getDocument,
+  ignoreDamage,
   type ObjectSum,
   putCompressed,
   putDocument,
@@ -121,9 +122,7 @@ export async function completeBases(place: PartitionPlace, onDamage: (message: s
 
 /** Whether {@link completeBases} would have this base. It reads no other one. */
 export async function isComplete(place: PartitionPlace, base: Base): Promise<boolean> {
-  const manifest = await getDocument<Base>(place.store, manifestKey(place, base.id)).catch((error: unknown) => {
-    if (!(error instanceof DamagedObject)) throw error;
-  });
+  const manifest = await getDocument<Base>(place.store, manifestKey(place, base.id)).catch(ignoreDamage);
   const sizes = new Map<string, number>();
   for await (const { key, bytes } of place.store.list(`${basesFolder(place)}${base.id}/`)) sizes.set(key, bytes);
   return manifest !== undefined && partsOfBase(place, base).every(({ key, bytes }) => sizes.get(key) === bytes);

@@ -52,6 +52,11 @@ export function damaged(store: ArchiveStore, key: string, how: string): DamagedO
   );
 }
 
+/** For `catch`: a damaged object counts as missing, and other errors pass. */
+export function ignoreDamage(error: unknown): undefined {
+  if (!(error instanceof DamagedObject)) throw error;
+}
+
 export async function putCompressed(store: ArchiveStore, key: string, content: Uint8Array, compress: Compress): Promise<ObjectSum> {
   const object = Buffer.concat([MARK, Buffer.alloc(HEADER_BYTES - MARK.length), await compress(content)]);
   object.writeUInt32LE(ARCHIVE_FORMAT, 8);

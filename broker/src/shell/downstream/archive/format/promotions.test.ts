@@ -108,3 +108,19 @@ test('a resume replaces timelines that have replaced each other', async () => {
   expect(await resume('t-b')).toBeUndefined();
   expect(await successorsOf(store, 't-a')).toContain('t-b');
 });
+
+test('the claims stand in for a damaged promotion, unless they leave its outcome open', async () => {
+  const store = new SimArchiveStore();
+  const readDamaged = () => store.put('promotions/t.json', Buffer.alloc(0)).then(() => getPromotion(store, 't'));
+  const [second, cut] = [
+    { ...fence('t-a'), attempt: 2 },
+    { ...fence('t-b'), cutPositions: [1] },
+  ];
+  await decidePromotion(store, 't', { ...fence('t-a'), state: 'canceled' });
+  await expect(readDamaged()).rejects.toThrow('whether timeline t was replaced');
+  await store.delete(['promotions/t.json']);
+  await decidePromotion(store, 't', second);
+  expect(await readDamaged()).toEqual(second);
+  await decideCut(store, 't', cut);
+  expect(await readDamaged()).toEqual(cut);
+});

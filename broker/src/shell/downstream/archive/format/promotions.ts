@@ -4,10 +4,10 @@
  * return at any time.
  *
  * A promotion is replaced as it goes on, so rivals could overwrite it. They first create a claim, which is written only once, and
- * then all write what it says. Readers need no claims, and earlier releases neither write nor read them.
+ * then all write what it says. Readers need claims only if the promotion is damaged. Earlier releases neither write nor read them.
  */
 import type { ArchiveStore } from '../stores/archive-store.ts';
-import { createDocument, getDocument, putDocument } from './objects.ts';
+import { createDocument, DamagedObject, getDocument, ignoreDamage, putDocument } from './objects.ts';
 
 /** The last attempt to replace a timeline. */
 export interface Promotion {
@@ -22,9 +22,20 @@ export interface Promotion {
   readonly cutPositions?: readonly number[];
 }
 
-/** Resolves with undefined if there has been no attempt. */
-export function getPromotion(store: ArchiveStore, timeline: string): Promise<Promotion | undefined> {
-  return getDocument<Promotion>(store, keyOf(timeline));
+/** Resolves with undefined if there has been no attempt. Rejects with a {@link DamagedObject} if damage leaves the outcome open. */
+export async function getPromotion(store: ArchiveStore, timeline: string): Promise<Promotion | undefined> {
+  const key = keyOf(timeline);
+  try {
+    return await getDocument<Promotion>(store, key);
+  } catch (error) {
+    if (!(error instanceof DamagedObject)) throw error;
+    const claimed = await claimedFence(store, timeline);
+    if (claimed !== undefined) return claimed;
+    throw new DamagedObject(
+      key,
+      `${key} in the archive ${store.location} is damaged, so it is unknown whether timeline ${timeline} was replaced: put it back from a copy of the archive. Delete it only if no standby or restored copy has replaced that timeline`,
+    );
+  }
 }
 
 export function putPromotion(store: ArchiveStore, timeline: string, promotion: Promotion): Promise<void> {
@@ -56,6 +67,22 @@ export async function decideCut(store: ArchiveStore, timeline: string, wish: Pro
   const outcome = await createDocument(store, claimKey(timeline, 'cut'), wish);
   await putPromotion(store, timeline, outcome);
   return outcome;
+}
+
+/** Like {@link decideCut}, but it writes nothing if the promotion is sound and has a cut. */
+export async function ensureCut(store: ArchiveStore, timeline: string, wish: Promotion): Promise<Promotion> {
+  const last = await getDocument<Promotion>(store, keyOf(timeline)).catch(ignoreDamage);
+  return last?.cutPositions === undefined ? decideCut(store, timeline, wish) : last;
+}
+
+/** A canceled attempt proves nothing, because a later one may have no claim. The cut overrides the attempts, and is listed last. */
+async function claimedFence(store: ArchiveStore, timeline: string): Promise<Promotion | undefined> {
+  let fence: Promotion | undefined;
+  for await (const { key } of store.list(`claims/${timeline}/`)) {
+    const claim = await getDocument<Promotion>(store, key).catch(ignoreDamage);
+    if (claim?.state === 'promoted') fence = claim;
+  }
+  return fence;
 }
 
 function claimKey(timeline: string, subject: number | 'cut'): string {

@@ -15,6 +15,7 @@ export class Archiver {
   readonly #partitions = new Map<number, PartitionArchiver>();
   readonly #takeover: Takeover;
   #hasPrepared = false;
+  #fenceProblem = '';
   #bases: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
@@ -58,11 +59,21 @@ export class Archiver {
     this.#partitions.delete(partitionId);
   }
 
+  /** Takes the outcome of each look for the fence. Uploads can work while these looks fail. */
+  noteFenceError(error: Error | undefined): void {
+    const problem = error === undefined ? '' : `the broker cannot check that it has not been replaced: ${error.message}`;
+    if (problem !== '' && this.#fenceProblem === '') this.#parts.log.warn({}, problem);
+    this.#fenceProblem = problem;
+  }
+
   status(): readonly ArchiveStatus[] {
     const { keepLogMs, baseIntervalMs, keepBasesMs } = this.#parts.settings;
     // The log is deleted only up to a base.
     const keptMs = Math.max(keepLogMs + baseIntervalMs, keepBasesMs);
-    return [...this.#partitions.values()].map((partition) => ({ ...partition.status(), keptMs }));
+    return [...this.#partitions.values()].map((partition) => {
+      const status = partition.status();
+      return { ...status, keptMs, problem: status.problem || this.#fenceProblem };
+    });
   }
 
   lacksRecords(partitionId: number): boolean {

@@ -1,7 +1,7 @@
 /** Checks that a leader is the only one who writes its partition, and that the other partitions are written to the same store. */
 import { putDispute } from '../format/disputes.ts';
 import { type LogChunk, listChunks } from '../format/log-chunks.ts';
-import { DamagedObject } from '../format/objects.ts';
+import { ignoreDamage } from '../format/objects.ts';
 import { claimArchive, listPartitions, type PartitionPlace } from '../format/timelines.ts';
 import { type ArchiveEnd, checkSamePast, findFork } from './archive-end.ts';
 import { type ArchivedReplica, type ArchiverParts, partitionCountOf } from './archiver-parts.ts';
@@ -73,10 +73,7 @@ export class SoleWriter {
       if (chunk.lastPosition > (longest?.lastPosition ?? 0)) longest = chunk;
     }
     this.#isDisputed = suspects.size > 0;
-    for (const chunk of suspects)
-      await checkSamePast(this.#place, chunk, this.#replica.committedLog).catch((error: unknown) => {
-        if (!(error instanceof DamagedObject)) throw error;
-      });
+    for (const chunk of suspects) await checkSamePast(this.#place, chunk, this.#replica.committedLog).catch(ignoreDamage);
     this.#isDisputed = false;
     [this.#checkedPosition, this.#checkedAtMs] = [end.chunkPosition, this.#parts.platform.clock.monotonicMs()];
   }
