@@ -2,6 +2,7 @@
  * Which timeline is the cluster. Only the documents of promotions and resumes tell that. Time stamps do not: a clock may have been
  * wrong, and a rehearsal is newer than the cluster that it copies.
  */
+import { DamagedObject } from './format/objects.ts';
 import { getPromotion } from './format/promotions.ts';
 import { isSameCluster, listTimelines, timelineFolder } from './format/timelines.ts';
 import type { ArchiveStore } from './stores/archive-store.ts';
@@ -9,11 +10,16 @@ import type { ArchiveStore } from './stores/archive-store.ts';
 /** Successors that are followed from one timeline. */
 const SUCCESSORS_MAX = 1_000;
 
-/** The timelines that have replaced one, the present one last. They may have no objects. */
-export async function successorsOf(store: ArchiveStore, timeline: string): Promise<readonly string[]> {
+type OnDamage = (message: string) => void;
+
+/** The timelines that have replaced one, the present one last. They may have no objects. A damaged promotion ends the list. */
+export async function successorsOf(store: ArchiveStore, timeline: string, onDamage?: OnDamage): Promise<readonly string[]> {
   const found: string[] = [];
   while (found.length < SUCCESSORS_MAX) {
-    const promotion = await getPromotion(store, found.at(-1) ?? timeline);
+    const promotion = await getPromotion(store, found.at(-1) ?? timeline).catch((error: unknown): undefined => {
+      if (!(error instanceof DamagedObject)) throw error;
+      onDamage?.(error.message);
+    });
     if (promotion?.state !== 'promoted' || found.includes(promotion.successor)) break;
     found.push(promotion.successor);
   }
@@ -21,12 +27,13 @@ export async function successorsOf(store: ArchiveStore, timeline: string): Promi
 }
 
 /** The timelines of the cluster with `identity` that no other one in the archive has replaced. With several, it is open which one counts. */
-export async function unreplacedTimelines(store: ArchiveStore, identity: string): Promise<readonly string[]> {
+export async function unreplacedTimelines(store: ArchiveStore, identity: string, onDamage?: OnDamage): Promise<readonly string[]> {
   const written: string[] = [];
   for (const timeline of await listTimelines(store))
     if (isSameCluster(timeline, identity) && (await hasObjects(store, timeline))) written.push(timeline);
   const open: string[] = [];
-  for (const timeline of written) if (!(await successorsOf(store, timeline)).some((later) => written.includes(later))) open.push(timeline);
+  for (const timeline of written)
+    if (!(await successorsOf(store, timeline, onDamage)).some((later) => written.includes(later))) open.push(timeline);
   // Two that were resumed at once have replaced each other.
   return open.length > 0 ? open : written;
 }

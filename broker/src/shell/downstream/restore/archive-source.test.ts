@@ -33,3 +33,11 @@ test('the timeline of another cluster is not restored, although it is newer', as
   await putChunk(archive.place(1, 'ffff'), [EMPTY], 900_000, compressAtOnce);
   expect((await archiveSource(archive.store, {})).identity).toBe(IDENTITY);
 });
+
+test('a damaged fence without a claim causes a warning, and leaves the choice of the timeline to the user', async () => {
+  const archive = await withAddedPartition(199_000);
+  await putChunk(archive.place(1, `${IDENTITY}-r1`), [EMPTY], 0, compressAtOnce);
+  await archive.store.put(`promotions/${IDENTITY}-r1.json`, Buffer.alloc(0));
+  await expect(archiveSource(archive.store, {})).rejects.toThrow('choose one with --timeline');
+  expect((await archiveSource(archive.store, { timeline: IDENTITY })).warnings).toEqual([expect.stringContaining('is damaged')]);
+});

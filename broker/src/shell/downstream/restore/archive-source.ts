@@ -64,7 +64,8 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint, da
   const toMs = typeof to === 'number' ? to : undefined;
   // Another cluster may have written for a moment, before it saw that it is not the owner.
   const owned = timelines.filter((one) => isSameCluster(one.timeline, owner.identity));
-  const unreplaced = await unreplacedTimelines(store, owner.identity);
+  const fenceDamage = new Set<string>();
+  const unreplaced = await unreplacedTimelines(store, owner.identity, (message) => fenceDamage.add(message));
   const whole = chooseTimeline(store, owned, unreplaced, point);
   const timeline = { ...whole, ...whole.periods.findLast(({ deletion }) => (deletion?.timeMs ?? 0) <= (toMs ?? Infinity)) };
   const lastingCount = timeline.deletion?.partitionCount ?? firstPartitionCount;
@@ -85,6 +86,7 @@ export async function archiveSource(store: ArchiveStore, point: RestorePoint, da
   const earliestMs = to === 'latest' ? 0 : (toMs ?? newestMs) - LOSS_MS_MAX;
   const warnings = [
     ...timeline.damage,
+    ...fenceDamage,
     ...(dispute === undefined || isShared ? [] : [`${dispute.cause}: check the data before the resume`]),
     ...(toMs === undefined ? [...earlyEnds(timeline), ...(await missingSuccessor(store, whole.timeline, unreplaced))] : []),
   ];

@@ -124,3 +124,11 @@ test('the claims stand in for a damaged promotion, unless they leave its outcome
   await decideCut(store, 't', cut);
   expect(await readDamaged()).toEqual(cut);
 });
+
+test('a damaged fence without a claim refuses the resume of its timeline, and that of another one writes it anew', async () => {
+  const { store, resume } = await lostCluster(1);
+  await store.put('promotions/t.json', Buffer.alloc(0));
+  expect(await resume('t')).toContain('is damaged');
+  expect(await resume('t-b')).toBeUndefined();
+  expect(await successorsOf(store, 't')).toEqual(['t-b']);
+});

@@ -6,7 +6,8 @@
 import { sleep } from '../../../platform/timers.ts';
 import { listChunks } from '../format/log-chunks.ts';
 import { getMark } from '../format/marks.ts';
-import { decidePromotion, getPromotion, type Promotion, putPromotion } from '../format/promotions.ts';
+import { DamagedObject } from '../format/objects.ts';
+import { decideCut, decidePromotion, getPromotion, type Promotion, putPromotion } from '../format/promotions.ts';
 import { claimArchive, listPartitions } from '../format/timelines.ts';
 import { IDLE_MARK_MS } from '../pace.ts';
 import { successorsOf, unreplacedTimelines } from '../succession.ts';
@@ -52,8 +53,10 @@ export class Takeover {
       if (running !== undefined)
         return `brokers of timeline ${running} still write to the archive ${store.location}: stop them, and resume again. If this cluster is a rehearsal, restart it without --archive`;
     }
-    const [successor] = await successorsOf(store, own);
+    const damage: string[] = [];
+    const [successor] = await successorsOf(store, own, (message) => damage.push(message));
     if (successor !== undefined) return `timeline ${successor} has replaced this cluster: use that one, or restore again`;
+    if (damage.length > 0) return damage[0];
     for (const timeline of first.ends.keys()) {
       const outcome = await this.#replace(timeline, own);
       if (outcome.state !== 'promoted') return `a promotion of timeline ${timeline} was called off at the same time: resume again`;
@@ -66,10 +69,15 @@ export class Takeover {
 
   async #replace(timeline: string, own: string): Promise<Promotion> {
     const { store } = this.#parts;
-    const last = await getPromotion(store, timeline);
+    const fence = { state: 'promoted', attempt: 1, isPlanned: false, successor: own, cutPositions: [] } as const;
+    const last = await getPromotion(store, timeline).catch((error: unknown) => {
+      if (!(error instanceof DamagedObject)) throw error;
+      // The attempt is unknown, so only the claim of the cut decides between rivals.
+      return decideCut(store, timeline, fence);
+    });
     // An attempt that is under way must not be won by its standby, too.
     const attempt = (last?.attempt ?? 0) + (last?.state === 'requested' ? 0 : 1);
-    const wish = { state: 'promoted', attempt, isPlanned: false, successor: own, cutPositions: [] } as const;
+    const wish = { ...fence, attempt };
     if (last?.state !== 'promoted') return decidePromotion(store, timeline, wish);
     const successors = await successorsOf(store, timeline);
     if (successors.includes(own)) return wish;
