@@ -3,8 +3,8 @@
  * copies of the copies, and the user's stay as they are.
  */
 
-import { cpSync, existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { Deletion } from '../../core/engine/state/partition-removal.ts';
 import { partitionNumber } from '../../core/protocol/key.ts';
 import { isProblem } from '../../core/protocol/problem.ts';
@@ -150,7 +150,7 @@ async function openCopy(
   const directory = partitionFolder(dataDir, partitionId);
   for (const content of ['log', 'state'] as const) {
     const folder = folderOf(directory, content, generation);
-    if (existsSync(folder)) cpSync(folder, join(copy, content), { recursive: true });
+    if (existsSync(folder)) copyContent(folder, join(copy, content));
   }
   const { log } = orThrow(await openLog(systemPlatform, { directory: join(copy, 'log') }));
   onClose(() => log.close());
@@ -162,6 +162,17 @@ async function openCopy(
   throw new RestoreError(
     `the log in ${directory} has positions ${log.firstPosition} to ${log.lastPosition}, and the state is at ${committedPosition}: use a copy that was taken while the broker was stopped`,
   );
+}
+
+/** Follows links at any depth, because a copied link would lead writes to the source. */
+function copyContent(from: string, to: string): void {
+  if (!existsSync(from)) throw new RestoreError(`the link ${from} leads nowhere: mount its target, or correct the link`);
+  if (statSync(from).isDirectory()) {
+    for (const name of readdirSync(from)) copyContent(join(from, name), join(to, name));
+    return;
+  }
+  mkdirSync(dirname(to), { recursive: true });
+  copyFileSync(from, to);
 }
 
 async function* piecesOf(store: StateStore): AsyncIterable<Uint8Array> {
@@ -185,7 +196,9 @@ function* batchesOf(log: Log, position: number): Iterable<LogBatch> {
 function historyOf({ dataDir, partitionId }: FoundReplica): readonly SourceHistory[] {
   const file = databasePath(historyFolder(dataDir), partitionId);
   const write = async (path: string): Promise<void> => {
-    for (const suffix of ['', '-wal']) if (existsSync(file + suffix)) cpSync(file + suffix, path + suffix);
+    // SQLite keeps its write-ahead log beside the target of a link.
+    const real = realpathSync(file);
+    for (const suffix of ['', '-wal']) if (existsSync(real + suffix)) copyContent(real + suffix, path + suffix);
   };
   return existsSync(file) ? [{ position: undefined, write }] : [];
 }

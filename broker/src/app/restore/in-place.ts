@@ -2,7 +2,7 @@
  * Restores the copy of a data folder where it is, as after the restore of a volume snapshot. Its content moves into a
  * folder inside, and is the source of the restore. After a kill at any point, no broker starts, and the next restore goes on.
  */
-import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { RestoreError } from '../../shell/downstream/restore/source.ts';
 import { systemPlatform } from '../../shell/platform/platform.ts';
@@ -28,13 +28,13 @@ export async function inPlaceFolder(dataDir: string): Promise<WorkFolder> {
     throw new RestoreError(`${before} is left from an earlier restore: delete it, or move it away`);
   const lock = lockFolder(dataDir);
   const move = async (names: readonly string[], from: string, to: string): Promise<void> => {
-    for (const name of names.filter((one) => existsSync(join(from, one)))) {
+    for (const name of names.filter((one) => hasEntry(from, one))) {
       disk.rename(join(from, name), join(to, name));
       for (const folder of [from, to]) await disk.syncDirectory(folder);
     }
   };
   const removeResult = (): void => {
-    if (existsSync(join(before, 'partitions'))) for (const name of MOVED) rmSync(join(dataDir, name), { recursive: true, force: true });
+    if (hasEntry(before, 'partitions')) for (const name of MOVED) rmSync(join(dataDir, name), { recursive: true, force: true });
   };
   try {
     removeResult();
@@ -62,4 +62,9 @@ export async function inPlaceFolder(dataDir: string): Promise<WorkFolder> {
       lock.release();
     },
   };
+}
+
+/** It also finds a relative link that leads nowhere since its move. */
+function hasEntry(folder: string, name: string): boolean {
+  return lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined;
 }

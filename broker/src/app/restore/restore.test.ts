@@ -1,6 +1,7 @@
 /** Restores the archive and the data folder of a real broker, and starts the result. */
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { expectChartsLikeSearch } from '../../../../test/cluster/chart-totals.ts';
 import { create, history, SERVICE_TASK, takeJobs, temporaryPlaces, withBroker } from './restore.suite.ts';
@@ -108,6 +109,34 @@ test('the copy of a data folder gets new keys and the pause, and stays as it is'
     await client.completeJob({ jobKey: keys.lostJob });
     await expect(restoreTo(place('in-use'), { locations: [place('copy')] })).rejects.toThrow('stop it first');
   });
+});
+
+test('a copy with links at any depth stays as it is, and the result has no link', { timeout }, async () => {
+  const [copy, disk, dataDir] = [place('linked'), place('linked-disk'), place('of-linked')];
+  cpSync(original, copy, { recursive: true });
+  mkdirSync(disk);
+  const folders = ['log', 'state'].map((name) => join(copy, 'partitions/1', name));
+  // No broker reads a segment that is a link.
+  const files = filesIn(copy).filter((file) => !file.includes('/log/'));
+  for (const [index, path] of [...files, ...folders].entries()) {
+    renameSync(path, join(disk, String(index)));
+    symlinkSync(join(disk, String(index)), path);
+  }
+  const contents = (): readonly string[] => filesIn(disk).map((file) => `${file} ${crc32(readFileSync(file))}`);
+  const before = contents();
+  expect((await restoreTo(dataDir, { locations: [copy] })).warnings).toEqual([]);
+  expect(contents()).toEqual(before);
+  expect(readdirSync(dataDir, { recursive: true, withFileTypes: true }).filter((entry) => entry.isSymbolicLink())).toEqual([]);
+});
+
+test('a restore in place that fails for a relative link puts the link back', { timeout }, async () => {
+  const copy = place('relative');
+  cpSync(original, copy, { recursive: true });
+  renameSync(join(copy, 'partitions'), place('relative-partitions'));
+  symlinkSync('../relative-partitions', join(copy, 'partitions'));
+  const before = readdirSync(copy);
+  await expect(restoreTo(copy, { locations: [] })).rejects.toThrow('partition 1 is missing');
+  expect(readdirSync(copy)).toEqual(before);
 });
 
 test('a copy is restored in its place, also after a failure and after a kill', { timeout }, async () => {
