@@ -125,7 +125,7 @@ export class ClusterCopy {
       await this.#open();
       for (const [index, point] of plan.cuts.entries()) {
         const copy = this.#partitions.get(index + 1) as PartitionCopy;
-        await copy.promote(point, plan);
+        await copy.promote(point, { ...plan, start: { ...plan.start, isMetered: this.#parts.archive.isMetered } });
         level = Math.max(level, copy.state.partition.level);
       }
     } finally {

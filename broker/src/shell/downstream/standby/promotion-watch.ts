@@ -6,15 +6,13 @@ import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { DamagedObject } from '../archive/format/objects.ts';
 import { ensureCut, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
-import { pauseAfter } from '../archive/pace.ts';
+import { FENCE_LOOK_MS, IDLE_FENCE_LOOK_MS, pauseAfter } from '../archive/pace.ts';
 import type { Archiver } from '../archive/writing/archiver.ts';
 import type { Promoted } from './standby-parts.ts';
 
-/** Pause between two looks at the archive, and the same during a planned promotion. In milliseconds. */
-const LOOK_MS = 1_000;
+/** Pause between two looks at the archive during a planned promotion. In milliseconds. */
 const QUICK_LOOK_MS = 100;
-/** The longest pause in an idle cluster, for a broker that leads and for another one. Their first record ends it. In milliseconds. */
-const IDLE_LOOK_MS = 10_000;
+/** The longest pause in an idle cluster, for a broker that does not lead. Its first record ends it. In milliseconds. */
 const IDLE_FOLLOWER_LOOK_MS = 30_000;
 /** Looks after each start in which a promoted broker checks its claim. Without conditional writes, a rival can overwrite it. */
 const CLAIMS_MAX = 600;
@@ -71,18 +69,18 @@ export class PromotionWatch {
       if (next !== undefined && replica !== undefined && !this.#busy.has(id)) void this.#enter(replica, next);
     }
     if (promotion?.state === 'requested') this.#cancel = timers.schedule(QUICK_LOOK_MS, () => void this.#look());
-    else this.#pause(LOOK_MS);
+    else this.#pause(FENCE_LOOK_MS);
   }
 
   /** `pausedMs`: the time since the last look when this pause ends. */
   #pause(pausedMs: number): void {
     const { timers, archiver, replicas, promotedFrom } = this.#parts;
-    this.#cancel = timers.schedule(LOOK_MS, () => {
+    this.#cancel = timers.schedule(FENCE_LOOK_MS, () => {
       const ids = [...replicas.byId.keys()];
-      const idleMs = ids.some((id) => replicas.leading(id) !== undefined) ? IDLE_LOOK_MS : IDLE_FOLLOWER_LOOK_MS;
+      const idleMs = ids.some((id) => replicas.leading(id) !== undefined) ? IDLE_FENCE_LOOK_MS : IDLE_FOLLOWER_LOOK_MS;
       const isUrgent = (promotedFrom !== undefined && this.#claims < CLAIMS_MAX) || ids.some((id) => isQuiescent(replicas.leading(id)));
-      if (isUrgent || pausedMs >= pauseAfter(archiver.activity.quietMs - pausedMs, LOOK_MS, idleMs)) void this.#look();
-      else this.#pause(pausedMs + LOOK_MS);
+      if (isUrgent || pausedMs >= pauseAfter(archiver.activity.quietMs - pausedMs, FENCE_LOOK_MS, idleMs)) void this.#look();
+      else this.#pause(pausedMs + FENCE_LOOK_MS);
     });
   }
 
@@ -123,7 +121,7 @@ export class PromotionWatch {
     log.info({ partition: partition.id }, NEWS[phase.intake]);
     if (phase.intake === 'CLOSED') await archiver.flush();
     // Commands between partitions were dropped. By then, the other brokers take them again, too.
-    if (phase.intake === 'OPEN') timers.schedule(LOOK_MS, () => replicas.repeatRequests());
+    if (phase.intake === 'OPEN') timers.schedule(FENCE_LOOK_MS, () => replicas.repeatRequests());
   }
 }
 
