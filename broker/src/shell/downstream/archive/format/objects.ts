@@ -11,7 +11,7 @@ const ARCHIVE_FORMAT = 1;
 
 /** The header: this mark, the checksum of all behind it, the format, and the size of the content. 32 bits each. */
 const MARK = Buffer.from('MRAR', 'latin1');
-const HEADER_BYTES = 16;
+export const HEADER_BYTES = 16;
 /** Brotli is the fastest compression that all supported versions of Node have. */
 const QUALITY = 1;
 /** Size of the buffers that the thread pool fills. Each of them costs a turn of the main thread. */

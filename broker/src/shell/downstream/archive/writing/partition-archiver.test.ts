@@ -199,6 +199,15 @@ test('a chunk that is missing in the middle is found by the next leader, and wri
   expect([(await read()).missing, (await leader()).status().gaps]).toEqual([[], 1]);
 });
 
+test.each([0, 2, -1])('chunk %i is emptied, and its leader reports a gap and writes it again', async (index) => {
+  const { group, store, work, read, leader } = await startArchived(1);
+  await work(6);
+  store.objects.set([...store.objects.keys()].filter((key) => key.includes('/log/')).at(index) ?? '', Buffer.alloc(0));
+  await group.scheduler.runFor(70_000);
+  expect((await leader()).status()).toMatchObject({ gaps: 1, isRestorable: true, problem: '' });
+  expect((await read()).missing).toEqual([]);
+});
+
 async function startMetered(size: number, settings: Partial<ArchiveSettings> = {}) {
   const started = await startGroup(size, settings);
   started.store.isMetered = true;

@@ -233,7 +233,7 @@ export class PartitionArchiver {
   }
 
   get #lossText(): string {
-    return `objects of the archive ${this.#parts.store.location} were deleted or moved`;
+    return `objects of the archive ${this.#parts.store.location} were deleted or moved, or have lost their content`;
   }
 
   #notLeading(): Problem {

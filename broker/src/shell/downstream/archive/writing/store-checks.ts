@@ -4,6 +4,7 @@ import { type LogRun, runsOf } from '../catalogue.ts';
 import { type Base, completeBases, isComplete, manifestKey } from '../format/bases.ts';
 import { type LogChunk, listChunks, readLog } from '../format/log-chunks.ts';
 import { listMarks, type Mark } from '../format/marks.ts';
+import { getChecked, HEADER_BYTES, ignoreDamage } from '../format/objects.ts';
 import { checkOwner, type PartitionPlace, readOwner } from '../format/timelines.ts';
 import type { ArchiveEnd } from './archive-end.ts';
 
@@ -107,9 +108,19 @@ async function findRun(
 ): Promise<LogRun | undefined> {
   for (const fromPosition of new Set(steps.map((step) => Math.max(0, first - step)))) {
     const chunks: LogChunk[] = [];
-    for await (const chunk of listChunks(place, fromPosition)) if (chunk.lastPosition >= first) chunks.push(chunk);
+    for await (const chunk of listChunks(place, fromPosition))
+      if (chunk.lastPosition >= first && !(await discardIfEmpty(place, chunk))) chunks.push(chunk);
     const [run] = runsOf(chunks, [], marks);
     if (run !== undefined && run.firstPosition <= first && run.lastPosition >= last) return run;
   }
   return undefined;
+}
+
+/** Resolves with whether a chunk has lost its content. Its key would go on promising log to restores and standbys, so it is deleted. */
+async function discardIfEmpty({ store }: PartitionPlace, { key, bytes }: LogChunk): Promise<boolean> {
+  // A network file system may list an outdated size.
+  if (bytes > HEADER_BYTES || (await getChecked(store, key).catch(ignoreDamage)) !== undefined) return false;
+  // The loss counts also in a store that refuses deletions.
+  await store.delete([key]).catch(() => undefined);
+  return true;
 }
