@@ -51,15 +51,16 @@ async function exposed(clusters: LinkedClusters, count: number, partitionId: num
   clusters.state('b', OF_MESSAGE).messageSubscriptions.table.watch((_key, _before, row) => void arrived.add(row?.value.correlationKey));
   const keys = Array.from({ length: 4 * count }, (_, index) => `k${index}`).filter((key) => partitionOfMessage(key, 2) === OF_MESSAGE);
   let answered = 0;
-  for (const [index, orderId] of keys.slice(0, count).entries())
-    clusters.scheduler.at(clusters.scheduler.elapsedMs() + index * pauseMs, async () => {
-      const value = { bpmnProcessId: 'message-catch', variables: JSON.stringify({ orderId }) };
-      const answer = await member.usable.all[partitionId - 1]?.submit(dueCommand('PROCESS_INSTANCE_CREATION', 'CREATE', -1, value), {
-        exempt: true,
-      });
-      if (answer?.kind === 'record') answered++;
-      unconfirmed.add(orderId);
+  const start = async (orderId: string): Promise<void> => {
+    const value = { bpmnProcessId: 'message-catch', variables: JSON.stringify({ orderId }) };
+    const answer = await member.usable.all[partitionId - 1]?.submit(dueCommand('PROCESS_INSTANCE_CREATION', 'CREATE', -1, value), {
+      exempt: true,
     });
+    if (answer?.kind === 'record') answered++;
+    unconfirmed.add(orderId);
+  };
+  for (const [index, orderId] of keys.slice(0, count).entries())
+    clusters.scheduler.at(clusters.scheduler.elapsedMs() + index * pauseMs, () => void start(orderId));
   let unreportedMs = 0;
   await clusters.until(() => {
     const nowMs = clusters.scheduler.elapsedMs();
