@@ -237,6 +237,17 @@ test.each(['former', 'promoted'])('a damaged fence holds while the %s site runs'
   await until(() => first.isFenced);
 });
 
+test('a replaced broker whose fence was deleted finds the claim at its start', async () => {
+  const { archive, first, second, until } = await followedCluster();
+  first.process.kill();
+  void second.standby?.promote('forced');
+  await until(() => second.process.leaders.length > 0);
+  second.process.kill();
+  expect(archive.delete(`promotions/${second.promoted?.formerTimeline}.json`)).toBe(true);
+  first.process.start();
+  await until(() => first.isFenced);
+});
+
 test('the status of a running broker names a fence that it cannot read, until that is cured', async () => {
   const { archive, first, second, until } = await followedCluster();
   const key = `promotions/${second.standby?.status().timeline}.json`;

@@ -5,7 +5,7 @@ import type { LocalReplica, LocalReplicas } from '../../cluster/replicas/local-r
 import type { Logger } from '../../platform/logger.ts';
 import type { Cancel, Timers } from '../../platform/timers.ts';
 import { DamagedObject } from '../archive/format/objects.ts';
-import { ensureCut, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
+import { claimedFence, ensureCut, getPromotion, type Promotion, putPromotion } from '../archive/format/promotions.ts';
 import { FENCE_LOOK_MS, IDLE_FENCE_LOOK_MS, pauseAfter } from '../archive/pace.ts';
 import type { Archiver } from '../archive/writing/archiver.ts';
 import type { Promoted } from './standby-parts.ts';
@@ -39,6 +39,7 @@ export class PromotionWatch {
   /** Ids of the partitions whose command is under way. */
   readonly #busy = new Set<number>();
   #claims = 0;
+  #hasRead = false;
   #damage: string | undefined;
   #cancel: Cancel | undefined;
   #isClosed = false;
@@ -89,12 +90,20 @@ export class PromotionWatch {
     const timeline = this.#parts.timeline();
     const errors: Error[] = [];
     const note = (error: Error): undefined => void errors.push(error);
-    const own = timeline === undefined ? undefined : await getPromotion(archiver.store, timeline).catch(note);
+    const own = timeline === undefined ? undefined : await this.#readOwn(timeline).catch(note);
     this.#damage = errors.find((error) => error instanceof DamagedObject)?.message;
     const mustClaim = promotedFrom !== undefined && this.#claims < CLAIMS_MAX && own?.state !== 'promoted' && errors.length === 0;
     const fence = mustClaim ? await this.#claim(promotedFrom).catch(note) : undefined;
     if (!this.#isClosed) archiver.noteFenceError(errors[0]);
     return fence ?? own;
+  }
+
+  /** The fence may have been deleted while this broker was down. */
+  async #readOwn(timeline: string): Promise<Promotion | undefined> {
+    const { store } = this.#parts.archiver;
+    const own = (await getPromotion(store, timeline)) ?? (this.#hasRead ? undefined : await claimedFence(store, timeline));
+    this.#hasRead = true;
+    return own;
   }
 
   /** Two standbys may have been promoted. The one whose cut the archive keeps is the cluster, and the other gets its own fence. */

@@ -4,7 +4,7 @@
  * return at any time.
  *
  * A promotion is replaced as it goes on, so rivals could overwrite it. They first create a claim, which is written only once, and
- * then all write what it says. Readers need claims only if the promotion is damaged. Earlier releases neither write nor read them.
+ * then all write what it says. Readers need claims only if the promotion is damaged or gone. Earlier releases do not know them.
  */
 import type { ArchiveStore } from '../stores/archive-store.ts';
 import { createDocument, DamagedObject, getDocument, ignoreDamage, putDocument } from './objects.ts';
@@ -76,7 +76,7 @@ export async function ensureCut(store: ArchiveStore, timeline: string, wish: Pro
 }
 
 /** A canceled attempt proves nothing, because a later one may have no claim. The cut overrides the attempts, and is listed last. */
-async function claimedFence(store: ArchiveStore, timeline: string): Promise<Promotion | undefined> {
+export async function claimedFence(store: ArchiveStore, timeline: string): Promise<Promotion | undefined> {
   let fence: Promotion | undefined;
   for await (const { key } of store.list(`claims/${timeline}/`)) {
     const claim = await getDocument<Promotion>(store, key).catch(ignoreDamage);
