@@ -146,15 +146,19 @@ test.each([
   expect(await exposed(clusters, UNANSWERED_MAX + 100, partitionId)).toEqual([]);
 });
 
-test('a silent cluster stays in the report when its subscriptions have ended, and leaves it when it is back', async () => {
+test('a silent cluster that lacks nothing any more stays in the report for a while, and is then waited for anew', async () => {
   const clusters = await distantSites();
   clusters.kill('b');
   await create(clusters, 'a');
   await clusters.submit('a', OF_MESSAGE, 'MESSAGE', 'PUBLISH', PAID);
   await clusters.scheduler.runFor(3_000);
   expect(await uninformed(clusters, 'a')).toEqual([1]);
+  await clusters.scheduler.runFor(3_000);
+  expect(await uninformed(clusters, 'a')).toEqual([]);
+  await create(clusters, 'a');
+  expect(clusters.broker('a').member.replicas.metrics(OF_INSTANCE)['subscriptionWaitsExpired']).toBe(2);
   await clusters.start('b');
-  expect(await waitingLater(clusters, 'a')).toBe(0);
+  await clusters.scheduler.runFor(3_000);
   expect(await uninformed(clusters, 'a')).toEqual([]);
 });
 

@@ -2,30 +2,40 @@
  * The partitions that are late with the message subscriptions of this one. The report of the cluster names their clusters, and
  * proxies send those no messages.
  */
-import type { Engine } from '../../../../core/engine/engine.ts';
 import { clusterIdOf } from '../../../../core/engine/fleet/membership.ts';
 import { REPORT_INTERVAL_MS } from '../../../../core/engine/fleet/report.ts';
 import { clustersAway } from '../../../../core/protocol/key.ts';
+import type { PartitionLoopParts } from './loop-parts.ts';
 
 /** After so long, every proxy has read a new report. Milliseconds. */
 export const NOTICE_MS = REPORT_INTERVAL_MS + 200;
+/**
+ * So long after the last answer without its subscription is a silent cluster reported although it lacks nothing, in milliseconds.
+ * That spares the next answers a new wait. It must end, because over a link that works in one direction both clusters are silent.
+ */
+const LINGER_MS = 5_000;
 
 interface Lag {
   /** Since when its cluster is reported without a break. */
   readonly sinceMs: number;
+  /** By the monotonic clock. */
+  readonly lingersUntilMs: number;
   /** It lags until it has confirmed all subscriptions up to this key. */
   lastKey: number;
   isSilent: boolean;
 }
 
+type Parts = Pick<PartitionLoopParts, 'engine' | 'monotonicMs'>;
+
 export class LaggingPartitions {
-  readonly #engine: Engine;
+  readonly #parts: Parts;
   readonly #nowMs: () => number;
   /** By the id of the partition. */
   readonly #lags = new Map<number, Lag>();
 
-  constructor(engine: Engine, nowMs: () => number) {
-    this.#engine = engine;
+  /** `nowMs`: a clock that stops while the broker stands still. */
+  constructor(parts: Parts, nowMs: () => number) {
+    this.#parts = parts;
     this.#nowMs = nowMs;
   }
 
@@ -36,7 +46,8 @@ export class LaggingPartitions {
   /** The partition lags until it has all subscriptions that exist now. */
   add(id: number, isSilent: boolean): void {
     const sinceMs = (this.#lags.get(id) ?? this.#ofCluster(this.#clusterOf(id))[0])?.sinceMs ?? this.#nowMs();
-    this.#lags.set(id, { sinceMs, lastKey: this.#engine.state.partition.lastKey, isSilent });
+    const lingersUntilMs = this.#parts.monotonicMs() + LINGER_MS;
+    this.#lags.set(id, { sinceMs, lingersUntilMs, lastKey: this.#parts.engine.state.partition.lastKey, isSilent });
   }
 
   confirmed(id: number): void {
@@ -46,7 +57,7 @@ export class LaggingPartitions {
 
   /** Copies that were put off have been opened, with later keys than their originals. */
   copied(clusterId: number): void {
-    for (const lag of this.#ofCluster(clusterId)) lag.lastKey = this.#engine.state.partition.lastKey;
+    for (const lag of this.#ofCluster(clusterId)) lag.lastKey = this.#parts.engine.state.partition.lastKey;
   }
 
   isSilent(id: number): boolean {
@@ -69,14 +80,14 @@ export class LaggingPartitions {
     for (const [id, lag] of this.#lags) if (!this.#lasts(id, lag)) this.#lags.delete(id);
   }
 
-  /** A silent partition stays although its subscriptions have ended, so that it does not delay the next answer again. */
-  #lasts(id: number, { lastKey, isSilent }: Lag): boolean {
-    const { processMessageSubscriptions: subscriptions, linkedClusters } = this.#engine.state;
+  #lasts(id: number, { lastKey, isSilent, lingersUntilMs }: Lag): boolean {
+    const { processMessageSubscriptions: subscriptions, linkedClusters } = this.#parts.engine.state;
     if ((subscriptions.firstCreating(id) ?? Infinity) <= lastKey) return true;
     if (clustersAway(id) === 0) return isSilent;
     const cluster = linkedClusters.get(this.#clusterOf(id));
     if (cluster === undefined) return false;
-    return (cluster.phase === 'COPYING' && !cluster.isWidening) || (isSilent && subscriptions.unanswered(cluster.clusterId) > 0);
+    if (cluster.phase === 'COPYING' && !cluster.isWidening) return true;
+    return isSilent && subscriptions.unanswered(cluster.clusterId) > 0 && this.#parts.monotonicMs() < lingersUntilMs;
   }
 
   #ofCluster(clusterId: number): readonly Lag[] {
@@ -84,6 +95,6 @@ export class LaggingPartitions {
   }
 
   #clusterOf(id: number): number {
-    return clusterIdOf(this.#engine.config) + clustersAway(id);
+    return clusterIdOf(this.#parts.engine.config) + clustersAway(id);
   }
 }

@@ -16,7 +16,7 @@ const SLOW_MS = 2_000;
 const SUBSCRIPTION_WAIT_MS_MAX = SLOW_MS + NOTICE_MS;
 const TICK_MS = 100;
 
-type Parts = Pick<PartitionLoopParts, 'engine' | 'timers' | 'effects' | 'metrics'>;
+type Parts = Pick<PartitionLoopParts, 'engine' | 'timers' | 'effects' | 'metrics' | 'monotonicMs'>;
 
 interface Waiter {
   /** Of the subscriptions that a partition lacks. An original stands for its copies. */
@@ -40,7 +40,7 @@ export class SubscriptionWait {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#lagging = new LaggingPartitions(parts.engine, () => this.#nowMs);
+    this.#lagging = new LaggingPartitions(parts, () => this.#nowMs);
   }
 
   /** Ids of the other clusters that must get no messages, because answers may leave without their subscriptions. */
