@@ -31,7 +31,7 @@ import { offerJobs } from './offer-jobs.ts';
 import { isStranded, rememberReleased, targetState } from './released.ts';
 import { withJobIds } from './renumber.ts';
 import { returnJobs, returnsForTarget } from './returned-jobs.ts';
-import { closeFormerAddresses, reopenSubscriptions, subscribeAtTarget } from './subscriptions.ts';
+import { closeFormerAddresses, renewSubscriptions, reopenSubscriptions, subscribeAtTarget } from './subscriptions.ts';
 
 type Command = RecordOf<'INSTANCE_MOVE'>;
 
@@ -193,12 +193,12 @@ function obstacleOf(p: Processing, move: Move, verdict: Move): Obstacle {
   );
 }
 
-function refuse(p: Processing, { phase, value, sinceMs }: DepartureRow, refusal: Obstacle): undefined {
+function refuse(p: Processing, { phase, value, sinceMs }: DepartureRow, refusal: Obstacle, subscribe = reopenSubscriptions): undefined {
   const frozenMs = phase === 'SEALED' ? p.nowMs - sinceMs : 0;
   answerAwaited(p, p.emitWhole('INSTANCE_MOVE', 'REFUSED', keyOf(value), { ...value, ...refusal, rows: NO_ROWS, keys: [], frozenMs }));
   offerJobs(p, value.rows);
   returnJobs(p, value);
-  reopenSubscriptions(p, value.rows);
+  subscribe(p, value.rows);
   scheduleStays(p, { ...value, ...refusal }, phase === 'SEALED');
 }
 
@@ -220,7 +220,7 @@ function leave(p: Processing, { value, sinceMs }: DepartureRow, { keys }: Move):
 /** Lets a sealed instance run here again although its target may have it. */
 function release(p: Processing, row: DepartureRow, refusal: Obstacle): undefined {
   rememberReleased(p, [String(row.value.moveKey)]);
-  return refuse(p, row, refusal);
+  return refuse(p, row, refusal, renewSubscriptions);
 }
 
 function moveOfRoot(p: Processing, key: number): DepartureRow | undefined {

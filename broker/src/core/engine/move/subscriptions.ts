@@ -45,7 +45,7 @@ export function adoptSubscriptions(p: Processing, source: number, before: Instan
   });
 }
 
-/** At the target. These are ordinary requests to open a subscription, so they are repeated until they are answered. */
+/** These are ordinary requests to open a subscription, so they are repeated until they are answered. */
 export function requestReaddressing(p: Processing, rows: InstanceRows): void {
   for (const { key, value } of rows.subscriptions) {
     p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATING', key, value);
@@ -66,6 +66,24 @@ export function reopenSubscriptions(p: Processing, rows: InstanceRows): void {
     if (isReachable(p, value)) sendSubscription(p, 'CREATE', value);
     else p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', key, value);
   openMissingCopies(p, rows);
+}
+
+/**
+ * At the source, after a release. The target may have readdressed a subscription, and the partition of the message never opens an
+ * ended key again. So each moves to a new key, which also takes over an offer that waits under the former one.
+ */
+export function renewSubscriptions(p: Processing, rows: InstanceRows): void {
+  const newKeys = new Map(rows.subscriptions.map(({ key }) => [key, p.nextKey()]));
+  const subscriptions: Entry[] = [];
+  for (const { key: oldKey, value } of rows.subscriptions) {
+    const [key = -1, originalKey = -1] = [newKeys.get(oldKey), newKeys.get(value.originalKey)];
+    const { partition } = p.config;
+    const former = { formerKey: wireKey(partition, oldKey), formerElementKey: wireKey(partition, value.elementInstanceKey) };
+    if (isReachable(p, value)) subscriptions.push({ key, value: { ...value, ...former, subscriptionKey: key, originalKey } });
+    else p.emitWhole('PROCESS_MESSAGE_SUBSCRIPTION', 'DELETED', oldKey, value);
+  }
+  requestReaddressing(p, { ...rows, subscriptions });
+  closeFormerAddresses(p, rows);
 }
 
 /** At the source: closes the subscriptions that still have its address. They would take messages from the instance. */
