@@ -27,9 +27,11 @@ export function exposureOf({ times, logs }: MoveEvidence, call: string): readonl
 /** Whether a call may lack its effect. A message that its first cluster no longer has was lost as a call. */
 export function mayMiss(evidence: MoveEvidence, breach: Breach, call: string): boolean {
   const spans = exposureOf(evidence, call);
-  const isAtCopy = evidence.logs.copies.all.some(({ taken }) => taken.includes(call));
+  const copy = evidence.logs.copies.all.find(({ taken }) => taken.includes(call));
+  if (copy !== undefined)
+    return evidence.excuses.covers('secondCopy', call, spans) || evidence.excuses.covers('messageAtCopy', call, [instant(copy.releasedMs)]);
   const isUnwritten = breach === 'messageLost' && !evidence.logs.transits.isAccepted(call);
-  return evidence.excuses.covers(isAtCopy ? 'secondCopy' : isUnwritten ? 'callLost' : breach, call, spans);
+  return evidence.excuses.covers(isUnwritten ? 'callLost' : breach, call, spans);
 }
 
 /** Whether the copy of a released move has taken the outcome of this very job, so that the original must run it again. */

@@ -45,6 +45,7 @@ export type Breach =
   | 'jobTwice'
   | 'secondCopy'
   | 'outcomeAtCopy'
+  | 'messageAtCopy'
   | 'timerTwice'
   | 'startTwice'
   | 'jobNotSent'
@@ -93,6 +94,7 @@ export const FLEET_EXEMPTIONS: readonly FleetExemption[] = [
   allow('messageDropped', 'givenUp', 'Messages for them, after their time to live'),
   allow('secondCopy', 'givenUp', 'That target returns after the release | Nothing | Its copies run there'),
   allow('outcomeAtCopy', 'givenUp', 'If it takes the outcome of a job, the released instance runs that job again after its timeout'),
+  allow('messageAtCopy', 'givenUp', 'A released instance lacks the messages that its copy at the target has taken'),
   allow('messageLost', 'removed', 'Its buffered messages, and those that were offered to it'),
   allow(
     'startTwice',
