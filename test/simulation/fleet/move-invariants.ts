@@ -41,6 +41,12 @@ export function isCompletedAtCopy({ logs, excuses }: MoveEvidence, jobKey: bigin
   return copies.some(({ releasedMs }) => excuses.covers('outcomeAtCopy', `job ${firstOf(jobKey)}`, [instant(releasedMs)]));
 }
 
+/** Whether the copy of a released move has got this very variable. */
+function isSetAtCopy({ logs, excuses }: MoveEvidence, name: string): boolean {
+  const copy = logs.copies.all.find(({ variables }) => variables.includes(name));
+  return copy !== undefined && excuses.covers('variableAtCopy', name, [instant(copy.releasedMs)]);
+}
+
 /** Whether a message may count again after `firstMs`. Its later ways excuse nothing: they are the fault. */
 export function mayCountAgain(evidence: MoveEvidence, call: string, firstMs: number): boolean {
   const before = exposureOf(evidence, call).filter(({ fromMs }) => fromMs <= firstMs);
@@ -81,7 +87,8 @@ export function unfinishedMove(evidence: MoveEvidence): string | undefined {
   const message = note?.variables ?? ping;
   if (message !== undefined) return `message lost: ${message} does not reach its instance`;
   const mark = roamers.marks.find(
-    ({ firstKey, name }) => !(name in (instances.get(firstKey)?.variables ?? {})) && !mayMiss(evidence, 'callLost', name),
+    ({ firstKey, name }) =>
+      !(name in (instances.get(firstKey)?.variables ?? {})) && !mayMiss(evidence, 'callLost', name) && !isSetAtCopy(evidence, name),
   );
   return mark && `old key lost: instance ${mark.firstKey} lacks the variable ${mark.name}`;
 }

@@ -10,6 +10,8 @@ export interface Copy {
   endedMs?: number;
   /** The calls whose messages it has taken. */
   readonly taken: string[];
+  /** The names of the variables that were set in it. */
+  readonly variables: string[];
   /** The jobs of the original whose outcome it has taken, by their keys at the source. */
   readonly completedJobs: bigint[];
 }
@@ -40,6 +42,7 @@ export class ReleasedCopies {
     this.#parts.set(wireKey(partition, Number(processInstanceKey)), copy);
     if (record.valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && record.intent === 'CORRELATED')
       copy.taken.push(callOf(record.value.variables));
+    if (record.valueType === 'VARIABLE') copy.variables.push(record.value.name);
     const origin = this.#origins.get(wireKey(partition, Math.max(0, record.key)));
     if (record.valueType === 'JOB' && record.intent === 'COMPLETED' && origin !== undefined) copy.completedJobs.push(origin);
     const isEnd = record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED';
@@ -53,7 +56,7 @@ export class ReleasedCopies {
     const fresh =
       releasedMs === undefined
         ? undefined
-        : { key: wireKey(partition, value.processInstanceKey), releasedMs, taken: [], completedJobs: [] };
+        : { key: wireKey(partition, value.processInstanceKey), releasedMs, taken: [], variables: [], completedJobs: [] };
     const copy = fresh ?? value.keys.map(({ otherKey }) => this.#parts.get(otherKey)).find((one) => one !== undefined);
     if (fresh !== undefined) this.all.push(fresh);
     if (copy !== undefined) for (const { key } of value.keys) this.#parts.set(wireKey(partition, key), copy);

@@ -46,6 +46,7 @@ export type Breach =
   | 'secondCopy'
   | 'outcomeAtCopy'
   | 'messageAtCopy'
+  | 'variableAtCopy'
   | 'timerTwice'
   | 'startTwice'
   | 'jobNotSent'
@@ -95,6 +96,7 @@ export const FLEET_EXEMPTIONS: readonly FleetExemption[] = [
   allow('secondCopy', 'givenUp', 'That target returns after the release | Nothing | Its copies run there'),
   allow('outcomeAtCopy', 'givenUp', 'If it takes the outcome of a job, the released instance runs that job again after its timeout'),
   allow('messageAtCopy', 'givenUp', 'A released instance lacks the messages that its copy at the target has taken'),
+  allow('variableAtCopy', 'givenUp', 'and the variables and other changes that calls have made there'),
   allow('messageLost', 'removed', 'Its buffered messages, and those that were offered to it'),
   allow(
     'startTwice',
