@@ -116,9 +116,7 @@ test('a copy with links at any depth stays as it is, and the result has no link'
   cpSync(original, copy, { recursive: true });
   mkdirSync(disk);
   const folders = ['log', 'state'].map((name) => join(copy, 'partitions/1', name));
-  // No broker reads a segment that is a link.
-  const files = filesIn(copy).filter((file) => !file.includes('/log/'));
-  for (const [index, path] of [...files, ...folders].entries()) {
+  for (const [index, path] of [...filesIn(copy), ...folders].entries()) {
     renameSync(path, join(disk, String(index)));
     symlinkSync(join(disk, String(index)), path);
   }

@@ -25,7 +25,7 @@ export interface Disk {
   allocateNow(path: string, sizeBytes: number): void;
   /** Returns the size of a file in bytes; null if there is none. */
   fileSize(path: string): number | null;
-  /** Returns the sorted names of the files in a folder; none if the folder does not exist. */
+  /** Returns the sorted names of the files in a folder; none if the folder does not exist. Links to files and broken links count. */
   list(directory: string): readonly string[];
   /** Renames a file. An existing target is replaced atomically. */
   rename(from: string, to: string): void;

@@ -1,6 +1,6 @@
 /** The disk of the machine, with Node's `fs`. */
 import fs from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Disk, DiskError, type DiskFile, diskErrorCode, type FileAccess } from './disk.ts';
 import { takeLockFile } from './node-lock.ts';
@@ -73,8 +73,14 @@ function fileSize(path: string): number | null {
 
 function listFiles(directory: string): readonly string[] {
   if (!fs.existsSync(directory)) return [];
-  const files = fs.readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isFile());
+  const entries = fs.readdirSync(directory, { withFileTypes: true });
+  const files = entries.filter((entry) => (entry.isSymbolicLink() ? isLinkToFile(join(directory, entry.name)) : entry.isFile()));
   return files.map((file) => file.name).sort();
+}
+
+/** A broken link counts, so that its reader fails. Without that segment, a log would be taken for a damaged one. */
+function isLinkToFile(link: string): boolean {
+  return !fs.existsSync(link) || fs.statSync(link).isFile();
 }
 
 function openNodeFile(path: string, descriptor: number): DiskFile {

@@ -2,11 +2,11 @@
  * The log in the ordinary course: appending, following, cutting, and what it says when
  * the disk fails or was damaged.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { systemPlatform } from '../../platform/platform.ts';
 import { createSimDisk, type SimDisk } from '../../platform/simulated/sim-disk.ts';
@@ -17,6 +17,26 @@ import { drain, fill, machine, OPTIONS, openOn, range, text } from './simulated-
 import { readLog, verifyLog } from './verify-log.ts';
 
 describe('a log', () => {
+  it('reads a segment that is a symbolic link, and does not open while its target is missing', async () => {
+    const home = mkdtempSync(join(tmpdir(), 'millrace-linked-'));
+    onTestFinished(() => rmSync(home, { recursive: true }));
+    const directory = join(home, 'log');
+    const lastPositionAfter = async (positions: readonly number[]): Promise<number> => {
+      const opened = await openLog(systemPlatform, { ...OPTIONS, directory });
+      if (isProblem(opened)) throw new Error(opened.problem);
+      for (const position of positions) await fill(opened.log, position, 1_000);
+      await opened.log.close();
+      return opened.log.lastPosition;
+    };
+    await lastPositionAfter(range(1, 20));
+    const newest = readdirSync(directory).findLast((name) => name.endsWith('.log')) ?? '';
+    renameSync(join(directory, newest), join(home, 'unmounted'));
+    symlinkSync(join(home, 'moved'), join(directory, newest));
+    await expect(lastPositionAfter([])).rejects.toThrow(`no such file or directory, open '${join(directory, newest)}'`);
+    renameSync(join(home, 'unmounted'), join(home, 'moved'));
+    expect(await lastPositionAfter([])).toBe(20);
+  });
+
   it('writes up to the end of a block, so that the operating system need not read one', async () => {
     const disk = createSimDisk();
     const log = await openOn(disk, { ...OPTIONS, segmentBytes: 64 * 1024 });
