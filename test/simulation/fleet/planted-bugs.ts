@@ -116,6 +116,10 @@ export const plantedBugs: readonly PlantedFleetBug[] = [
   }),
   reported('a forced home begins its cycles again', 39, /^timer twice: a cycle/, { mistakes: ['formerHomeReturns'], outage: 'killed' }),
   reported('the target of a released move returns with its copies', 12, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
+  reported('a released instance keeps the keys of its subscriptions', 29, /^message lost/, {
+    ...MOVING,
+    ...{ clusters: 3, founders: 3, mistakes: ['removedAndAdded'] },
+  }),
   reported('a cluster with another time zone is added', 1, /^two time zones/, { mistakes: ['otherTimeZone'] }),
   reported('a message overtakes its subscription', 2, /^message lost/, { delayMsMax: 80 }),
   reported('an answer leaves before the proxies know of a late link', 1, /^message lost/, {}),

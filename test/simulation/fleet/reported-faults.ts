@@ -1,5 +1,7 @@
 /** Faults that operators have met after a mistake or between healthy sites. The simulation must find each. */
+import { instanceMoveCommands } from '../../../broker/src/core/engine/commands/instance-move.ts';
 import { linkedClusterCommands } from '../../../broker/src/core/engine/commands/linked-cluster.ts';
+import { rememberReleased, targetState } from '../../../broker/src/core/engine/move/released.ts';
 import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
 import { Moves } from '../../../broker/src/core/engine/state/moves.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
@@ -19,6 +21,15 @@ const dropOffers = around<'LINKED_CLUSTER', 'CONTINUE'>(linkedClusterCommands, '
   return sound(p, command);
 });
 
+/** A release reopens the subscriptions as a refusal does, although the target may have taken them over. */
+const releaseAsRefusal = around<'INSTANCE_MOVE', 'CONTINUE'>(instanceMoveCommands, 'CONTINUE', (p, command, sound) => {
+  const row = p.state.moves.departures.get(command.key);
+  if (row?.phase !== 'SEALED' || targetState(p, row.value) !== 'removed') return sound(p, command);
+  rememberReleased(p, [String(row.value.moveKey)]);
+  const reason = `cluster ${row.value.clusterId} was removed from the fleet`;
+  return instanceMoveCommands.CONCLUDE(p, { ...command, value: { ...row.value, obstacle: 'NO_TARGET', reason } });
+});
+
 const { inspect } = OwnCluster.prototype;
 
 const hideSettings: typeof inspect = async function (this: OwnCluster, details) {
@@ -31,6 +42,7 @@ export const reportedFaults = {
   'a former home fires its timers at its start': [StartHold.prototype, 'isHolding', { value: () => false }],
   'a forced home begins its cycles again': [FleetState.prototype, 'schedule', { get: () => [] }],
   'the target of a released move returns with its copies': [Moves.prototype, 'verdicts', { value: () => [] }],
+  'a released instance keeps the keys of its subscriptions': releaseAsRefusal,
   'a cluster with another time zone is added': [OwnCluster.prototype, 'inspect', { value: hideSettings }],
   'a message overtakes its subscription': [SubscriptionWait.prototype, 'processed', { value: () => [] }],
   'an answer leaves before the proxies know of a late link': [LaggingPartitions.prototype, 'isKnown', { value: () => true }],

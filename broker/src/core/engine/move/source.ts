@@ -31,7 +31,7 @@ import { offerJobs } from './offer-jobs.ts';
 import { isStranded, rememberReleased, targetState } from './released.ts';
 import { withJobIds } from './renumber.ts';
 import { returnJobs, returnsForTarget } from './returned-jobs.ts';
-import { closeFormerAddresses, renewSubscriptions, reopenSubscriptions, subscribeAtTarget } from './subscriptions.ts';
+import { closeFormerAddresses, reopenSubscriptions, subscribeAtTarget, subscribeUnderNewKeys } from './subscriptions.ts';
 
 type Command = RecordOf<'INSTANCE_MOVE'>;
 
@@ -220,7 +220,7 @@ function leave(p: Processing, { value, sinceMs }: DepartureRow, { keys }: Move):
 /** Lets a sealed instance run here again although its target may have it. */
 function release(p: Processing, row: DepartureRow, refusal: Obstacle): undefined {
   rememberReleased(p, [String(row.value.moveKey)]);
-  return refuse(p, row, refusal, renewSubscriptions);
+  return refuse(p, row, refusal, subscribeUnderNewKeys);
 }
 
 function moveOfRoot(p: Processing, key: number): DepartureRow | undefined {

@@ -72,7 +72,7 @@ export function reopenSubscriptions(p: Processing, rows: InstanceRows): void {
  * At the source, after a release. The target may have readdressed a subscription, and the partition of the message never opens an
  * ended key again. So each moves to a new key, which also takes over an offer that waits under the former one.
  */
-export function renewSubscriptions(p: Processing, rows: InstanceRows): void {
+export function subscribeUnderNewKeys(p: Processing, rows: InstanceRows): void {
   const newKeys = new Map(rows.subscriptions.map(({ key }) => [key, p.nextKey()]));
   const subscriptions: Entry[] = [];
   for (const { key: oldKey, value } of rows.subscriptions) {
