@@ -41,6 +41,7 @@ type LaterField =
   | 'erasedEvaluations'
   | 'rewritesHistory'
   | 'lostUntil'
+  | 'cutKey'
   | 'isShared'
   | 'endedPairings'
   | 'hasHeldOffer'

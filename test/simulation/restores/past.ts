@@ -74,9 +74,10 @@ export class Past {
   }
 
   /** The digest of the state that the events of a partition add up to, with one more. */
-  digest(config: EngineConfig, last: AnyRecord): Promise<string> {
+  digest(config: EngineConfig, lastAfter: (lastKey: number) => AnyRecord): Promise<string> {
     const engine = new Engine(config);
-    for (const record of [...this.records(config.partitionId), last]) engine.replay(record);
+    for (const record of this.records(config.partitionId)) engine.replay(record);
+    engine.replay(lastAfter(engine.state.partition.lastKey));
     return stateDigest(engine.state);
   }
 

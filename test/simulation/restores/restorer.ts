@@ -147,7 +147,8 @@ export class Restorer {
       // The end of the lost time and the jump of the keys are the restore's own, and no part of the past.
       const value = valueTypes.TIMELINE.codec.complete({ cutPosition: cut.position, lostUntil: engine.state.timeline.lostUntil });
       const place = { position: origin.index + 1, key: engine.state.partition.lastKey };
-      const restored = { recordType: 'EVENT', valueType: 'TIMELINE', intent: 'RESTORED', ...place, value } as AnyRecord;
+      const restored = (cutKey: number): AnyRecord =>
+        ({ recordType: 'EVENT', valueType: 'TIMELINE', intent: 'RESTORED', ...place, value: { ...value, cutKey } }) as AnyRecord;
       if ((await stateDigest(engine.state, pages.pagedOutDigest())) !== (await original.digest(config, restored))) ids.push(id);
     }
     return ids;

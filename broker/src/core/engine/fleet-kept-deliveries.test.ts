@@ -1,8 +1,11 @@
 /** Tests what becomes of signals, and of messages without a time to live, when their cluster is busy, declared lost or rolled back. */
 import { expect, test } from 'vitest';
+import { file, message, path, referring, serviceTask, tag } from '../model/testing/bpmn-xml.ts';
 import { wireKey } from '../protocol/key.ts';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
+import type { AnyRecord } from '../protocol/record.ts';
 import { ownerOf } from '../protocol/text-owner.ts';
+import { timeline } from '../protocol/values/timeline.ts';
 import { REOPENING_UNREPORTED_MS } from './lifecycle/claims.ts';
 import { KEPT_SIGNALS_MAX } from './lifecycle/fleet-deliveries.ts';
 import { RESUBSCRIBE_MS_MAX } from './lifecycle/held-offers.ts';
@@ -10,12 +13,23 @@ import { MessagesLeft } from './messages-left.ts';
 import { EngineFleet, type Network } from './testing/engine-fleet.suite.ts';
 
 const STREAM = 'message-boundary-non-interrupting';
+const waitFor = (id: string) => tag('bpmn:intermediateCatchEvent', { id }, referring('message', 'paid'));
+const WAIT_WORK_WAIT = file(
+  [
+    tag('bpmn:startEvent', { id: 'start' }),
+    waitFor('first'),
+    serviceTask('work'),
+    waitFor('second'),
+    path('start', 'first', 'work', 'second'),
+  ],
+  message('paid', 'paid', '=orderId'),
+);
 const ALL_ARRIVE: Network = () => [0];
 /** As while cluster 1 waits for its archive. */
 const UNANSWERED: Network = (_command, from, to) => (from === 1 && to === 0 ? [] : [0]);
 
 function twoClusters(level = 3): EngineFleet {
-  const fleet = new EngineFleet([1, 1], ['message-catch', 'message-catch-twice', 'signal-catch', 'message-start', STREAM]);
+  const fleet = new EngineFleet([1, 1], ['message-catch', 'message-catch-twice', 'signal-catch', 'message-start', STREAM, WAIT_WORK_WAIT]);
   for (const id of [0, 1]) fleet.submit(id, 'PARTITION', 'CONFIGURE', { level });
   fleet.change({ 0: 'active', 1: 'active' });
   fleet.pass(1);
@@ -143,11 +157,31 @@ test.each([0, 3_600_000])('a message with a time to live of %i ms that a rolled-
 /** How far the keys and the timeline of a restored cluster go ahead. */
 const JUMP = 1_000_000;
 
+/** Returns a function that rolls cluster 1 back to its present state, with the jump of a forced promotion. */
+function cutHere(fleet: EngineFleet): () => void {
+  const rollBack = fleet.backUp(1, JUMP);
+  const value = timeline.codec.complete({ cutKey: fleet.engine(1).state.partition.lastKey });
+  return () => {
+    rollBack();
+    // Without a new position, the cluster needs no activation.
+    for (const intent of ['RESTORED', 'RESUMED'])
+      fleet.engine(1).replay({
+        ...fleet.records[0]?.record,
+        recordType: 'EVENT',
+        valueType: 'TIMELINE',
+        intent,
+        key: JUMP,
+        position: 0,
+        value,
+      } as AnyRecord);
+  };
+}
+
 test('a message for a wait that began in the lost seconds reaches that instance when it waits again, and no other one', () => {
   const fleet = twoClusters();
   const endFirstWait = () => fleet.submit(1, 'MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'k', variables: '{"n":1}' });
   create(fleet, 1, 'message-catch-twice');
-  const rollBack = fleet.backUp(1, JUMP);
+  const rollBack = cutHere(fleet);
   endFirstWait();
   fleet.pass(1);
   fleet.cut.add(1);
@@ -155,9 +189,8 @@ test('a message for a wait that began in the lost seconds reaches that instance 
   mend(fleet, rollBack);
   const reopened = fleet.events('MESSAGE_SUBSCRIPTION', 'CREATED').at(-1)?.value;
   const other = { processInstanceKey: wireKey(65, 1), elementInstanceKey: wireKey(65, 2 * JUMP), subscriptionKey: wireKey(65, 3 * JUMP) };
-  fleet.submit(0, 'MESSAGE_SUBSCRIPTION', 'CREATE', { ...reopened, ...other });
+  fleet.submit(0, 'MESSAGE_SUBSCRIPTION', 'CREATE', { ...reopened, ...other, formerElementKey: wireKey(65, 2) });
   fleet.pass(1);
-  fleet.engine(1).state.partition.useKey(JUMP);
   endFirstWait();
   fleet.pass(1);
   expect([takenIn(fleet, 1), fleet.engine(0).state.messageSubscriptions.offeredAbroad]).toEqual([[1, 2], 0]);
@@ -168,8 +201,21 @@ test('a message that was taken before the cut does not end the wait that followe
   create(fleet, 1, 'message-catch-twice');
   fleet.network = UNANSWERED;
   publish(fleet, 'paid', 1);
-  mend(fleet, fleet.backUp(1, JUMP));
+  mend(fleet, cutHere(fleet));
   expect(takenIn(fleet, 1)).toEqual([1]);
+});
+
+test('a message without a time to live that was taken before the cut does not end a wait that begins after the promotion', () => {
+  const fleet = twoClusters();
+  create(fleet, 1, 'process');
+  fleet.network = UNANSWERED;
+  publish(fleet, 'paid', 1);
+  mend(fleet, cutHere(fleet));
+  const [[jobKey] = []] = fleet.engine(1).state.jobs.table.entries();
+  fleet.submit(1, 'JOB', 'COMPLETE', {}, 1, jobKey);
+  fleet.pass(1);
+  publish(fleet, 'paid', 2);
+  expect(takenIn(fleet, 1)).toEqual([1, 2]);
 });
 
 test.each([

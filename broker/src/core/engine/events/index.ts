@@ -184,7 +184,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     CAUSES_NOTED: (state, { value }) => state.timeline.note(value.causes),
     RESTORED(state, { position, key, value }) {
       state.timeline.restored(position, value);
-      if (value.promotion !== 'PLANNED' && state.partition.level >= LOSSES_LEVEL) state.timeline.noteLoss(key);
+      if (value.promotion !== 'PLANNED' && state.partition.level >= LOSSES_LEVEL) state.timeline.noteLoss(key, value.cutKey);
     },
     QUIESCED: (state, { value }) => state.timeline.quiesced(value),
     RESUMED(state, { value }) {

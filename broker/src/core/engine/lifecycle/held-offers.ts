@@ -100,17 +100,17 @@ function heldForMoved(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): re
 }
 
 /**
- * An instance that repeats the work of the lost seconds waits in a new element. A timeline and its keys begin at the same number,
- * unless the clock of the restore was behind.
+ * An instance that repeats the work of the lost seconds waits in a new element. An element from before the cut that has not
+ * subscribed again may have taken its offer. A timeline and its keys begin at the same number, unless the clock of the restore was behind.
  */
 function heldForLostWait(p: Processing, request: Value<'MESSAGE_SUBSCRIPTION'>): readonly number[] {
   const { fleet, messageSubscriptions } = p.state;
-  if (request.pairing === 0 || fleet.list === undefined) return [];
+  if (request.formerKey >= 0n || request.formerElementKey < 0n || fleet.list === undefined) return [];
   const timeline = entryOf(fleet.list, clusterOfKey(request.subscriptionKey))?.timeline ?? 0;
-  if (counterOfKey(request.processInstanceKey) >= timeline || counterOfKey(request.elementInstanceKey) < timeline) return [];
   return [...messageSubscriptions.offeredAbroadLike(request)].filter((key) => {
     const value = messageSubscriptions.get(key)?.value;
-    return value?.processInstanceKey === request.processInstanceKey && counterOfKey(value.subscriptionKey) < timeline;
+    if (value?.processInstanceKey !== request.processInstanceKey) return false;
+    return value.elementInstanceKey >= request.formerElementKey && counterOfKey(value.subscriptionKey) < timeline;
   });
 }
 

@@ -205,8 +205,15 @@ export function subscriptionRequest(
     bpmnProcessId,
     tenantId,
     formerKey: value.formerKey,
-    formerElementKey: value.formerElementKey,
+    formerElementKey: firstLostKey(p, value) ?? value.formerElementKey,
   };
+}
+
+/** For another cluster, if a wait may repeat one of the lost seconds: its instance is older than the cut, and its element is newer. */
+function firstLostKey(p: Processing, { pairing, formerKey, processInstanceKey, elementInstanceKey }: Subscription): bigint | undefined {
+  const cutKey = p.state.timeline.losses?.cutKey ?? 0;
+  const mayRepeat = pairing > 0 && formerKey < 0n && processInstanceKey <= cutKey && cutKey < elementInstanceKey;
+  return mayRepeat ? wireKey(p.config.partition, cutKey + 1) : undefined;
 }
 
 /** The lowest key of a subscription that this partition may still ask another one to open. */

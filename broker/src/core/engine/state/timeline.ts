@@ -24,6 +24,8 @@ interface Losses {
   readonly count: number;
   /** Higher keys were given out after the last of them. */
   readonly lastKey: number;
+  /** The keys above it, up to `lastKey`, belong to the work that the last of them has lost. */
+  readonly cutKey: number;
 }
 
 /** How far a partition is with a planned promotion. */
@@ -120,8 +122,8 @@ export class Timeline {
     this.#table.put(TIMELINE, { causes, isPaused: true, restore, ...(losses && { losses }), ...(lostUntil !== 0 && { lostUntil }) });
   }
 
-  noteLoss(lastKey: number): void {
-    this.#table.put(TIMELINE, { ...this.#row, losses: { count: (this.losses?.count ?? 0) + 1, lastKey } });
+  noteLoss(lastKey: number, cutKey: number): void {
+    this.#table.put(TIMELINE, { ...this.#row, losses: { count: (this.losses?.count ?? 0) + 1, lastKey, cutKey } });
   }
 
   resumed(): void {

@@ -55,7 +55,10 @@ export const messageCorrelation = valueType({
   },
 });
 
-/** Of an instance that has moved: the keys that the subscription and its element had before. */
+/**
+ * Of an instance that has moved: the keys that the subscription and its element had before. `formerElementKey` alone is the lowest key
+ * that the element can have had in the lost seconds of its cluster. A field of its own would be refused by a cluster at level 2.
+ */
 const formerAddress = { formerKey: since(2, remoteKey()), formerElementKey: since(2, remoteKey()) };
 
 /**

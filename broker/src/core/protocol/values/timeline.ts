@@ -22,7 +22,8 @@ export const INTAKES = ['CLOSING', 'CLOSED', 'OPEN'] as const;
  * - RESTORED is the first record after a restore, and pauses the partition until RESUMED. Its key is the last one that
  *   counts as used. What followed from commands behind `cutPosition` has not happened. `cutTime` is the time of the last
  *   command that has, in milliseconds since 1970. `promotion` says whether a standby has written it. `lostUntil`: how long the
- *   former timeline may have run; 0 if nothing is lost. RESUMED repeats it for the schedules.
+ *   former timeline may have run; 0 if nothing is lost. RESUMED repeats it for the schedules. `cutKey`: the last key
+ *   that was given out before the cut; 0 if nothing is lost.
  * - QUIESCE prepares the `attempt` at a planned promotion. From the `intake` CLOSING on, the leader takes no commands. CLOSED
  *   follows the last one, and OPEN calls the attempt off.
  */
@@ -39,5 +40,6 @@ export const timeline = valueType({
     attempt: since(PROMOTION_LEVEL, int()),
     intake: since(PROMOTION_LEVEL, word(INTAKES, 'OPEN')),
     lostUntil: since(LOSSES_LEVEL, int()),
+    cutKey: since(LOSSES_LEVEL, int()),
   },
 });

@@ -89,12 +89,14 @@ export async function beginTimeline(
   const { endPosition, commands } = await restored.replay(cut, target.advanceOf('replay'));
   const { partition } = restored.state;
   const origin = { generation: 0, index: jumpFrom(lastPosition, start), term: jumpFrom(cut.term, start) };
+  const isRepeated = restored.storedPosition === origin.index;
   // Each key has a record, so the lost time has used fewer keys than positions.
-  const lastKey =
-    restored.storedPosition === origin.index ? partition.lastKey : jumpFrom(partition.lastKey + lastPosition - cut.position, start);
+  const lastKey = isRepeated ? partition.lastKey : jumpFrom(partition.lastKey + lastPosition - cut.position, start);
   const promotion = partition.level >= PROMOTION_LEVEL ? start.promotion : 'NONE';
   const lostUntil = partition.level >= LOSSES_LEVEL ? lostUntilOf(start) : 0;
-  const event = restoredEvent({ cutPosition: cut.position, cutTime: cut.timeMs || start.nowMs, promotion, lostUntil }, origin, lastKey);
+  const keyAtCut = isRepeated ? (restored.state.timeline.losses?.cutKey ?? 0) : partition.lastKey;
+  const loss = { lostUntil, cutKey: lostUntil === 0 ? 0 : keyAtCut };
+  const event = restoredEvent({ cutPosition: cut.position, cutTime: cut.timeMs || start.nowMs, promotion, ...loss }, origin, lastKey);
   await restored.apply([event]);
   await restored.store(origin.index);
   // A timer that was due is triggered again after the pause.
@@ -116,7 +118,7 @@ function* firstCommands({ jobs }: State, { promotion, staysPaused }: TimelineSta
 
 /** The stored state has its effect. It is in the log for exporters, whose targets have records of the lost time. */
 function restoredEvent(
-  value: Pick<Value<'TIMELINE'>, 'cutPosition' | 'cutTime' | 'promotion' | 'lostUntil'>,
+  value: Pick<Value<'TIMELINE'>, 'cutPosition' | 'cutTime' | 'promotion' | 'lostUntil' | 'cutKey'>,
   { index }: Origin,
   lastKey: number,
 ): AnyRecord {
