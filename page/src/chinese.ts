@@ -439,6 +439,10 @@ export const chinese = {
     '它不会收到消息、信号或部署，之后也不会补发。它的实例会错过这些内容。',
   'If it has a standby, promote that instead, which keeps its ids. If it is only cut off, its instances, timers and workers go on there. Instances that were moving to it stay frozen until you activate or remove it.':
     '如果它有备用集群，请改为提升备用集群，这样可以保留它的 ID。如果它只是网络中断，它的实例、定时器和 Worker 会继续在那里运行。正在迁往它的实例会保持冻结，直到您激活或移除它。',
+  'After its removal, instances that were moving to it lack the messages, variables and job results that their copies there have taken.':
+    '移除它之后，正在迁往它的实例将缺少其副本在那里已接收的消息、变量和作业结果。',
+  'Its instances get no messages until you activate it, even if it is back and its jobs run.':
+    '在您激活它之前，它的实例收不到消息，即使它已恢复且作业正在运行。',
   'Its schedules are gone until you set them again. If it is only cut off, it goes on starting them.':
     '它的定时计划会丢失，直到您重新设置。如果它只是网络中断，它会继续启动这些计划。',
   'A former home that is only cut off goes on firing timer start events: stop it if you can. Suspensions and job limits are those that the new home has.':

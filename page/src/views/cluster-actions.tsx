@@ -101,6 +101,10 @@ const askIfLost: Ask = ({ clusterId: id, foreign }) =>
           t(
             'If it has a standby, promote that instead, which keeps its ids. If it is only cut off, its instances, timers and workers go on there. Instances that were moving to it stay frozen until you activate or remove it.',
           ),
+          t(
+            'After its removal, instances that were moving to it lack the messages, variables and job results that their copies there have taken.',
+          ),
+          t('Its instances get no messages until you activate it, even if it is back and its jobs run.'),
           t('Its schedules are gone until you set them again. If it is only cut off, it goes on starting them.'),
         ].join(' '),
     button: t('Accept this, and declare it lost'),

@@ -46,7 +46,7 @@ export function risksOfLoss(id: number, isForeign: boolean): readonly string[] {
     'Later messages for its instances wait for it only within their time to live. That lasts until you activate it, even if it is back and its jobs run.',
     'Its schedules are gone until you set them again. Setting all schedules is safe, because the others stay as they are.',
     'If it is only cut off, its instances, timers, schedules and workers go on there, so a schedule that is set again starts twice.',
-    `Instances that were moving to it stay frozen until you activate it, or run 'millrace clusters remove ${id}'. After a removal, they lack the messages and job results that their copies there have taken.`,
+    `Instances that were moving to it stay frozen until you activate it, or run 'millrace clusters remove ${id}'. After a removal, they lack the messages, variables and job results that their copies there have taken.`,
   ];
 }
 
