@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { create, history, SERVICE_TASK, takeJobs, temporaryPlaces } from '../../broker/src/app/restore/restore.suite.ts';
 import { putPromotion } from '../../broker/src/shell/downstream/archive/format/promotions.ts';
 import { openArchiveStore } from '../../broker/src/shell/downstream/archive/stores/open-store.ts';
-import { startBrokerProcess } from '../broker-process.ts';
+import { startBrokerProcess, startServer } from '../broker-process.ts';
 import { connect } from '../cluster/connect.ts';
 import { StandbySite } from '../faults/standby-site.ts';
 import { millrace, succeeds } from './program.ts';
@@ -100,4 +100,24 @@ test('a request without a standby is canceled, and the second of two promoted si
   await south.start();
   await south.caughtUp();
   expect(await succeeds('log', 'lost', south.dataDir, '--archive', shared, '--json')).toContain('"label":"lost"');
+});
+
+test('a replaced member of a fleet does not start, although its archive lacks the fence', { timeout: 300_000 }, async () => {
+  const [own, copied] = [place('member-archive'), place('member-copy')];
+  const flags = ['--cluster-id', '1', '--archive', own, ...PORTS];
+  const [home, member] = await Promise.all([startBrokerProcess(place('home'), PORTS), startBrokerProcess(place('member'), flags)]);
+  const standby = await StandbySite.at(place('successor'), copied);
+  ends.push(...[home, member, standby].map((one) => () => one.kill()));
+  const proxy = await startServer(['proxy', '--clusters', `${home.gateway},${member.gateway}`, ...PORTS], [], undefined);
+  ends.push(() => proxy.kill());
+  const listed = async (address: string) => (await millrace(['clusters', '--address', address])).stdout;
+  await expect.poll(() => listed(member.gateway), WAIT).toMatch(/active[^]*active/);
+  await connect(member.gateway, { deadline: '1m' }).takeBackup();
+  await member.kill();
+  cpSync(own, copied, { recursive: true });
+  await standby.start();
+  await standby.promote('--force', '--yes');
+  await expect.poll(() => listed(home.gateway), WAIT).toContain(standby.gateway.split(':')[1]);
+  const restart = startBrokerProcess(place('member'), flags).then((started) => started.kill());
+  await expect(restart).rejects.toThrow('has replaced this cluster');
 });

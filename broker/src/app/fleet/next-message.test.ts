@@ -6,6 +6,7 @@ import { dueCommand } from '../../core/engine/state/resending.ts';
 import { file, message, path, referring, serviceTask, tag } from '../../core/model/testing/bpmn-xml.ts';
 import { partitionOfMessage } from '../../core/protocol/partition-of-message.ts';
 import { StartHold } from '../../shell/gateway/link/start-hold.ts';
+import { LaggingPartitions } from '../../shell/partition/replica/leader/lagging-partitions.ts';
 import { LinkedClusters, model } from './linked-clusters.suite.ts';
 
 const WORK_THEN_WAIT = file(
@@ -128,6 +129,16 @@ test('a silent cluster delays one answer, and is waited for again when it is bac
   await clusters.until(() => clusters.state('a', OF_INSTANCE).processMessageSubscriptions.unanswered(1) === 0);
   await create(clusters, 'a');
   expect(clusters.state('b', OF_MESSAGE).messageSubscriptions.table.size).toBe(4);
+});
+
+test('an answer leaves after 3.2 s of virtual time, even if the proxies cannot know of the silent cluster yet', async () => {
+  const clusters = await distantSites();
+  const known = vi.spyOn(LaggingPartitions.prototype, 'isKnown').mockReturnValue(false);
+  onTestFinished(() => known.mockRestore());
+  clusters.kill('b');
+  const startMs = clusters.scheduler.elapsedMs();
+  await create(clusters, 'a');
+  expect((clusters.scheduler.elapsedMs() - startMs) / 1_000).toBeCloseTo(3.2, 1);
 });
 
 test.each([400, 900, 1_500])('over a link that takes %i ms, each answer follows its subscription or a report', async (delayMs) => {

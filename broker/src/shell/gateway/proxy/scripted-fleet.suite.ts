@@ -32,6 +32,7 @@ export class ScriptedCluster {
   state: 'running' | 'frozen' | 'dead' = 'running';
   revision = 1n;
   silentPartitions: number[] = [];
+  uninformedClusters: number[] = [];
   hasLeader = true;
   isPaused = false;
   /** What it reports besides. */
@@ -194,6 +195,7 @@ export class ScriptedFleet {
               clusterId: cluster.id,
               revision: cluster.revision,
               silentPartitions: cluster.silentPartitions,
+              uninformedClusters: cluster.uninformedClusters,
               problems: cluster.isPaused ? [{ text: pausedProblem(String(cluster.id)) }] : cluster.problems,
             },
           ],
