@@ -1,6 +1,7 @@
 /** Gives the rows of an instance keys of the partition that it has come to. */
 import type { Field } from '../../protocol/field.ts';
-import { wireKey } from '../../protocol/key.ts';
+import { withFormOf, withLinksOf } from '../../protocol/header-keys.ts';
+import { clustersAway, partitionNumber, wireKey } from '../../protocol/key.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../protocol/value-types.ts';
 import { type InstanceRows, instanceRows } from '../../protocol/values/instance-rows.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
@@ -31,6 +32,15 @@ export function withJobIds(rows: InstanceRows, source: number): InstanceRows {
     return { key, state, value: { ...value, customHeaders: { ...value.customHeaders, [JOB_ID_HEADER]: id } } };
   });
   return { ...rows, jobs };
+}
+
+/** Lets jobs from the partition `source` name their form and their linked files as the target's cluster does. */
+export function adoptJobs({ jobs }: InstanceRows, source: number, deploymentPartition: number): InstanceRows['jobs'] {
+  const former = partitionNumber(clustersAway(source), 1);
+  return jobs.map(({ key, state, value }) => {
+    const customHeaders = withFormOf(withLinksOf(value.customHeaders, deploymentPartition), deploymentPartition, former);
+    return { key, state, value: { ...value, customHeaders } };
+  });
 }
 
 function mapRows(rows: InstanceRows, map: KeyMap): InstanceRows {

@@ -9,7 +9,7 @@ import type { Move } from '../state/moves.ts';
 import { clientKeysOf, instanceKeysOf } from './collect-rows.ts';
 import { CANCELED, membersOf, obstacle, targetObstacle } from './obstacles.ts';
 import { offerJobs } from './offer-jobs.ts';
-import { renumber, withJobIds } from './renumber.ts';
+import { adoptJobs, renumber, withJobIds } from './renumber.ts';
 import { returnJobs } from './returned-jobs.ts';
 import { adoptSubscriptions, isReaddressing, requestReaddressing } from './subscriptions.ts';
 
@@ -56,6 +56,7 @@ function arrive(p: Processing, request: Move): Move {
   const leased = numbered.jobs.filter(({ state }) => state === 'ACTIVATED').map(({ key }) => key);
   const rows: InstanceRows = {
     ...numbered,
+    jobs: adoptJobs(numbered, source, p.config.deploymentPartition),
     subscriptions: adoptSubscriptions(p, source, request.rows, numbered),
     // Requests stay at the source.
     creations: numbered.creations.map((row) => ({ ...row, value: { ...row.value, requestId: '', awaitedBy: 0, fetchVariables: [] } })),

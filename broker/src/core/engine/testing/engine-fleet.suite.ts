@@ -15,8 +15,15 @@ import { following } from '../fleet/next-list.ts';
 /** After how many seconds each copy of a command arrives; 0 for the next {@link EngineFleet.deliver}. Empty: it is lost. */
 export type Network = (command: AnyCommand, from: number, to: number) => readonly number[];
 
+/** A name in test/models, the XML itself, or another file. */
+export type Model = string | { readonly name: string; readonly text: string };
+
 /** No engine has this cluster id, so none is the home. */
 const HOME_ID = 15;
+
+function xmlOf(model: string): string {
+  return model.startsWith('<') ? model : readFileSync(new URL(`../../../../../test/models/${model}.bpmn`, import.meta.url), 'utf8');
+}
 
 export class EngineFleet {
   /** By partition number. */
@@ -29,13 +36,13 @@ export class EngineFleet {
   list: FleetList = clusterList.complete({ fleetId: 'fleet', homeId: HOME_ID });
   nowMs = 1_000;
   readonly #firstCounts = new Map<number, number>();
-  readonly #models: readonly string[];
+  readonly #models: readonly Model[];
   readonly #level: number;
   #wire: { readonly atMs: number; readonly to: number; readonly command: AnyCommand }[] = [];
   #position = 0;
 
-  /** `partitionCounts`: by cluster id. `models`: names in test/models, or the XML itself. */
-  constructor(partitionCounts: readonly number[], models: readonly string[], level = FLEET_LEVEL) {
+  /** `partitionCounts`: by cluster id. */
+  constructor(partitionCounts: readonly number[], models: readonly Model[], level = FLEET_LEVEL) {
     this.#models = models;
     this.#level = level;
     for (const [clusterId, count] of partitionCounts.entries()) this.begin(clusterId, count);
@@ -47,10 +54,9 @@ export class EngineFleet {
     this.#firstCounts.set(clusterId, partitionCount);
     this.#open(clusterId, partitionCount);
     for (const [index, model] of this.#models.entries()) {
-      const resource = model.startsWith('<')
-        ? new TextEncoder().encode(model)
-        : readFileSync(new URL(`../../../../../test/models/${model}.bpmn`, import.meta.url));
-      const answer = this.submit(clusterId, 'DEPLOYMENT', 'CREATE', { resources: [{ resourceName: `${index}.bpmn`, resource }] });
+      const { name, text } = typeof model === 'string' ? { name: `${index}.bpmn`, text: xmlOf(model) } : model;
+      const resource = new TextEncoder().encode(text);
+      const answer = this.submit(clusterId, 'DEPLOYMENT', 'CREATE', { resources: [{ resourceName: name, resource }] });
       if (answer?.recordType === 'COMMAND_REJECTION') throw new Error(answer.rejectionReason);
     }
     this.deliver();

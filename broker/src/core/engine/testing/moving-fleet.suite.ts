@@ -5,10 +5,10 @@ import type { AnyRecord } from '../../protocol/record.ts';
 import type { Value, ValueTypeName } from '../../protocol/value-types.ts';
 import type { Move } from '../state/moves.ts';
 import { TABLES, type TableName } from '../state/tables.ts';
-import { EngineFleet } from './engine-fleet.suite.ts';
+import { EngineFleet, type Model } from './engine-fleet.suite.ts';
 
 export class MovingFleet extends EngineFleet {
-  constructor(partitionCounts: readonly number[], models: readonly string[]) {
+  constructor(partitionCounts: readonly number[], models: readonly Model[]) {
     super(partitionCounts, models);
     this.change(Object.fromEntries(partitionCounts.map((_count, id) => [id, 'active'])));
     this.pass(3);

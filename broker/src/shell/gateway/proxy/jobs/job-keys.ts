@@ -1,7 +1,8 @@
 /** Gives encoded jobs the definition keys of the fleet. Their variables are never parsed. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { ActivatedJob } from '@millrace/proto/gateway';
-import { counterOfKey, partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { withLinksOf } from '../../../../core/protocol/header-keys.ts';
+import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import type { FeedJob } from '../../../../gen/proto/millrace/fleet/v1/job_feed.ts';
 import type { DefinitionKeys } from '../../fleet/definition-keys.ts';
 import { withFormKey } from '../../service/jobs/user-task-properties.ts';
@@ -12,7 +13,6 @@ const DEFINITION_KEY_FIELD = 6;
 let last = { key: -1n, field: new Uint8Array() };
 /** Headers are JSON text, and the header `linkedResources` is JSON text in it. */
 const LINKS = Buffer.from('"linkedResources":"[{\\"resourceKey\\"');
-const LINKED_KEY = /(?<=[[,]\{"resourceKey":")\d{1,19}(?=")/g;
 
 export function withFleetKeys({ job, definitionKey, formKey }: FeedJob, keys: Pick<DefinitionKeys, 'toFleet'>): Buffer {
   const processDefinitionKey = keys.toFleet(definitionKey);
@@ -33,10 +33,6 @@ export function withFleetKeys({ job, definitionKey, formKey }: FeedJob, keys: Pi
   return Buffer.concat([job, last.field]);
 }
 
-/** A job that has moved still names its files by the keys of the cluster that created it. The counters are the same in all. */
 function withFleetLinks(customHeaders: string, processDefinitionKey: bigint): string {
-  const headers = JSON.parse(customHeaders) as Record<string, string>;
-  const fleetKey = (key: string): string => String(wireKey(partitionOfKey(processDefinitionKey), counterOfKey(BigInt(key))));
-  const linkedResources = headers.linkedResources?.replace(LINKED_KEY, fleetKey);
-  return JSON.stringify({ ...headers, linkedResources });
+  return JSON.stringify(withLinksOf(JSON.parse(customHeaders) as Record<string, string>, partitionOfKey(processDefinitionKey)));
 }

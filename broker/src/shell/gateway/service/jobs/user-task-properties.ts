@@ -1,10 +1,10 @@
 /** Reads the properties of a user task from the reserved headers of a task listener job. */
 import type { ActivatedJob, UserTaskProperties } from '@millrace/proto/gateway';
+import { FORM_KEY_HEADER } from '../../../../core/protocol/header-keys.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 
 /** Prefix of the headers that the engine sets. */
 const RESERVED = 'io.camunda.zeebe:';
-const FORM_KEY = `${RESERVED}formKey`;
 
 /** Returns the properties. A property without a header is undefined. */
 export function userTaskProperties(job: Value<'JOB'>): UserTaskProperties {
@@ -25,12 +25,14 @@ export function userTaskProperties(job: Value<'JOB'>): UserTaskProperties {
 
 /** Returns the key of the deployed form that the headers of a job name, as JSON text. */
 export function formKeyOf(customHeaders: string): bigint | undefined {
-  return customHeaders.includes(FORM_KEY) ? integer((JSON.parse(customHeaders) as Record<string, string>)[FORM_KEY]) : undefined;
+  return customHeaders.includes(FORM_KEY_HEADER)
+    ? integer((JSON.parse(customHeaders) as Record<string, string>)[FORM_KEY_HEADER])
+    : undefined;
 }
 
 /** Returns the job with another key for its form. */
 export function withFormKey(job: ActivatedJob, formKey: bigint): ActivatedJob {
-  const customHeaders = JSON.stringify({ ...(JSON.parse(job.customHeaders) as object), [FORM_KEY]: String(formKey) });
+  const customHeaders = JSON.stringify({ ...(JSON.parse(job.customHeaders) as object), [FORM_KEY_HEADER]: String(formKey) });
   return { ...job, customHeaders, userTask: job.userTask && { ...job.userTask, formKey } };
 }
 
