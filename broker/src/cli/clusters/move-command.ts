@@ -32,6 +32,7 @@ async function move(call: CommandCall): Promise<boolean> {
   if (total === 0) await checkProcess(client, processId);
   const say = json ? printError : print;
   say(`${count(total, 'root instance')} to move from cluster ${from} to cluster ${to}`);
+  if (total === 0 && processId !== undefined) say('Called instances move only with their root instances: name the process of those.');
   if (total === BATCH_ITEMS_MAX) say('That is the most for one move: repeat the command if there are more.');
   if (total > 0 && !isDryRun && !options.isSet('yes') && !(await isConfirmed('Move them?', json))) {
     say('Nothing was changed. Add --yes to move them, or --dry-run to see which ones cannot move.');

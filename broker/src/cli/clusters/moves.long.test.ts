@@ -56,6 +56,7 @@ test('a wrong request, a preview and a dry run move nothing', async () => {
   const cancellation = { type: 'CANCEL_PROCESS_INSTANCE', instances: { state: 'ACTIVE' }, plan: { isDryRun: true } } as const;
   await expect(client.batchOperations.start(cancellation)).rejects.toThrow('only for MOVE_PROCESS_INSTANCE');
   expect(await millrace(...MOVE)).toMatch(/^1 2 root instances to move.*\nNothing was changed/);
+  expect(await millrace(...MOVE, '--process', 'child')).toMatch(/0 root instances.*\nCalled instances move only with their root/);
   expect(await millrace(...MOVE, '--dry-run')).toMatch(
     new RegExp(`^1 .*1 instance can move, 1 refused\n${listener} .*signal.*--allow-signals`, 's'),
   );
