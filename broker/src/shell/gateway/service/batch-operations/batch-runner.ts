@@ -31,7 +31,9 @@ const PACES: readonly Pace[] = [
 ];
 /** Time between two looks for new operations, in milliseconds. */
 const LOOK_MS = 1_000;
-/** Operations that are worked on at the same time. Others wait for one of them to end. */
+/** Tenants that divide the items of one step equally. Further ones get the next steps. */
+const STEP_TENANTS_MAX = 10;
+/** Operations of one tenant that are worked on at the same time. Others wait for one of them to end. */
 const OPERATIONS_MAX = 10;
 /** An operation that has not got all its items after this time is stopped, in milliseconds: its gateway has ended. */
 const ADDING_MS_MAX = 600_000;
@@ -43,6 +45,7 @@ export interface BatchRunnerParts {
 }
 
 type Operation = BatchOperationRow['value'];
+type Entry = readonly [number, BatchOperationRow];
 type BatchItem = BatchItems[number];
 
 export class BatchRunner {
@@ -68,6 +71,8 @@ class Lane {
   #uncertain: Map<number, Set<number>> | undefined;
   /** When this broker started or last saw another one lead: only older operations can have been worked on. */
   #notLeadingMs: number;
+  /** The tenants with active operations, in the order of their next turns. */
+  #turns: readonly string[] = [];
   #isStopped = false;
   #cancel: Cancel;
 
@@ -112,18 +117,31 @@ class Lane {
     const oldestMs = gateway.clock.nowMs() - ADDING_MS_MAX;
     for (const [key, { value, createdMs }] of all)
       if (value.state === 'CREATED' && createdMs < oldestMs) await changeBatchState(gateway, this.#wireKey(key), 'CANCELED');
-    const active = all.filter(([, { value }]) => value.state === 'ACTIVE').slice(0, OPERATIONS_MAX);
-    const count = Math.max(1, Math.floor(this.#pace.itemsPerStep / Math.max(1, active.length)));
-    for (const [key, { value }] of active) {
-      const places = uncertain.get(key) ?? new Set();
-      uncertain.set(key, places);
-      await this.#advance(key, value, count, places);
+    const active = all.filter(([, { value }]) => value.state === 'ACTIVE');
+    const tenantIds = this.#nextTenants(active);
+    for (const tenantId of tenantIds) {
+      const share = Math.floor(this.#pace.itemsPerStep / tenantIds.length);
+      const own = active.filter(([, { value }]) => value.tenantId === tenantId).slice(0, Math.min(OPERATIONS_MAX, share));
+      for (const [key, { value }] of own) {
+        const places = uncertain.get(key) ?? new Set();
+        uncertain.set(key, places);
+        await this.#advance(key, value, Math.floor(share / own.length), places);
+      }
     }
     return active.length > 0;
   }
 
+  /** Returns the tenants whose turn it is, and puts them behind the others. */
+  #nextTenants(active: readonly Entry[]): readonly string[] {
+    const tenantIds = new Set(active.map(([, { value }]) => value.tenantId));
+    const waiting = [...new Set([...this.#turns, ...tenantIds])].filter((tenantId) => tenantIds.has(tenantId));
+    const next = waiting.splice(0, STEP_TENANTS_MAX);
+    this.#turns = [...waiting, ...next];
+    return next;
+  }
+
   /** The former leader may have given the commands of one step without noting them. */
-  #takenOver(all: readonly (readonly [number, BatchOperationRow])[]): Map<number, Set<number>> {
+  #takenOver(all: readonly Entry[]): Map<number, Set<number>> {
     const placesOf = (key: number): number[] =>
       (this.#parts.operations()?.openItems(key, this.#pace.itemsPerStep) ?? []).map(({ place }) => place);
     return new Map(all.filter(([, { createdMs }]) => createdMs <= this.#notLeadingMs).map(([key]) => [key, new Set(placesOf(key))]));
