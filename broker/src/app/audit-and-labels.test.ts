@@ -6,7 +6,8 @@ import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { between, file, serviceTask } from '../core/model/testing/bpmn-xml.ts';
 import { hashPassword } from '../shell/api/access/password.ts';
-import { boundedLabels, LABEL_SETS_MAX } from '../shell/api/management/user-labels.ts';
+import { boundedLabels } from '../shell/api/management/user-labels.ts';
+import { LABEL_SETS } from '../shell/platform/label-text.ts';
 import { type Broker, startBroker } from './broker.ts';
 import { resolveConfig } from './config/config.ts';
 
@@ -64,9 +65,16 @@ test('no character lets a job type into a scrape without credentials, and long o
 
 test('labels beyond the limit of a metric are joined under empty ones', () => {
   const bounded = boundedLabels();
-  for (let index = 0; index < LABEL_SETS_MAX; index++) bounded({ process: 'p', type: String(index) });
-  expect([bounded({ process: 'p', type: '0' }), bounded({ process: 'p', type: 'new' })]).toEqual([
+  for (let index = 0; index < LABEL_SETS.sharedMax; index++) bounded({ process: 'p', type: String(index) }, 'south');
+  expect([bounded({ process: 'p', type: '0' }, 'south'), bounded({ process: 'p', type: 'new' }, 'south')]).toEqual([
     { process: 'p', type: '0' },
     { process: '', type: '' },
   ]);
+});
+
+test('a tenant that has used up the labels leaves the others a share, and the total is bounded', () => {
+  const bounded = boundedLabels();
+  const named = (tenantId: string): number =>
+    Array.from({ length: 1_100 }, (_, index) => bounded({ type: tenantId + index }, tenantId)).filter(({ type }) => type !== '').length;
+  expect([...'abcdefghijkl'].map(named)).toEqual([1_000, ...Array.from({ length: 10 }, () => 100), 0]);
 });

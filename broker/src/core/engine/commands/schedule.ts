@@ -5,6 +5,7 @@ import { documentEntries } from '../../protocol/document.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { redirection } from '../../protocol/redirection.ts';
+import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import {
   type ScheduleAnswer,
   type ScheduleSettings,
@@ -25,9 +26,9 @@ import { nameOfSchedule } from '../state/schedules.ts';
 
 type Answer = Partial<ScheduleAnswer>;
 
-/** Most schedules of one partition, and most characters in all their variables. They stay in memory. */
-const SCHEDULES_MAX = 250_000;
-const CHARACTERS_MAX = 128 * 1024 * 1024;
+/** The schedules of one partition, and the characters in all their variables. They stay in memory. */
+const SCHEDULES: SharedLimit = { sharedMax: 250_000, tenantShare: 1_000, totalMax: 300_000 };
+const CHARACTERS: SharedLimit = { sharedMax: 128 * 1024 * 1024, tenantShare: 1024 * 1024, totalMax: 160 * 1024 * 1024 };
 /** Request ids that a schedule remembers. */
 const REQUESTS_MAX = 20;
 
@@ -102,7 +103,7 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
     const definition = settings.jobType === '' ? undefined : definitionOf(p, asked);
     return isProblem(definition) ? definition : answer(p, before.key, {});
   }
-  const refused = (before === undefined ? refuseCreate(p) : undefined) ?? refuseSize(p, settings, old) ?? definitionOf(p, asked);
+  const refused = (before === undefined ? refuseCreate(p) : undefined) ?? refuseSize(p, asked, old) ?? definitionOf(p, asked);
   if (isProblem(refused)) return refused;
   // What is due starts with the former settings.
   before?.advance();
@@ -131,13 +132,13 @@ function isSame(one: ScheduleSettings, other: ScheduleSettings): boolean {
   );
 }
 
-function refuseSize(p: Processing, { variables }: ScheduleSettings, old: ScheduleSettings | undefined): Rejection | undefined {
-  const { size, characters } = p.state.schedules;
-  const added = variables.length - (old?.variables.length ?? 0);
-  if ((old !== undefined || size < SCHEDULES_MAX) && (added <= 0 || characters + added <= CHARACTERS_MAX)) return undefined;
+function refuseSize(p: Processing, { tenantId, settings }: ScheduleValue, old: ScheduleSettings | undefined): Rejection | undefined {
+  const { count, characters } = p.state.schedules;
+  const added = settings.variables.length - (old?.variables.length ?? 0);
+  if ((old !== undefined || count.hasRoom(SCHEDULES, tenantId, 1)) && characters.hasRoom(CHARACTERS, tenantId, added)) return undefined;
   return rejection(
     'INVALID_STATE',
-    `Expected at most ${SCHEDULES_MAX} schedules with ${CHARACTERS_MAX} characters of variables in partition ${p.config.partitionId}, but there would be more: remove some, or add partitions`,
+    `Expected at most ${SCHEDULES.sharedMax} schedules with ${CHARACTERS.sharedMax} characters of variables in partition ${p.config.partitionId}, but there would be more: remove some, or add partitions`,
   );
 }
 

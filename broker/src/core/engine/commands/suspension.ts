@@ -3,6 +3,7 @@
 import { wireKey } from '../../protocol/key.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { maxFor, type SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { definitionsChanged } from '../fleet/definitions.ts';
 import { isHome } from '../fleet/membership.ts';
@@ -12,12 +13,8 @@ import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { instanceSuspensionId, suspensionId } from '../state/suspensions.ts';
 import { suspensionOf } from '../suspension/holding.ts';
 
-/** Suspended processes and job types that any one tenant can use up. */
-const SHARED_SUSPENSIONS_MAX = 1_000;
-/** Beyond those, each tenant can still have this many. */
-const TENANT_SHARE = 10;
-/** Most of all tenants together. A new partition is told all of them in one step. */
-const NAMED_SUSPENSIONS_MAX = 2_000;
+/** Suspended processes and job types. A new partition is told all of them in one step. */
+const NAMED_SUSPENSIONS: SharedLimit = { sharedMax: 1_000, tenantShare: 10, totalMax: 2_000 };
 
 export const instanceSuspensionCommands: Processors<'INSTANCE_SUSPENSION'> = { SUSPEND: suspendInstance, RESUME: resumeInstance };
 
@@ -90,8 +87,7 @@ function decide(p: Processing, command: RecordOf<'SUSPENSION'>): Rejection | und
 
 function refuseAnother(p: Processing, tenantId: string): Rejection | undefined {
   const all = p.state.suspensions.named();
-  const hasShare = all.filter(({ value }) => value.tenantId === tenantId).length < TENANT_SHARE;
-  const max = hasShare ? NAMED_SUSPENSIONS_MAX : SHARED_SUSPENSIONS_MAX;
+  const max = maxFor(NAMED_SUSPENSIONS, all.filter(({ value }) => value.tenantId === tenantId).length + 1);
   if (all.length < max) return undefined;
   return rejection('INVALID_STATE', `Expected at most ${max} suspended processes and job types: resume some first`);
 }

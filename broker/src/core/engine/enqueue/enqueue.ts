@@ -14,7 +14,7 @@ import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { isDelayed } from '../state/jobs.ts';
-import { HELD_IDS_MAX, holdId, runKeyOf } from './held-ids.ts';
+import { HELD_IDS, holdId, runKeyOf } from './held-ids.ts';
 import { delayOf, jobDefinitionWithId, startJob } from './start-job.ts';
 
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
@@ -32,10 +32,10 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
   if (isProblem(row)) return row;
   const holdsId = id !== '' && options.debounceMs === 0;
-  if (holdsId && p.state.messages.heldIdCount >= HELD_IDS_MAX)
+  if (holdsId && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',
-      `Expected at most ${HELD_IDS_MAX} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
+      `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
     );
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = row.value;
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };

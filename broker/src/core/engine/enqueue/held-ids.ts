@@ -3,6 +3,7 @@
  * follows a change of the routing, leaves a draining cluster, and is reported in a fleet, as any message with an id.
  */
 import { heldIdName, isHeldId } from '../../protocol/job-definition.ts';
+import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { message } from '../../protocol/values/message.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
@@ -13,8 +14,8 @@ import { LEAVING } from '../state/messages.ts';
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 type Message = Value<'MESSAGE'>;
 
-/** Most ids that one partition holds: those of running jobs, and those that are kept after the end. */
-export const HELD_IDS_MAX = 1_000_000;
+/** The ids that one partition holds: those of running jobs, and those that are kept after the end. */
+export const HELD_IDS: SharedLimit = { sharedMax: 1_000_000, tenantShare: 10_000, totalMax: 1_250_000 };
 
 /** An id is held for so long after the delay, in case the end of its run is lost with a cluster. Milliseconds. */
 const RUNNING_MS_MAX = 366 * 24 * 3_600_000;

@@ -316,3 +316,20 @@ test('below level 3, schedules and timers with five fields are refused', () => {
     expect(old.submit(0, 'DEPLOYMENT', 'CREATE', timerStart(cycle))?.rejectionReason).toMatch('feature level 3');
   expect(old.submit(0, 'DEPLOYMENT', 'CREATE', timerStart('0 30 2 * * *'))?.rejectionReason).toBe('');
 });
+
+test.each([
+  ['count', 250_000 - 1, 1_000 - 1],
+  ['characters', 2 ** 27 - 2, 2 ** 20 - 2],
+] as const)('a tenant that has used up the %s of schedules leaves the others a share', (use, south, north) => {
+  fleet.becomeHome();
+  for (const [tenantId, used] of Object.entries({ south, north })) {
+    const set = (scheduleId: string, everyMs = MINUTE_MS) =>
+      fleet.set({ jobType: 'mail', processId: 'job.mail', variables: '{}', everyMs }, { tenantId, scheduleId });
+    fleet.submit(0, 'DEPLOYMENT', 'CREATE', { resources: [jobResource('mail')], tenantId });
+    fleet.engine(0).state.schedules[use].add(tenantId, used);
+    expect([set('last'), set('last', 2 * MINUTE_MS)]).toMatchObject([{ isChanged: true }, { isChanged: true }]);
+    expect(set('more')).toMatch(/^INVALID_STATE: Expected at most 250000 schedules/);
+    fleet.give('REMOVE', { tenantId, scheduleId: 'last' });
+    expect(set('more')).toMatchObject({ isChanged: true });
+  }
+});

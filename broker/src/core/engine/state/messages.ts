@@ -1,5 +1,6 @@
 /** Published messages while they are buffered: by name and correlation key, by id, by deadline. */
 import { isHeldId } from '../../protocol/job-definition.ts';
+import { TenantUse } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
@@ -40,6 +41,8 @@ const SCANNED_MAX = 16;
 export class Messages {
   readonly table: Table<number, MessageRow>;
   readonly deadlines: DueIndex<MessageRow>;
+  /** Messages that hold the id of a job. */
+  readonly heldIds = new TenantUse();
   readonly #byName = new OrderedGroups<number>((a, b) => a - b);
   readonly #byId = new PagedMap<string, number>();
   /**
@@ -47,8 +50,6 @@ export class Messages {
    * groups in which many were.
    */
   readonly #correlatedBelow = new Map<string, Map<string, number>>();
-
-  #heldIdCount = 0;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('messages', undoLog);
@@ -58,7 +59,7 @@ export class Messages {
       if (value === undefined) return;
       if (after !== undefined && this.#correlatedBelow.size > 0) this.#uncorrelated(key, after);
       if (before !== undefined && after !== undefined) return;
-      if (isHeldId(value)) this.#heldIdCount += after === undefined ? -1 : 1;
+      if (isHeldId(value)) this.heldIds.add(value.tenantId, after === undefined ? -1 : 1);
       const group = groupName(value.tenantId, value.name, value.correlationKey);
       if (after === undefined) this.#leave(group, key);
       else this.#byName.add(group, key);
@@ -67,11 +68,6 @@ export class Messages {
       if (after !== undefined) this.#byId.set(id, key);
       else if (this.#byId.get(id) === key) this.#byId.delete(id);
     });
-  }
-
-  /** Messages that hold the id of a job. */
-  get heldIdCount(): number {
-    return this.#heldIdCount;
   }
 
   get(key: number): MessageRow | undefined {

@@ -1,4 +1,6 @@
 /** The schedules of a partition. */
+
+import { TenantUse } from '../../protocol/shared-limit.ts';
 import { type ScheduleValue, scheduleName } from '../../protocol/values/schedule.ts';
 import { indexBy } from './group-index.ts';
 import { DueIndex } from './heap.ts';
@@ -18,11 +20,14 @@ export function nameOfSchedule({ tenantId, scheduleId }: Pick<ScheduleValue, 'te
 export class Schedules {
   readonly table: Table<number, ScheduleRow>;
   readonly due: DueIndex<ScheduleRow>;
+  /** With the frozen ones. */
+  readonly count = new TenantUse();
+  /** The length of all variables. */
+  readonly characters = new TenantUse();
   /** By name: those that are in a sealed move instead of the table. */
   readonly #frozen = new Map<string, ScheduleValue>();
   readonly #byName;
   readonly #byRun;
-  #characters = 0;
 
   constructor(undoLog: UndoLog, moves: Moves) {
     this.table = new Table('schedules', undoLog);
@@ -30,22 +35,25 @@ export class Schedules {
     this.#byName = indexBy(this.table, ({ value }) => nameOfSchedule(value));
     this.#byRun = indexBy(this.table, ({ value: { progress } }) => (progress.runKey < 0 ? undefined : progress.runKey));
     this.table.watch((_key, before, after) => {
-      this.#characters += (after?.value.settings.variables.length ?? 0) - (before?.value.settings.variables.length ?? 0);
+      const tenantId = (after ?? before)?.value.tenantId ?? '';
+      this.count.add(tenantId, Number(after !== undefined) - Number(before !== undefined));
+      this.characters.add(tenantId, (after?.value.settings.variables.length ?? 0) - (before?.value.settings.variables.length ?? 0));
     });
     moves.departures.watch((_key, before, after) => {
-      if (before?.phase === 'SEALED') for (const { value } of before.value.rows.schedules) this.#frozen.delete(nameOfSchedule(value));
-      if (after?.phase === 'SEALED') for (const { value } of after.value.rows.schedules) this.#frozen.set(nameOfSchedule(value), value);
+      for (const { value } of before?.phase === 'SEALED' ? before.value.rows.schedules : []) {
+        this.#frozen.delete(nameOfSchedule(value));
+        this.count.add(value.tenantId, -1);
+      }
+      for (const { value } of after?.phase === 'SEALED' ? after.value.rows.schedules : []) {
+        this.#frozen.set(nameOfSchedule(value), value);
+        this.count.add(value.tenantId, 1);
+      }
     });
   }
 
   /** With the frozen ones. */
   get size(): number {
-    return this.table.size + this.#frozen.size;
-  }
-
-  /** The length of all variables. */
-  get characters(): number {
-    return this.#characters;
+    return this.count.total;
   }
 
   keyOf(name: string): number | undefined {

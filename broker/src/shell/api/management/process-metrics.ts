@@ -86,7 +86,7 @@ export function addProcessMetrics(registry: Registry, view: ManagementView): voi
         const [bounded, values] = [boundedLabels(), new Map<string, number>()];
         // Several items can have the same labels, such as incidents with different messages, or jobs of two tenants.
         for (const item of found.items) {
-          const shown = bounded(labels(item));
+          const shown = bounded(labels(item), 'tenantId' in item ? item.tenantId : '');
           const id = JSON.stringify(shown);
           const joined = join(values.get(id) ?? 0, value(item, view.clock.nowMs()));
           values.set(id, joined);

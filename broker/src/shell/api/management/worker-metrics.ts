@@ -20,7 +20,7 @@ export function addWorkerMetrics(registry: Registry, view: ProcessView): void {
       const local = view.gateway()?.workers;
       const bounded = boundedLabels();
       for (const { protocol, subscriptions } of local === undefined ? [] : localWorkers(local, { type: '', tenantIds: [] }))
-        for (const { type } of subscriptions) this.inc({ ...bounded({ type }), protocol });
+        for (const { type, tenantIds } of subscriptions) this.inc({ ...bounded({ type }, tenantIds[0] ?? ''), protocol });
     },
   });
 }
@@ -38,7 +38,7 @@ export function addBacklogMetrics(registry: Registry, view: ManagementView): voi
       const bounded = boundedLabels();
       for (const one of isProblem<Refusal>(counts) ? [] : counts)
         for (const name of JOB_COUNTS)
-          this.inc({ ...bounded({ type: one.type }), state: name === 'backingOff' ? 'backing_off' : name }, one[name]);
+          this.inc({ ...bounded({ type: one.type }, one.tenantId), state: name === 'backingOff' ? 'backing_off' : name }, one[name]);
     },
   });
 }

@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest';
 import { JournalCluster, sleep } from '../../../../core/engine/testing/journal.suite.ts';
 import { job } from '../../../../core/protocol/values/job.ts';
+import { LABEL_SETS } from '../../../platform/label-text.ts';
 import type { ActivatedJob } from '../partition.ts';
-import { JobWaits, WAIT_TYPES_MAX } from './job-waits.ts';
+import { JobWaits } from './job-waits.ts';
 
 /** The key of a job is its age. */
 const times = { ageMs: (key: number) => key };
@@ -24,9 +25,11 @@ test('the time for which a job slept is no wait', () => {
   expect(waits.byType.get('a')?.sumMs).toBe(0);
 });
 
-test('types beyond the limit are counted together', () => {
+test('types beyond the limit are counted together, and another tenant still has its own', () => {
   const waits = new JobWaits();
-  for (let index = 0; index < WAIT_TYPES_MAX + 3; index++) waits.add(`type-${index}`, [aged(1)], times);
+  for (let index = 0; index < LABEL_SETS.sharedMax + 3; index++) waits.add(`type-${index}`, [aged(1)], times);
   waits.add('type-0', [aged(1)], times);
-  expect([waits.byType.size, waits.byType.get('')?.sumMs, waits.byType.get('type-0')?.sumMs]).toEqual([WAIT_TYPES_MAX + 1, 3, 2]);
+  expect([waits.byType.size, waits.byType.get('')?.sumMs, waits.byType.get('type-0')?.sumMs]).toEqual([LABEL_SETS.sharedMax + 1, 3, 2]);
+  waits.add('pay', [aged(7, { tenantId: 'north' })], times);
+  expect(waits.byType.get('pay')?.sumMs).toBe(7);
 });

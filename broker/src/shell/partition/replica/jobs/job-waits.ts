@@ -1,13 +1,11 @@
 /** Counts how long jobs have waited from their creation until they went to a worker. */
 import { JOURNAL_HEADER } from '../../../../core/engine/lifecycle/job-headers.ts';
-import { labelText } from '../../../platform/label-text.ts';
+import { LabelSets, labelText } from '../../../platform/label-text.ts';
 import type { ActivatedJob } from '../partition.ts';
 
 /** Upper bounds of the buckets, in milliseconds. Ages are up to 10 ms too high, so a lower bound would say nothing. */
 export const WAIT_BOUNDS_MS = [25, 50, 100, 250, 500, 1_000, 2_500, 10_000, 30_000, 120_000, 600_000] as const;
-/** Job types with counts of their own. Any client can make up types, so further ones are counted together. */
-export const WAIT_TYPES_MAX = 1_000;
-/** The name for those: no job has an empty type. */
+/** The name for the types beyond the limit of labels, which are counted together: no job has an empty type. */
 const OTHER_TYPES = '';
 
 /** The waits of one job type. */
@@ -20,6 +18,7 @@ export interface Waits {
 /** One for all partitions of a broker, so that no count falls when a replica moves away. */
 export class JobWaits {
   readonly #byType = new Map<string, Waits>();
+  readonly #labels = new LabelSets();
 
   get byType(): ReadonlyMap<string, Readonly<Waits>> {
     return this.#byType;
@@ -27,8 +26,10 @@ export class JobWaits {
 
   /** Counts jobs of one type. Those that have failed, were delayed or have steps are left out: their age includes more than the wait. */
   add(type: string, jobs: readonly ActivatedJob[], times: { ageMs(key: number): number }): void {
+    const [first] = jobs;
+    if (first === undefined) return;
     const label = labelText(type);
-    const waits = this.#waitsOf(this.#byType.size < WAIT_TYPES_MAX || this.#byType.has(label) ? label : OTHER_TYPES);
+    const waits = this.#waitsOf(this.#labels.admit(label, first.value.tenantId) ? label : OTHER_TYPES);
     for (const { key, value } of jobs) {
       if (value.errorMessage !== '' || value.retryBackoff !== 0 || value.customHeaders[JOURNAL_HEADER] !== undefined) continue;
       const waitedMs = times.ageMs(key);
