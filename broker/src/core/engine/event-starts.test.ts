@@ -114,7 +114,7 @@ test('a start that waits for a lost cluster goes elsewhere when that is removed'
   for (const state of ['lost', 'removed'] as const) {
     fleet.change({ 1: state }, [1]);
     fleet.pass(5);
-    if (state === 'lost') expect([places(fleet), fleet.engine(0).state.fleetDeliveries.pendingCount]).toEqual([[], 1]);
+    if (state === 'lost') expect([places(fleet), fleet.engine(0).state.fleetDeliveries.pending.total]).toEqual([[], 1]);
   }
   expect([places(fleet), deliveries(fleet)]).toEqual([['0.1'], 0]);
 });

@@ -120,6 +120,16 @@ test('only the newest signals are kept, and the removal leaves nothing of the cl
   expect([table.size, received.knowsCluster(1)]).toEqual([0, false]);
 });
 
+test('a tenant whose signals fill the queue for a silent cluster leaves the others a share', () => {
+  const fleet = twoClusters();
+  fleet.cut.add(1);
+  for (const [tenantId, max] of Object.entries({ south: 100_000, north: 1_000 })) {
+    fleet.engine(0).state.fleetDeliveries.pending.add(tenantId, max - 1);
+    const outcome = () => fleet.submit(0, 'SIGNAL', 'BROADCAST', { signalName: 'alarm', tenantId })?.recordType;
+    expect([outcome(), outcome()]).toEqual(['EVENT', 'COMMAND_REJECTION']);
+  }
+});
+
 test('below level 3 nothing is kept', () => {
   const fleet = twoClusters(2);
   fleet.cut.add(1);

@@ -49,7 +49,8 @@ export class MessagesLeft {
     const unanswered = ids.reduce((sum, id) => sum + subscriptions.unanswered(id), messageSubscriptions.offeredAbroad);
     return {
       bufferedMessages: messages.table.size,
-      deliveries: signals.table.size + messageDeliveries.table.size + fleetDeliveries.pendingCount + unanswered + moves.openCount + leaving,
+      deliveries:
+        signals.table.size + messageDeliveries.table.size + fleetDeliveries.pending.total + unanswered + moves.openCount + leaving,
       requestIds: requests.creates.size + requests.table.size + this.#state.enqueueRequests.table.size,
       ...this.#held(),
       ...this.#findStrays(),

@@ -12,7 +12,7 @@ import type { Models } from './models.ts';
 import { randomNumbersOf } from './random-numbers.ts';
 import type { RoutingRow } from './state/routing.ts';
 import type { State } from './state/state.ts';
-import type { Awaited, AwaitedDistribution, AwaitedResult, Callers, Effect, EngineAnswer, Watch } from './step.ts';
+import type { Awaited, AwaitedDistribution, AwaitedResult, Callers, Effect, EngineAnswer, Watches } from './step.ts';
 
 /** The place of the engine in its cluster, and its limits. */
 export interface EngineConfig {
@@ -114,7 +114,7 @@ export class Processing {
   readonly command: AnyRecord;
   readonly awaited: Awaited<AwaitedResult>;
   readonly awaitedDistributions: Awaited<AwaitedDistribution>;
-  readonly watches: Awaited<readonly Watch[]>;
+  readonly watches: Watches;
   #random: (() => number) | undefined;
   /** That of the current command. A follow-up has none. */
   #requestId = 0;

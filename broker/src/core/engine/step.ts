@@ -1,5 +1,6 @@
 /** The result of processing a command. The partition acts on it. */
 import type { AnyCommand, AnyRecord } from '../protocol/record.ts';
+import { TenantUse } from '../protocol/shared-limit.ts';
 import type { MissingRows } from './state/residency.ts';
 import type { Restorable, UndoLog } from './state/undo-log.ts';
 
@@ -76,8 +77,9 @@ export interface AwaitedResult {
 }
 
 /** A gateway that waits for the outcome of a process instance. */
-export interface Watch {
+interface Watch {
   readonly requestId: number;
+  readonly tenantId: string;
   /** Milliseconds since 1970. */
   readonly untilMs: number;
 }
@@ -128,19 +130,33 @@ export class Awaited<C extends object> implements Restorable {
 
   set(key: number, caller: C): void {
     this.#undoLog.record(this, key, this.#callers.get(key));
-    this.#callers.set(key, caller);
+    this.restore(key, caller);
   }
 
   delete(key: number): void {
     const caller = this.#callers.get(key);
     if (caller === undefined) return;
     this.#undoLog.record(this, key, caller);
-    this.#callers.delete(key);
+    this.restore(key, undefined);
   }
 
   restore(key: number, caller: object | undefined): void {
     if (caller === undefined) this.#callers.delete(key);
     else this.#callers.set(key, caller as C);
+  }
+}
+
+/** By the key of the process instance. */
+export class Watches extends Awaited<readonly Watch[]> {
+  readonly instances = new TenantUse();
+
+  /** Every change comes through here, not only one that is undone. */
+  override restore(key: number, watches: object | undefined): void {
+    const before = this.get(key)?.[0];
+    super.restore(key, watches);
+    const after = this.get(key)?.[0];
+    if (before !== undefined) this.instances.add(before.tenantId, -1);
+    if (after !== undefined) this.instances.add(after.tenantId, 1);
   }
 }
 
@@ -150,12 +166,11 @@ export class Callers {
   readonly results: Awaited<AwaitedResult>;
   /** They wait at most as long as a partition may take to acknowledge, see `RETRY_FIRST_MS`. */
   readonly distributions: Awaited<AwaitedDistribution>;
-  /** By the key of the process instance. */
-  readonly watches: Awaited<readonly Watch[]>;
+  readonly watches: Watches;
 
   constructor(undoLog: UndoLog) {
     this.results = new Awaited(undoLog);
     this.distributions = new Awaited(undoLog);
-    this.watches = new Awaited(undoLog);
+    this.watches = new Watches(undoLog);
   }
 }

@@ -29,12 +29,12 @@ export function moveBuffer(p: Processing): Rejection | undefined {
     isBusy = true;
     for (const key of group) {
       const row = messages.get(key);
-      if (row === undefined || offered.has(key) || fleetDeliveries.pendingCount >= DELIVERIES_MAX || !p.hasRoom) break;
+      if (row === undefined || offered.has(key) || fleetDeliveries.pending.total >= DELIVERIES_MAX || !p.hasRoom) break;
       // It is only for subscriptions of this partition.
       if (row.value.timeToLive <= 0) break;
       if (row.value.onlyProcessId !== LEAVING) send(p, key, row);
       // It has come from another partition, which gets the acknowledgement.
-      else if (fleetDeliveries.pendingCount === 0) expireMessage(p, key);
+      else if (fleetDeliveries.pending.total === 0) expireMessage(p, key);
     }
   }
   if (!isBusy) return rejection('NOT_FOUND', 'Expected buffered messages that can move, but there are none');

@@ -5,6 +5,7 @@
 
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf } from '../lifecycle/element-context.ts';
 import { spreadStart } from '../lifecycle/event-starts.ts';
@@ -24,7 +25,7 @@ type Command = RecordOf<'SIGNAL'>;
 export const SIGNAL_CATCHES_MAX = 100;
 
 /** With so many deliveries that wait for other clusters, a partition refuses the signals of clients. */
-const DELIVERIES_MAX = 100_000;
+const DELIVERIES: SharedLimit = { sharedMax: 100_000, tenantShare: 1_000, totalMax: 150_000 };
 
 export const signalCommands: Processors<'SIGNAL'> = { BROADCAST: broadcast, ACKNOWLEDGE: acknowledge, RETRY: retry };
 
@@ -47,10 +48,10 @@ function broadcast(p: Processing, command: Command): Rejection | undefined {
 
 /** Returns why the signal of a client must not be broadcast. */
 function refuseSignal(p: Processing, { tenantId, signalName }: Value<'SIGNAL'>): Rejection | undefined {
-  if (p.state.fleetDeliveries.pendingCount < DELIVERIES_MAX) return refuseForFullQueue(p, 'SIGNAL', tenantId, signalName);
+  if (p.state.fleetDeliveries.pending.hasRoom(DELIVERIES, tenantId, 1)) return refuseForFullQueue(p, 'SIGNAL', tenantId, signalName);
   return rejection(
     'INVALID_STATE',
-    `Expected fewer than ${DELIVERIES_MAX} signals and messages to wait for other clusters, but one does not answer: bring it back, or run 'millrace clusters lost ID'`,
+    `Expected fewer than ${DELIVERIES.sharedMax} signals and messages to wait for other clusters, but one does not answer: bring it back, or run 'millrace clusters lost ID'`,
   );
 }
 

@@ -1,10 +1,11 @@
 /** Tests enqueued jobs in the engine: their definition, options, ids and watches. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { jobProcessId, jobResource, jobTypeProblem, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type JobOptions, jobOptions } from '../../protocol/values/job-options.ts';
+import { Watches } from '../step.ts';
 import { MovingFleet } from '../testing/moving-fleet.suite.ts';
 import { ControlledCluster } from '../testing/suspension.suite.ts';
 import { JOB_TYPES_MAX } from './job-definitions.ts';
@@ -267,5 +268,20 @@ test('a tenant that has used up the ids leaves the others a share', () => {
     cluster.engines[0]?.state.messages.heldIds.add(tenantId, max - 1);
     expect(cluster.enqueue({}, { tenantId, businessId: 'last' }).repeated).toBe(false);
     expect(() => cluster.enqueue({}, { tenantId, businessId: 'more' })).toThrow('at most 1000000 ids');
+  }
+});
+
+test('so does one that awaits the most results, and an outcome gives room back', () => {
+  const cluster = new Jobs();
+  const watchNew = (tenantId: string) =>
+    cluster.ask('INSTANCE_WATCH', 'WATCH', counterOfKey(cluster.enqueue({}, { tenantId }).key))?.recordType;
+  const changes = vi.spyOn(Watches.prototype, 'restore');
+  onTestFinished(() => changes.mockRestore());
+  watchNew('<default>');
+  cluster.finish();
+  for (const [tenantId, max] of Object.entries({ south: 100_000, north: 1_000 })) {
+    cluster.deployType('mail', tenantId);
+    (changes.mock.contexts[0] as Watches).instances.add(tenantId, max - 1);
+    expect([watchNew(tenantId), watchNew(tenantId)]).toEqual([undefined, 'COMMAND_REJECTION']);
   }
 });

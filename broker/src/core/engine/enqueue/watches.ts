@@ -1,33 +1,35 @@
 /** Tells gateways when a process instance has an outcome. Only the leader knows who waits, so nothing is written. */
 import { rejection } from '../../protocol/record.ts';
+import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import { WATCH_MS } from '../../protocol/values/instance-watch.ts';
 import type { Processing, Processors } from '../processing.ts';
 
-/** Most instances of one partition that are watched. */
-const WATCHED_MAX = 100_000;
+/** The instances of one partition that are watched. */
+const WATCHED: SharedLimit = { sharedMax: 100_000, tenantShare: 1_000, totalMax: 150_000 };
 /** Expired entries that each new watch removes. */
 const EXPIRED_PER_WATCH_MAX = 4;
 
 export const instanceWatchCommands: Processors<'INSTANCE_WATCH'> = {
   WATCH(p, { key, requestId }) {
     const { watches } = p;
-    if (p.state.elements.get(key)?.elementType !== 'PROCESS' || p.state.incidents.isAnyIn(key)) {
+    const instance = p.state.elements.get(key);
+    if (instance?.elementType !== 'PROCESS' || p.state.incidents.isAnyIn(key)) {
       p.answer(p.compose('INSTANCE_WATCH', 'NOTICED', key, {}));
       return undefined;
     }
     for (const [oldKey, old] of watches.oldest(EXPIRED_PER_WATCH_MAX))
       if (old.every(({ untilMs }) => untilMs <= p.nowMs)) notice(p, oldKey);
     const earlier = watches.get(key) ?? [];
-    if (earlier.length === 0 && watches.size >= WATCHED_MAX)
+    if (earlier.length === 0 && !watches.instances.hasRoom(WATCHED, instance.tenantId, 1))
       return rejection(
         'INVALID_STATE',
-        `Expected callers to wait for at most ${WATCHED_MAX} results of partition ${p.config.partitionId}, but there would be more: ask later`,
+        `Expected callers to wait for at most ${WATCHED.sharedMax} results of partition ${p.config.partitionId}, but there would be more: ask later`,
       );
     // The clock of the log may be ahead of that of a gateway, which then still waits.
     if (earlier.some(({ untilMs }) => untilMs <= p.nowMs)) notice(p, key);
     const staying = watches.get(key) ?? [];
     watches.delete(key);
-    watches.set(key, [...staying, { requestId, untilMs: p.nowMs + WATCH_MS }]);
+    watches.set(key, [...staying, { requestId, tenantId: instance.tenantId, untilMs: p.nowMs + WATCH_MS }]);
     return undefined;
   },
 };

@@ -1,6 +1,7 @@
 /** The other clusters of a fleet as a partition works with them, and the signals and messages on their way there. */
 import { clustersAway } from '../../protocol/key.ts';
 import type { AnyCommand } from '../../protocol/record.ts';
+import { TenantUse } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { indexBy } from './group-index.ts';
 import type { ProcessMessageSubscriptions } from './message-subscriptions.ts';
@@ -84,13 +85,14 @@ export class FleetDeliveries {
   readonly table: Table<number, FleetDeliveryRow>;
   readonly unacknowledged: ResendIndex<FleetDeliveryRow>;
   readonly received: HandledRequests;
+  /** The deliveries without the signals that are kept, which must delay nothing. A kept start must not leave with its cluster. */
+  readonly pending = new TenantUse();
   readonly #byPartition;
   readonly #unsent;
   readonly #underWay;
   readonly #owedByCluster;
   readonly #kept;
   readonly #keptSignals;
-  #keptCount = 0;
 
   constructor(undoLog: UndoLog) {
     this.table = new Table('fleet-deliveries', undoLog);
@@ -107,14 +109,9 @@ export class FleetDeliveries {
     this.#kept = indexBy(this.table, ({ value }) => (isKept(value) ? value.partitionId : undefined));
     this.#keptSignals = indexBy(this.table, ({ value }) => (isKeptSignal(value) ? value.partitionId : undefined));
     this.table.watch((_key, before, after) => {
-      this.#keptCount +=
-        Number(after !== undefined && isKeptSignal(after.value)) - Number(before !== undefined && isKeptSignal(before.value));
+      if (before !== undefined && !isKeptSignal(before.value)) this.pending.add(before.value.tenantId, -1);
+      if (after !== undefined && !isKeptSignal(after.value)) this.pending.add(after.value.tenantId, 1);
     });
-  }
-
-  /** The number of deliveries without the signals that are kept, which must delay nothing. A kept start must not leave with its cluster. */
-  get pendingCount(): number {
-    return this.table.size - this.#keptCount;
   }
 
   keptFor(partitionId: number): number {
