@@ -5,7 +5,17 @@ import { FleetClient } from '@millrace/proto/v1/fleet';
 import { silentLogger, worker } from '@millrace/worker';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Broker } from '../../../broker/src/app/broker.ts';
-import { between, extended, file, path, serviceTask, tag } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
+import {
+  between,
+  eventSubProcess,
+  extended,
+  file,
+  message,
+  path,
+  referring,
+  serviceTask,
+  tag,
+} from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import { clusterOfKey, counterOfKey, partitionOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { instanceMove } from '../../../broker/src/core/protocol/values/instance-move.ts';
 import { Fleet } from '../../cluster/fleet.ts';
@@ -21,12 +31,21 @@ const MODEL = file([
   tag('bpmn:userTask', { id: 'review' }, extended(tag('zeebe:userTask'))),
   path('start', 'review'),
 ]);
+const NAMES = ['a', 'b', 'c', 'd'];
+const LISTENING = file(
+  [
+    ...between('wait', tag('bpmn:receiveTask', { id: 'wait', messageRef: 'a' })),
+    ...NAMES.slice(1).map((name) => eventSubProcess(`on-${name}`, referring('message', name), { isInterrupting: 'false' })),
+  ],
+  ...NAMES.map((name) => message(name, name, `="${name}"`)),
+).replace('id="process"', 'id="listening"');
+const RENAMED = MODEL.replace('id="process"', 'id="renamed"').replaceAll('"work"', '"labor"');
 let fleet: Fleet<Broker>;
 
 beforeAll(async () => {
   fleet = await Fleet.start(inProcess(), 2, { partitions: '2' });
   const client = createClient({ address: fleet.proxy.gatewayAddress, env: {} });
-  await client.deploy([{ name: 'process.bpmn', content: MODEL }]);
+  await client.deploy([MODEL, LISTENING, RENAMED].map((content, index) => ({ name: `${index}.bpmn`, content })));
   await client.close();
 }, timeout);
 afterAll(() => fleet.stop());
@@ -60,14 +79,14 @@ function find(collection: string, processInstanceKey: string): Promise<Item> {
 }
 
 /** Creates an instance in cluster 1, without a request id, which would keep the cluster in the fleet for ten minutes. */
-async function create(variables = {}): Promise<string> {
-  const request = { processDefinitionId: 'process', variables };
+async function create(variables = {}, processDefinitionId = 'process'): Promise<string> {
+  const request = { processDefinitionId, variables };
   const created = (await vi.waitFor(() => rest(brokerOf(1), 'process-instances', request), WAIT)) as Item;
   return created['processInstanceKey'] ?? '';
 }
 
-/** Moves an instance to these clusters, one after the other. */
-async function move(first: string, ...clusterIds: readonly number[]): Promise<void> {
+/** Moves an instance to these clusters, one after the other. Resolves with its last key. */
+async function move(first: string, ...clusterIds: readonly number[]): Promise<string> {
   let key = BigInt(first);
   for (const clusterId of clusterIds) {
     const partition = fleet.brokers[clusterOfKey(key)]?.partitions.find(({ number }) => number === partitionOfKey(key));
@@ -78,6 +97,16 @@ async function move(first: string, ...clusterIds: readonly number[]): Promise<vo
       return answer?.kind === 'record' && answer.record.valueType === 'INSTANCE_MOVE' ? answer.record.value.otherKey : -1n;
     }, WAIT);
   }
+  return String(key);
+}
+
+/** Leaves a resolved incident in the history of the place where the instance is. */
+async function failAndResolve(processInstanceKey: string): Promise<void> {
+  const { jobKey } = await find('jobs', processInstanceKey);
+  await rest(fleet.proxy, `jobs/${jobKey}/failure`, { retries: 0 });
+  const { incidentKey } = await find('incidents', processInstanceKey);
+  await rest(fleet.proxy, `jobs/${jobKey}`, { changeset: { retries: 1 } }, 'PATCH');
+  await rest(fleet.proxy, `incidents/${incidentKey}/resolution`);
 }
 
 /** Starts a worker, and resolves when it has a job. */
@@ -163,6 +192,52 @@ describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
     expect(await read(`variables/${variableKey}`)).toMatchObject({ value: '2' });
   });
 
+  test('the key of a message subscription finds it and its messages after each move', async () => {
+    const at = member();
+    let processInstanceKey = await create({}, 'listening');
+    await expect.poll(() => search(at, 'message-subscriptions', { processInstanceKey }), WAIT).toHaveLength(NAMES.length);
+    const subscriptions = await search(at, 'message-subscriptions', { processInstanceKey });
+    const subscriptionKey = subscriptions.find(({ messageName }) => messageName === 'b')?.['messageSubscriptionKey'];
+    for (const [index, clusterId] of [0, 0, 1].entries()) {
+      processInstanceKey = await move(processInstanceKey, clusterId);
+      for (const { messageSubscriptionKey, messageName } of subscriptions)
+        await expect
+          .poll(() => search(at, 'message-subscriptions', { messageSubscriptionKey }), WAIT)
+          .toMatchObject([{ processInstanceKey, messageName }]);
+      await rest(fleet.proxy, 'messages/publication', { name: 'b', correlationKey: 'b' });
+      await expect.poll(() => search(at, 'correlated-message-subscriptions', { subscriptionKey }), WAIT).toHaveLength(index + 1);
+    }
+    await rest(at, `process-instances/${processInstanceKey}/cancellation`);
+  });
+
+  test('the first key of a part finds what happened between moves, also after a migration and the end', async () => {
+    const [at, first] = [member(), await create()];
+    const { jobKey, elementInstanceKey } = await find('jobs', first);
+    const second = await move(first, 0);
+    await failAndResolve(second);
+    const [renamed] = await search(fleet.proxy, 'process-definitions', { processDefinitionId: 'renamed' });
+    await rest(fleet.proxy, `process-instances/${second}/migration`, {
+      targetProcessDefinitionKey: renamed?.['processDefinitionKey'],
+      mappingInstructions: [
+        { sourceElementId: 'work', targetElementId: 'labor' },
+        { sourceElementId: 'review', targetElementId: 'review' },
+      ],
+    });
+    const third = await move(second, 1);
+    await failAndResolve(third);
+    const processInstanceKey = await move(third, 0);
+    const expectAll = async (state: string): Promise<void> => {
+      await expect.poll(() => search(at, 'jobs', { elementInstanceKey }), WAIT).toMatchObject([{ processInstanceKey, state }]);
+      for (const filter of [{ jobKey }, { elementInstanceKey }])
+        await expect
+          .poll(() => search(at, 'incidents', filter), WAIT)
+          .toMatchObject([{ processInstanceKey: second }, { processInstanceKey: third }]);
+    };
+    await expectAll('CREATED');
+    await rest(at, `process-instances/${first}/cancellation`);
+    await expectAll('CANCELED');
+  });
+
   test('a cancellation by a filter with an old key reaches its instance, and no other', async () => {
     const [at, processInstanceKey, other] = [member(), await create(), await create()];
     for (const key of [processInstanceKey, other]) await move(key, 0);
@@ -201,6 +276,11 @@ describe.each(['broker', 'proxy'])('at a %s', { timeout }, (place) => {
 test('keys outlast their cluster', { timeout }, async () => {
   const processInstanceKey = await create();
   const [job, { userTaskKey }] = [await holdJob(fleet.proxy), await find('user-tasks', processInstanceKey)];
+  const other = await create();
+  const { jobKey, elementInstanceKey } = await find('jobs', other);
+  const middle = await move(other, 0);
+  await failAndResolve(middle);
+  await move(middle, 0);
   const operator = new FleetClient(fleet.proxy.gatewayAddress, credentials.createInsecure());
   onTestFinished(() => operator.close());
   const change = (method: 'drainCluster' | 'removeCluster'): Promise<unknown> =>
@@ -213,6 +293,9 @@ test('keys outlast their cluster', { timeout }, async () => {
   for (const at of [fleet.proxy, brokerOf(0)])
     for (const filter of [{ processInstanceKey }, { userTaskKey }])
       await expect.poll(() => search(at, 'user-tasks', filter), WAIT).toMatchObject([{ state: 'CREATED' }]);
+  for (const at of [fleet.proxy, brokerOf(0)])
+    for (const filter of [{ jobKey }, { elementInstanceKey }])
+      expect(await search(at, 'incidents', filter)).toMatchObject([{ processInstanceKey: middle }]);
   await rest(brokerOf(0), `user-tasks/${userTaskKey}/completion`);
   await job.finish();
   await expect(rest(fleet.proxy, `process-instances/${processInstanceKey}/cancellation`)).rejects.toThrow(/^404/);

@@ -20,6 +20,7 @@ const SCOPE = ['processInstances', 'elementInstances'] as const;
 /** What the key in a field can belong to. */
 const OWNERS: ReadonlyMap<string, readonly Movable[]> = new Map<string, readonly Movable[]>([
   ...Object.entries(OWN_KEYS).map(([collection, field]) => [field, [collection as Movable]] as const),
+  ['subscriptionKey', ['messageSubscriptions']],
   ...['parentProcessInstanceKey', 'rootProcessInstanceKey', 'ancestorProcessInstanceKey'].map((field) => [field, INSTANCE] as const),
   ...['elementInstanceKey', 'parentElementInstanceKey', 'ancestorElementInstanceKey', 'elementInstanceScopeKey', 'scopeKey'].map(
     (field) => [field, SCOPE] as const,

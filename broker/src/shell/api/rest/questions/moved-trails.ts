@@ -2,6 +2,7 @@
  * Finds the later keys of instances and their parts. The history of a source names the next key of an instance. The engine knows
  * those of its parts while it runs, also when the source is gone. Afterwards they follow from their order, which a move keeps.
  */
+import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
@@ -26,6 +27,8 @@ type Row = Readonly<Record<string, unknown>>;
 interface Step {
   readonly key: string;
   readonly movedAt?: string;
+  /** An engine names the present key, however many moves ago the old one was. */
+  readonly maySkip?: boolean;
 }
 
 /** A part of an instance that has left. */
@@ -106,6 +109,11 @@ export class MovedTrails {
       else await this.#stepParts(collection, rows);
     }
     if (missing.size > 0) await this.#stepMissing([...missing], owners.includes('processInstances'));
+    for (const collection of owners)
+      await this.#fillGaps(
+        collection,
+        keys.filter((key) => this.#steps.get(key)?.maySkip),
+      );
   }
 
   #noteLeft({ processInstanceKey, movedToKey, endDate }: Row): void {
@@ -123,17 +131,77 @@ export class MovedTrails {
     await this.#include(parts.map(({ instance }) => String(instance['movedToKey'])));
     await this.#each(parts, async (part) => {
       const key = keyOf(collection, part.row);
-      const located = await this.#locate(String(part.instance['rootProcessInstanceKey']), key);
-      const next = typeof located === 'string' ? located : await this.#counterpart(part);
-      if (next !== undefined) this.#steps.set(key, { key: next, movedAt: String(part.instance['endDate']) });
+      const located = isKnownToEngines(collection) ? await this.#locate(String(part.instance['rootProcessInstanceKey']), key) : undefined;
+      const maySkip = typeof located === 'string';
+      const next = maySkip ? located : await this.#counterpart(part);
+      if (next !== undefined) this.#steps.set(key, { key: next, movedAt: String(part.instance['endDate']), maySkip });
     });
+  }
+
+  /** Adds the places that the steps of these keys skip, from the last one back. Their histories have what ended there. */
+  async #fillGaps(collection: Movable, keys: readonly string[]): Promise<void> {
+    const steps = keys.map((key) => ({ key, next: this.#steps.get(key)?.key ?? key }));
+    const cameFrom = await this.#cameFrom(
+      collection,
+      steps.map(({ next }) => next),
+    );
+    const gaps = steps.flatMap(({ key, next }) => {
+      const from = cameFrom.get(next);
+      return from === undefined || isPlaceOf(BigInt(key), BigInt(from)) ? [] : [{ key, next, from }];
+    });
+    const skipped = [...new Set(gaps.map(({ from }) => from))];
+    await this.#include(skipped);
+    const narrowed: string[] = [];
+    await inGroups(await this.#having('processInstances', 'processInstanceKey', skipped), async (instance) => {
+      const own = gaps.filter(({ from }) => from === instanceKeyOf(instance));
+      const formers = await this.#formerKeys(
+        collection,
+        instance,
+        own.map(({ next }) => next),
+      );
+      for (const [index, { key, next }] of own.entries()) {
+        const former = formers[index];
+        if (former === undefined || former === key) continue;
+        this.#steps.set(former, { key: next, movedAt: String(instance['endDate']) });
+        this.#steps.set(key, { ...this.#steps.get(key), key: former });
+        narrowed.push(key);
+      }
+    });
+    if (narrowed.length > 0) await this.#fillGaps(collection, narrowed);
+  }
+
+  /** By the key of an item: the key that its instance had before it arrived. */
+  async #cameFrom(collection: Movable, keys: readonly string[]): Promise<ReadonlyMap<string, string | undefined>> {
+    await this.#include(keys);
+    const rows = await this.#having(collection, OWN_KEYS[collection], keys);
+    const instances = await this.#having('processInstances', 'processInstanceKey', [...new Set(rows.map(instanceKeyOf))]);
+    const from = new Map(
+      instances.filter(({ movedFromKey }) => movedFromKey).map((row) => [instanceKeyOf(row), String(row['movedFromKey'])]),
+    );
+    return new Map(rows.map((row) => [keyOf(collection, row), from.get(instanceKeyOf(row))]));
+  }
+
+  /** The keys that parts had in an instance that has left: those that lead to the same present keys. */
+  async #formerKeys(collection: Movable, instance: Row, keys: readonly string[]): Promise<readonly (string | undefined)[]> {
+    const ended = ENDED_BY_MOVE[collection];
+    const uncaught = collection === 'jobs' ? [{ state: 'ERROR_THROWN' }] : [];
+    const open = ended && { $or: [{ [ended.time]: instance['endDate'] }, ...uncaught] };
+    const left = (await this.#all(collection, { processInstanceKey: instanceKeyOf(instance), ...open })).map((row) =>
+      keyOf(collection, row),
+    );
+    const present = await this.#locateAll(String(instance['rootProcessInstanceKey']), [...left, ...keys]);
+    if (isProblem<Refusal>(present)) throw new LostTrail({ kind: 'unavailable', problem: present.problem });
+    const formers = new Map(left.map((key, index) => [present[index], key]));
+    return present.slice(left.length).map((key) => formers.get(key));
   }
 
   /** The parts that have arrived have the lowest keys of their instance, in the order of their former ones. */
   async #counterpart({ collection, row, instance }: Part): Promise<string | undefined> {
-    const [owner, name] = SIBLINGS[collection] ?? ['elementInstanceKey'];
+    const [owner, shared] = SIBLINGS[collection] ?? ['elementInstanceKey'];
     const nextOwner = await this.#nextScope(String(row[owner]), instance);
     if (nextOwner === undefined) return undefined;
+    // A migration can change the id of an element, but not its type.
+    const name = shared === 'elementId' && (await this.#wasMigratedAtTarget(instance)) ? 'type' : shared;
     const alike = name === undefined ? {} : { [name]: row[name] };
     const ended = ENDED_BY_MOVE[collection];
     // A loop can have left many elements behind.
@@ -144,6 +212,11 @@ export class MovedTrails {
       .findIndex((one) => keyOf(collection, one) === keyOf(collection, row));
     const arrived = rank < 0 ? undefined : (await this.#all(collection, { [owner]: nextOwner, ...alike }, rank + 1))[rank];
     return arrived && keyOf(collection, arrived);
+  }
+
+  async #wasMigratedAtTarget(instance: Row): Promise<boolean> {
+    const [next = instance] = await this.#all('processInstances', { processInstanceKey: instance['movedToKey'] });
+    return ['processDefinitionId', 'processDefinitionVersion'].some((field) => next[field] !== instance[field]);
   }
 
   async #nextScope(key: string, instance: Row): Promise<string | undefined> {
@@ -171,7 +244,7 @@ export class MovedTrails {
     const mayHaveMoved = mayBeAbroad || (await this.#all('processInstances', running, 1, partial)).length > 0;
     await this.#each(mayHaveMoved ? others : [], async (key) => {
       const located = await this.#locate(key, key);
-      if (typeof located === 'string') this.#steps.set(key, { key: located });
+      if (typeof located === 'string') this.#steps.set(key, { key: located, maySkip: true });
       else doubt ??= located?.problem;
     });
     const unknown = others.filter((key) => !this.#steps.has(key));
@@ -184,12 +257,17 @@ export class MovedTrails {
 
   /** Asks the engines for the present key of a part of a running instance. Undefined: they know no other. */
   async #locate(root: string, key: string): Promise<string | Refusal | undefined> {
+    const found = await this.#locateAll(root, [key]);
+    return isProblem<Refusal>(found) ? found : found.find((present) => present !== key);
+  }
+
+  async #locateAll(root: string, keys: readonly string[]): Promise<readonly string[] | Refusal> {
     const { repairs, timers, random } = this.#context.gateway;
     const isOver = (): boolean => this.#options.signal?.aborted === true;
-    const found = await followKeys({ elementInstanceKey: BigInt(key) }, BigInt(root), { locate: repairs.locate, timers, random, isOver });
-    if (found === undefined || isProblem<Refusal>(found)) return found;
-    const present = String(found.request.elementInstanceKey);
-    return present === key ? undefined : present;
+    const parts = keys.map((key) => ({ elementInstanceKey: BigInt(key) }));
+    const found = await followKeys({ parts }, BigInt(root), { locate: repairs.locate, timers, random, isOver });
+    if (found === undefined || isProblem<Refusal>(found)) return found ?? keys;
+    return found.request.parts.map(({ elementInstanceKey }) => String(elementInstanceKey));
   }
 
   async #include(keys: readonly string[]): Promise<void> {
@@ -205,7 +283,7 @@ export class MovedTrails {
         kind: 'invalid',
         problem: `the filter has more than ${LOOKUPS_MAX} keys that may have moved: ask in several parts`,
       });
-    for (let from = 0; from < all.length; from += LOOKUPS_AT_ONCE) await Promise.all(all.slice(from, from + LOOKUPS_AT_ONCE).map(lookUp));
+    await inGroups(all, lookUp);
   }
 
   async #having(collection: Movable, field: string, keys: readonly string[], more?: QuestionOptions): Promise<readonly Row[]> {
@@ -227,7 +305,23 @@ export class MovedTrails {
 const SIBLINGS: { readonly [C in Movable]?: readonly [owner: string, name?: string] } = {
   elementInstances: ['processInstanceKey', 'elementId'],
   variables: ['scopeKey', 'name'],
+  // Copies for the target's cluster take their place, and those can have another order.
+  messageSubscriptions: ['elementInstanceKey', 'messageName'],
 };
+
+/** Engines keep the keys that commands name. That of a subscription would lead to a copy, which no history has. */
+function isKnownToEngines(collection: Movable): boolean {
+  return collection !== 'variables' && collection !== 'messageSubscriptions';
+}
+
+/** Whether a part had its key under this key of its instance, and not before. An instance that comes back gets higher keys. */
+function isPlaceOf(part: bigint, instance: bigint): boolean {
+  return partitionOfKey(part) === partitionOfKey(instance) && instance <= part;
+}
+
+async function inGroups<T>(all: readonly T[], lookUp: (one: T) => Promise<void>): Promise<void> {
+  for (let from = 0; from < all.length; from += LOOKUPS_AT_ONCE) await Promise.all(all.slice(from, from + LOOKUPS_AT_ONCE).map(lookUp));
+}
 
 /** Whether an item looks like one that a move has ended, or that the move of this instance has. */
 export function mayHaveLeft(collection: Movable, row: Row, instance?: Row): boolean {
@@ -235,7 +329,10 @@ export function mayHaveLeft(collection: Movable, row: Row, instance?: Row): bool
   const ended = ENDED_BY_MOVE[collection];
   // A variable shows no end, and a job with an uncaught error shows one although it waits behind its incident.
   if (ended === undefined || row['state'] === 'ERROR_THROWN') return true;
-  return row[ended.state[0]] === ended.state[1] && (instance === undefined || row[ended.time] === instance['endDate']);
+  if (row[ended.state[0]] !== ended.state[1]) return false;
+  if (instance === undefined || row[ended.time] === instance['endDate']) return true;
+  // After a change of the fleet, the source closes the subscriptions once more, which gives them a later time.
+  return collection === 'messageSubscriptions' && String(row[ended.time]) > String(instance['endDate']);
 }
 
 function keyOf(collection: Movable, row: Row): string {
