@@ -76,5 +76,5 @@ test('a tenant that has used up the labels leaves the others a share, and the to
   const bounded = boundedLabels();
   const named = (tenantId: string): number =>
     Array.from({ length: 1_100 }, (_, index) => bounded({ type: tenantId + index }, tenantId)).filter(({ type }) => type !== '').length;
-  expect([...'abcdefghijkl'].map(named)).toEqual([1_000, ...Array.from({ length: 10 }, () => 100), 0]);
+  expect('abcdefghijkl'.split('').map(named)).toEqual([1_000, ...Array.from({ length: 10 }, () => 100), 0]);
 });

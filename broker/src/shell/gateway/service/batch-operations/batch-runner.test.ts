@@ -44,5 +44,5 @@ test('a tenant gets half of a step, however many operations another one has', as
 });
 
 test('more tenants than fit into a step take turns', async () => {
-  expect(await itemsAfter(3, [...'abcdefghijklmno'])).toEqual(times(15, 4));
+  expect(await itemsAfter(3, 'abcdefghijklmno'.split(''))).toEqual(times(15, 4));
 });
