@@ -70,9 +70,10 @@ export class MovedReadModel implements ReadModel {
     const first = await this.#plain.get(collection, key, options);
     if (isProblem<QuestionProblem>(first) || !Object.hasOwn(OWN_KEYS, collection)) return first;
     if (first.item !== undefined && !mayHaveLeft(collection as Movable, first.item)) return first;
-    const found = await this.#follow(first, { [OWN_KEYS[collection as Movable]]: key }, options, ({ histories, trails, options: later }) =>
-      histories.readModel().get(collection, trails.present(key), later),
-    );
+    const read = ({ histories, trails, options: later }: Followed): Promise<Found<C> | QuestionProblem> =>
+      histories.readModel().get(collection, trails.present(key), later);
+    // A read needs only the present key, so it does not search the places between.
+    const found = await this.#follow(first, { [OWN_KEYS[collection as Movable]]: key }, options, read, false);
     if (!isProblem<QuestionProblem>(found)) return found.item === undefined ? first : found;
     // A broker can at least say where the instance has gone.
     const isBroker = this.#context.otherClusters !== undefined;
@@ -118,6 +119,7 @@ export class MovedReadModel implements ReadModel {
     filter: unknown,
     options: QuestionOptions,
     again: (followed: Followed) => Promise<T | QuestionProblem>,
+    withPlaces = true,
   ): Promise<T | QuestionProblem> {
     const named = isProblem<QuestionProblem>(first) ? [] : keysIn(filter);
     if (named.length === 0) return first;
@@ -127,7 +129,7 @@ export class MovedReadModel implements ReadModel {
       await histories.includeIssuers(named.flatMap(({ key, isExcluded }) => (isExcluded ? [] : [key])));
       let answer = first;
       const isOutdated = async (repeats: number): Promise<boolean> =>
-        (await trails.advance(named)) || (repeats === 0 && histories.isAbroad);
+        (await trails.advance(named, withPlaces)) || (repeats === 0 && histories.isAbroad);
       for (let repeats = 0; !isProblem<QuestionProblem>(answer) && (await isOutdated(repeats)); repeats++) {
         if (repeats === REPEATS_MAX) return { kind: 'unavailable', problem: 'the instances of the filter keep moving: ask again' };
         answer = await again({ histories, trails, named, options: histories.awaiting(options) });

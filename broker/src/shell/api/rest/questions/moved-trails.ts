@@ -78,14 +78,19 @@ export class MovedTrails {
     return this.of(key).keys.at(-1) ?? key;
   }
 
-  /** Follows keys to where they are now. Resolves with whether any has moved since the last call. */
-  async advance(named: readonly Pick<NamedKey, 'key' | 'owners'>[]): Promise<boolean> {
+  /**
+   * Follows keys to where they are now. Resolves with whether any has moved since the last call.
+   * `withPlaces`: also finds the keys in between.
+   */
+  async advance(named: readonly Pick<NamedKey, 'key' | 'owners'>[], withPlaces: boolean): Promise<boolean> {
     const before = this.#steps.size;
     for (const owners of new Set(named.map((one) => one.owners))) {
       let keys = named.filter((one) => one.owners === owners).map(({ key }) => key);
       while (keys.length > 0) {
         const ends = [...new Set(keys.map((key) => this.present(key)))].filter((key) => !this.#unknown.has(key));
         await this.#step(owners, ends);
+        const skipping = withPlaces ? ends.filter((key) => this.#steps.get(key)?.maySkip) : [];
+        for (const collection of owners) await this.#fillGaps(collection, skipping);
         await this.#include(ends.flatMap((key) => this.#steps.get(key)?.key ?? []));
         const moved = new Set(ends.flatMap((key) => (this.#steps.has(key) ? [this.present(key)] : [])));
         keys = keys.filter((key) => moved.has(this.present(key)));
@@ -109,11 +114,6 @@ export class MovedTrails {
       else await this.#stepParts(collection, rows);
     }
     if (missing.size > 0) await this.#stepMissing([...missing], owners.includes('processInstances'));
-    for (const collection of owners)
-      await this.#fillGaps(
-        collection,
-        keys.filter((key) => this.#steps.get(key)?.maySkip),
-      );
   }
 
   #noteLeft({ processInstanceKey, movedToKey, endDate }: Row): void {
