@@ -342,6 +342,33 @@ test('after a rollback, each signal and each start counts once, whether the back
   ]);
 });
 
+test.each([
+  { claim: 'AS_OWNER', isEarly: true },
+  { claim: 'AS_OWNER_LOCKED', isEarly: false },
+  { claim: 'THROWN', isEarly: false },
+] as const)('a buffered start also waits for the instance that a rollback has brought back: %o', ({ claim, isEarly }) => {
+  const fleet = twoClusters();
+  const order = (clusterId: number, n: number, claimed: typeof claim = 'AS_OWNER'): void => {
+    const value = { name: 'order', correlationKey: '@1:k', variables: `{"n":${n}}`, timeToLive: 3_600_000 };
+    fleet.submit(clusterId, 'MESSAGE', 'PUBLISH', { ...value, claim: claimed, era: fleet.list.era });
+  };
+  const startsAfterEndIn = (clusterId: number): readonly number[] => {
+    const [[jobKey] = []] = fleet.engine(clusterId).state.jobs.table.entries();
+    fleet.submit(clusterId, 'JOB', 'COMPLETE', {}, 1, jobKey);
+    fleet.pass(1);
+    return numbersIn(fleet.events('MESSAGE_START_EVENT_SUBSCRIPTION', 'CORRELATED'), 0);
+  };
+  order(1, 1);
+  fleet.change({ 1: 'draining' });
+  const rollBack = fleet.backUp(1);
+  startsAfterEndIn(1);
+  order(0, 2);
+  if (!isEarly) mend(fleet, rollBack);
+  for (const n of [3, 4]) order(0, n, claim);
+  if (isEarly) mend(fleet, rollBack);
+  expect([0, 1, 0].map(startsAfterEndIn)).toEqual([[2], [2, 3], [2, 3, 4]]);
+});
+
 test('messages without a time to live wait for an element that is busy with an earlier one, and for no other', () => {
   const fleet = twoClusters();
   create(fleet, 1, STREAM);

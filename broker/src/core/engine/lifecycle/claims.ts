@@ -98,3 +98,14 @@ export function keepsLock(p: Processing, correlationKey: string): boolean {
   const list = sharedList(p);
   return list === undefined || ownerOf(list, correlationKey) === clusterIdOf(p.config);
 }
+
+/** Whether a restore or a forced promotion may have brought back a second start lock, which a buffered message was not checked against. */
+export function mayBeLockedTwice(p: Processing, message: Value<'MESSAGE'>): boolean {
+  const list = sharedList(p);
+  if (list === undefined) return false;
+  return formerOwnersOf(list, message.correlationKey).some((id) => {
+    const other = p.state.linkedClusters.get(id);
+    if (other?.isRolledBack !== true) return false;
+    return other.phase === 'LEAVING' || message.deadline - message.timeToLive < other.pairedAtMs || mayBeLockedElsewhere(p, message);
+  });
+}
