@@ -1,10 +1,15 @@
 /** Runs other programs for the scripts of this folder, one at a time, and measures their time. */
 import { spawn } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The top of the repository, without a slash at the end. */
 export const root = fileURLToPath(new URL('..', import.meta.url)).replace(/[\\/]$/, '');
+
+/** The folder for tools and builds that all clones of a user share. It can be deleted at any time when no script runs. */
+export const sharedCache = process.env.MILLRACE_CACHE || join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'millrace');
 
 /**
  * Whether npm builds this clone in its cache, to install it from a git URL. A pattern of `workspaces` in package.json matches
