@@ -7,7 +7,7 @@ import { root } from './run.mjs';
 export const dualPackages = ['proto', 'bpmn', 'clients/typescript', 'workers', 'agent', 'codec', 'outbox', 'webhook'];
 
 /** Dependencies that are ES modules only, which Jest cannot `require`. They are bundled, with what they import. */
-const BUNDLED = new Set(['bpmn-moddle']);
+const BUNDLED = new Set(['bpmn-moddle', 'p-retry']);
 
 /**
  * Writes `dist/cjs` of one package. Rejects when the package is not compiled.
