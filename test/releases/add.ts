@@ -45,6 +45,7 @@ function keepSignatures(): void {
   mkdirSync(released);
   for (const name of readdirSync(join(folder, 'api')).filter((file) => file.endsWith('.api.md')))
     copyFileSync(join(folder, 'api', name), new URL(name, released));
+  writeFileSync(new URL('../../clients/accepted-api.txt', import.meta.url), `${commit}\n`);
 }
 
 /** The first run stops in order, so its instances are in the store. The second one is killed, so they are only in the log. */

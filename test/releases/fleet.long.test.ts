@@ -1,4 +1,4 @@
-/** A cluster with the data of the last release becomes the home of a fleet, and is replaced by a new cluster. */
+/** A cluster with the data of a release becomes the home of a fleet, and is replaced by a new cluster. */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +17,8 @@ import { unpackFixture } from './fixture.ts';
 import { fixtureFile, type Release, releases } from './releases.ts';
 
 const timeout = 60_000;
+/** The first feature level with fleets. */
+const FLEET_LEVEL = 2;
 
 function setUp(): { fleet: Fleet<Broker>; place: (name: string) => string } {
   const [fleet, folder] = [new Fleet(inProcess()), mkdtempSync(join(tmpdir(), 'millrace-fleet-'))];
@@ -37,9 +39,9 @@ function connect({ gatewayAddress }: { readonly gatewayAddress: string }) {
   return { client, channel };
 }
 
-test('a new cluster gets the deployments of one with data of the last release, and takes over as the home', async () => {
+async function replaceHome(release: Release): Promise<void> {
   const { fleet, place } = setUp();
-  const { waiting } = unpackFixture(fixtureFile(releases.at(-1) as Release), place('old'));
+  const { waiting } = unpackFixture(fixtureFile(release), place('old'));
   const [old, fresh] = await Promise.all([
     fleet.addCluster({ dataDir: place('old'), partitions: '2', clock: 'controlled' }),
     fleet.addCluster({ clock: 'controlled' }),
@@ -69,7 +71,17 @@ test('a new cluster gets the deployments of one with data of the last release, a
   await expect(connect(old).client.createInstance({ processId: 'service-task' })).rejects.toThrow('cluster 0 is draining');
   const metrics = await (await fetch(`http://${fresh.managementAddress}/metrics`)).text();
   expect(metrics).toContain('millrace_link_up{cluster="0"} 1');
+}
+
+test('a new cluster gets the deployments of one with data of the last release, and takes over as the home', async () => {
+  await replaceHome(releases.at(-1) as Release);
 }, 180_000);
+
+test.each(releases.slice(0, -1).filter(({ level }) => level >= FLEET_LEVEL))(
+  'a new cluster takes over as the home from one with data of release $commit',
+  replaceHome,
+  180_000,
+);
 
 test('a restored cluster stays outside until it is activated, and a restored copy cannot take the place of its original', async () => {
   const { fleet, place } = setUp();
