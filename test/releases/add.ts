@@ -10,8 +10,9 @@ import { type Client, createClient } from '@millrace/client';
 import { buildCommit, commitId, programIn } from '../../scripts/built-commit.mjs';
 import { startBrokerProcess } from '../broker-process.ts';
 import { packFixture, type Waiting } from './fixture.ts';
+import { recordJobs } from './jobs/record.ts';
 import { declarationsIn, schemaOf, schemaProblems } from './record-schema.ts';
-import { fixtureFile, RELEASES_FILE, releases, SCHEMA_FILE } from './releases.ts';
+import { fixtureFile, hasJobs, jobsFixtureFile, RELEASES_FILE, releases, SCHEMA_FILE } from './releases.ts';
 import { Stages } from './stages.ts';
 import { FLAGS, FURTHER_MODELS, PAYLOAD, stories } from './stories.ts';
 
@@ -27,6 +28,7 @@ const problems = release.level === 0 ? [] : schemaProblems(JSON.parse(readFileSy
 if (problems.length > 0) refuse(problems.join('\n'));
 
 await recordFixture(programIn(folder));
+if (hasJobs(release)) await recordJobs(folder, jobsFixtureFile(release));
 writeFileSync(SCHEMA_FILE, `${JSON.stringify(schemaOf(declarations), undefined, 2)}\n`);
 keepSignatures();
 const lines = [...releases, release].map((one) => `  { "commit": "${one.commit}", "level": ${one.level} }`);

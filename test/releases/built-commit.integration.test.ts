@@ -21,7 +21,7 @@ async function compile(draft: string): Promise<void> {
 }
 
 test('concurrent callers share one build, and get it when it is complete', async () => {
-  const [folder, build] = [newPlace(), vi.fn(compile)];
+  const [folder, build] = [newPlace(), vi.fn<typeof compile>(compile)];
   const read = async () => readFileSync(programIn(await buildOnce(folder, build)), 'utf8');
   expect([...(await Promise.all([read(), read()])), await read()]).toEqual(['whole', 'whole', 'whole']);
   expect(build).toHaveBeenCalledOnce();

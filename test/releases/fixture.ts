@@ -24,7 +24,7 @@ type Files = Readonly<Record<string, { readonly size: number; readonly base64: s
 /** Locks, and the text logs of RocksDB, which name the machine. */
 const LEFT_OUT = /(^|\/)(lock|LOCK|LOG[^/]*)$|-shm$/;
 
-export function packFixture(dataDir: string, contents: Contents, file: URL): void {
+export function packFixture(dataDir: string, contents: object, file: URL): void {
   const paths = readdirSync(dataDir, { recursive: true, encoding: 'utf8' }).sort();
   const files = paths
     .filter((path) => !LEFT_OUT.test(path) && statSync(join(dataDir, path)).isFile())
@@ -37,13 +37,13 @@ export function packFixture(dataDir: string, contents: Contents, file: URL): voi
   writeFileSync(file, brotliCompressSync(JSON.stringify({ ...contents, files: Object.fromEntries(files) })));
 }
 
-export function unpackFixture(file: URL, dataDir: string): Contents {
-  const { files, ...contents } = JSON.parse(brotliDecompressSync(readFileSync(file)).toString()) as Contents & { files: Files };
+export function unpackFixture<T = Contents>(file: URL, dataDir: string): T {
+  const { files, ...contents } = JSON.parse(brotliDecompressSync(readFileSync(file)).toString()) as { files: Files };
   for (const [name, { size, base64 }] of Object.entries(files)) {
     const path = join(dataDir, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, Buffer.from(base64, 'base64'));
     truncateSync(path, size);
   }
-  return contents;
+  return contents as T;
 }

@@ -1,5 +1,6 @@
 /** The releases whose data every later build must open, and the files that are kept of them. */
 import { readFileSync } from 'node:fs';
+import { ENQUEUE_LEVEL } from '../../broker/src/core/protocol/job-definition.ts';
 
 export interface Release {
   /** The full id. */
@@ -18,4 +19,14 @@ export const releases: readonly Release[] = JSON.parse(readFileSync(RELEASES_FIL
 /** The data folder that a release has written; see `fixture.ts`. */
 export function fixtureFile({ commit }: Release): URL {
   return new URL(`fixtures/${commit.slice(0, 8)}.json.br`, import.meta.url);
+}
+
+/** Whether it has enqueued jobs, steps, schedules, the codec and the outbox. */
+export function hasJobs({ level }: Release): boolean {
+  return level >= ENQUEUE_LEVEL;
+}
+
+/** What the packages of such a release have written; see `jobs/application.ts`. */
+export function jobsFixtureFile({ commit }: Release): URL {
+  return new URL(`fixtures/${commit.slice(0, 8)}-jobs.json.br`, import.meta.url);
 }
