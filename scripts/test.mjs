@@ -1,6 +1,6 @@
 /**
- * `npm test [-- PATH ...]` prepares the clone and runs the short tests, or all below the paths. `npm run test:long` runs the
- * others. The last line is "N passed, N failed".
+ * `npm test [-- PATH ...]` prepares the clone and runs the unit tier, or the tests of all tiers below the paths.
+ * The last line is "N passed, N failed".
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ await setUp();
 rmSync(countsPath, { force: true });
 const reporters = ['--reporter=default', '--reporter=./scripts/count-tests.mjs'];
 const given = process.argv.slice(2);
-const chosen = given.length === 0 ? ['--project=short', '--project=units'] : given;
+const chosen = given.length === 0 ? ['--project=unit*'] : given;
 const { code } = await run(['node', 'node_modules/vitest/vitest.mjs', 'run', ...reporters, ...chosen], { show: true });
 const counts = readCounts();
 const isGood = code === 0 && counts.failed === 0 && counts.passed > 0;

@@ -4,4 +4,7 @@
  */
 import { register } from 'node:module';
 
-register('./typescript-hooks.mjs', import.meta.url);
+// Vitest runs this file again for each test file of a process.
+const REGISTERED = Symbol.for('millrace.typescript-hooks');
+if (!(REGISTERED in globalThis)) register('./typescript-hooks.mjs', import.meta.url);
+globalThis[REGISTERED] = true;

@@ -1,6 +1,6 @@
 /** The tests of the web page need a browser, so `npm test` leaves them out. */
 import { defineConfig } from 'vitest/config';
-import shared from '../../vitest.config.ts';
+import shared, { sharedProcess } from '../../vitest.config.ts';
 
 export default defineConfig({
   ...shared,
@@ -10,8 +10,6 @@ export default defineConfig({
     testTimeout: 120_000,
     hookTimeout: 60_000,
     maxWorkers: 2,
-    // Loading the broker again for each file would take a fifth of the time.
-    isolate: false,
-    server: { ...shared.test?.server },
+    ...sharedProcess,
   },
 });

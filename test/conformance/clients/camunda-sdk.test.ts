@@ -1,6 +1,7 @@
 /**
  * Runs the gRPC client of @camunda8/sdk, unchanged, against our broker: the suite that it shares
  * with zeebe-node, and its own features.
+ * @isolated because the suite declares a resource with `using`.
  */
 import { Camunda8 } from '@camunda8/sdk';
 import { expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** Runs zeebe-node, unchanged, against our broker. */
+/**
+ * Runs zeebe-node, unchanged, against our broker.
+ * @isolated because the suite declares a resource with `using`.
+ */
 import { ZBClient } from 'zeebe-node';
 import { nodeClientSuite } from './node-client.suite.ts';
 import type { NodeClient } from './node-client.ts';
