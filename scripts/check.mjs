@@ -34,7 +34,10 @@ const sideGates = {
 };
 
 await setUp({ compile: false });
-const { values, positionals: wanted } = parseArgs({ allowPositionals: true, options: { skip: { type: 'string' } } });
+const { values, positionals: wanted } = parseArgs({
+  allowPositionals: true,
+  options: { skip: { type: 'string', multiple: true, default: [] } },
+});
 const failed = [];
 await Promise.all([gates, sideGates].map(runInTurn));
 console.log(failed.length === 0 ? 'check: all good' : `check: ${failed.length} failed (${failed.join(', ')})`);
@@ -43,7 +46,8 @@ process.exitCode = failed.length === 0 ? 0 : 1;
 /** @param {Record<string, string[]>} commands */
 async function runInTurn(commands) {
   for (const [name, command] of Object.entries(commands)) {
-    if (name === values.skip || (wanted.length > 0 && !wanted.some((part) => name.includes(part)))) continue;
+    const isNamed = (part) => name.includes(part);
+    if (values.skip.some(isNamed) || (wanted.length > 0 && !wanted.some(isNamed))) continue;
     const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
     console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
     if (code === 0) continue;

@@ -31,12 +31,28 @@ test.runIf(isLinux)('a green run ends with the count of both suites', () => {
 
 test
   .runIf(isLinux)
-  .each(['test:long', 'check -- public API', 'check -- --skip', '--row 31', '--row 40', 'try-init', 'test:recipes', 'test:clients'])(
-  'it is red if %s fails',
-  (gate) => {
-    const { status, stdout } = runCi(gate);
-    expect(status).toBe(1);
-    expect(stdout).toContain('the cause');
-    expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
-  },
-);
+  .each([
+    'test:long',
+    'check -- public API',
+    'check -- --skip',
+    '--row 31',
+    '--row 40',
+    'try-init',
+    'test:recipes',
+    'test:clients',
+    'test:integration',
+    'test:releases',
+    'test:page',
+  ])('it is red if %s fails', (gate) => {
+  const { status, stdout } = runCi(gate);
+  expect(status).toBe(1);
+  expect(stdout).toContain('the cause');
+  expect(stdout.match(/^.*: FAILED$/gm)).toEqual([expect.stringContaining(gate)]);
+});
+
+test.runIf(isLinux).each(['build', 'check -- lint format', 'check -- types of', 'lint:clients'])('no test runs if %s fails', (gate) => {
+  const { status, stdout } = runCi(gate);
+  expect(status).toBe(1);
+  expect(stdout).toContain('the cause');
+  expect(stdout).not.toMatch(/^npm (run --silent )?test/m);
+});
