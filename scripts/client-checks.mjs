@@ -1,7 +1,8 @@
 /** Runs the scripts in the folders of the clients, and judges their results. */
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
-import { inWords, root, run } from './run.mjs';
+import { delimiter, join, resolve } from 'node:path';
+import { withLock } from './file-lock.mjs';
+import { inWords, root, run, sharedCache } from './run.mjs';
 
 /** Exit code of a script whose tool chain is not installed. Automake's tests use the same. */
 const NOT_INSTALLED = 77;
@@ -18,15 +19,20 @@ const FINDING = /^(?:\.\/)?([^\s:]+\.(?:go|java|py|rs)):\d+/;
 /** The scripts of all languages, with one time limit for all. */
 export class ClientChecks {
   #top;
+  #cache;
+  #isFull;
   #isStrict;
   #endMs;
 
   /**
-   * @param {{ top?: string, isStrict?: boolean, limitMs?: number }} options top: the repository;
-   * isStrict: a missing tool chain is a failure; limitMs: for all scripts together, default none
+   * @param {{ top?: string, cache?: string, isFull?: boolean, isStrict?: boolean, limitMs?: number }} options top: the repository;
+   * cache: the folder that clones share; isFull: linters check all files; isStrict: a missing tool chain is a failure;
+   * limitMs: for all scripts together, default none
    */
-  constructor({ top = root, isStrict = false, limitMs }) {
+  constructor({ top = root, cache = sharedCache, isFull = false, isStrict = false, limitMs }) {
     this.#top = top;
+    this.#cache = resolve(cache);
+    this.#isFull = isFull;
     this.#isStrict = isStrict;
     this.#endMs = limitMs === undefined ? undefined : Date.now() + limitMs;
   }
@@ -39,9 +45,18 @@ export class ClientChecks {
    * @returns {Promise<Verdict>}
    */
   async run(language, script, findingsOf = () => []) {
-    const env = { TOOLS: this.toolsOf(language), PATH: `${join(root, 'node_modules', '.bin')}${delimiter}${process.env.PATH}` };
-    const limitMs = this.#endMs === undefined ? undefined : Math.max(1, this.#endMs - Date.now());
-    const { code, output, durationMs } = await run(['sh', ...script], { cwd: join(this.#top, 'clients', language), env, limitMs });
+    const env = {
+      TOOLS: this.toolsOf(language),
+      BUILT: join(this.#top, '.cache', 'clients', language),
+      FULL: this.#isFull ? 'true' : '',
+      PATH: `${join(root, 'node_modules', '.bin')}${delimiter}${process.env.PATH}`,
+    };
+    for (const folder of [env.TOOLS, env.BUILT]) mkdirSync(folder, { recursive: true });
+    const { code, output, durationMs } = await withLock(`${env.TOOLS}.lock`, () => {
+      const limitMs = this.#endMs === undefined ? undefined : Math.max(1, this.#endMs - Date.now());
+      // No compiler may outlive the lock.
+      return run(['sh', ...script], { cwd: join(this.#top, 'clients', language), env, limitMs, isKilled: true });
+    });
     const findings = code === 0 ? findingsOf(output) : [];
     const verdict = code === 0 && findings.length === 0 ? 'ok' : code === NOT_INSTALLED && !this.#isStrict ? 'left out' : 'FAILED';
     const why = code === OUT_OF_TIME ? ': the time limit is over' : code === NOT_INSTALLED ? `: ${output.trim().split('\n').at(-1)}` : '';
@@ -69,13 +84,11 @@ export class ClientChecks {
   }
 
   /**
-   * The folder in which the scripts of a language keep their tools.
+   * The folder in which the scripts of a language keep their tools. All clones share it.
    * @param {string} language
    * @returns {string}
    */
   toolsOf(language) {
-    const tools = join(this.#top, '.cache', 'clients', language);
-    mkdirSync(tools, { recursive: true });
-    return tools;
+    return join(this.#cache, 'clients', language);
   }
 }

@@ -1,14 +1,15 @@
 /**
  * Works on the clients that are not in TypeScript. `npm run generate:clients` writes their code that
- * comes from the contract, `npm run test:clients` runs their tests and linters, and the task `api`
- * compares their public API with the accepted one. clients/README.md says what the folder of a
- * language contains.
+ * comes from the contract, `npm run test:clients` runs their tests, the task `lint` runs their linters,
+ * and the task `api` compares their public API with the accepted one. clients/README.md says what the
+ * folder of a language contains.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ClientChecks } from './client-checks.mjs';
+import { withLock } from './file-lock.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
@@ -19,6 +20,7 @@ const { values, positionals } = parseArgs({
     check: { type: 'boolean' },
     strict: { type: 'boolean' },
     accept: { type: 'boolean' },
+    parallel: { type: 'string', default: '2' },
     'minutes-max': { type: 'string' },
   },
 });
@@ -30,15 +32,16 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 const languages = wanted.length > 0 ? wanted : all;
-const tasks = { test, api: values.accept ? acceptApi : compareApi, generate: values.check ? findOutdated : generate };
+const tasks = { test, lint, api: values.accept ? acceptApi : compareApi, generate: values.check ? findOutdated : generate };
 const minutesMax = values['minutes-max'] === undefined ? undefined : Number(values['minutes-max']);
-if (!Object.hasOwn(tasks, task) || !(minutesMax === undefined || minutesMax > 0)) {
-  console.error('Expected the task test, api or generate, and a number above 0 for --minutes-max');
+const parallel = Number(values.parallel);
+if (!Object.hasOwn(tasks, task) || !(minutesMax === undefined || minutesMax > 0) || !(parallel >= 1)) {
+  console.error('Expected the task test, lint, api or generate, a number above 0 for --minutes-max, and one from 1 for --parallel');
   process.exit(2);
 }
-if (task !== 'api') await setUp({ compile: task === 'test' });
+await setUp({ compile: task === 'test' });
 const isStrict = values.strict === true || process.env.CI === 'true';
-const checks = new ClientChecks({ isStrict, limitMs: minutesMax === undefined ? undefined : minutesMax * 60_000 });
+const checks = new ClientChecks({ isStrict, isFull: values.full, limitMs: minutesMax === undefined ? undefined : minutesMax * 60_000 });
 const acceptedFile = join(root, 'clients', 'accepted-api.txt');
 const failed = await tasks[task]();
 if (failed.length > 0) console.error(`clients: ${failed.join(', ')} failed`);
@@ -66,15 +69,30 @@ async function findOutdated() {
   return outdated;
 }
 
-/** Runs the tests of each language, then its linters. At the end, the languages exchange values of the codec. */
+/**
+ * Runs a check for each language, `--parallel` of them at a time.
+ * @param {(language: string) => Promise<import('./client-checks.mjs').Verdict>} check
+ * @returns {Promise<{ passed: string[], faults: string[] }>} the languages by their verdict
+ */
+async function checkEach(check) {
+  const verdicts = new Map();
+  const queue = languages.values();
+  const work = async () => {
+    for (const language of queue) verdicts.set(language, await check(language));
+  };
+  await Promise.all(languages.slice(0, parallel).map(work));
+  const having = (verdict) => languages.filter((language) => verdicts.get(language) === verdict);
+  return { passed: having('ok'), faults: having('FAILED') };
+}
+
+/** Runs the linters, type checks and format checks of each language. */
+async function lint() {
+  return (await checkEach((language) => checks.lint(language))).faults;
+}
+
+/** Runs the tests of each language. At the end, the languages exchange values of the codec. */
 async function test() {
-  const [faults, built] = [[], []];
-  for (const language of languages) {
-    const tested = await checks.run(language, ['test.sh', ...(values.full ? ['full'] : [])]);
-    const linted = tested === 'left out' ? tested : await checks.lint(language);
-    if (tested === 'FAILED' || linted === 'FAILED') faults.push(language);
-    if (tested === 'ok') built.push(language);
-  }
+  const { passed: built, faults } = await checkEach((language) => checks.run(language, ['test.sh', ...(values.full ? ['full'] : [])]));
   if (built.length === 0) return faults;
   const { code, output, durationMs } = await run([
     'node',
@@ -90,33 +108,34 @@ async function test() {
 /** Compares the public API of each language with that of the accepted commit. */
 async function compareApi() {
   const commit = readFileSync(acceptedFile, 'utf8').trim();
-  const faults = [];
-  for (const language of languages) {
-    const folder = await checkOut(commit, language);
-    if (folder === undefined) {
-      console.log(
-        `${isStrict ? 'FAILED   ' : 'left out '} ${language.padEnd(8)} git does not have the accepted commit ${commit}: fetch the history`,
-      );
-      if (isStrict) faults.push(language);
-    } else if ((await checks.run(language, ['api.sh', folder])) === 'FAILED') faults.push(language);
-  }
+  const { faults } = await checkEach(async (language) => {
+    const folder = await withLock(`${checks.toolsOf(language)}.lock`, () => checkOut(commit, language));
+    if (folder !== undefined) return checks.run(language, ['api.sh', folder]);
+    const verdict = isStrict ? 'FAILED' : 'left out';
+    console.log(`${verdict.padEnd(9)} ${language.padEnd(8)} git does not have the accepted commit ${commit}: fetch the history`);
+    return verdict;
+  });
   return faults;
 }
 
 /**
- * Writes the folder of a language as it was at a commit.
+ * Writes the folder of a language as it was at a commit, unless the cache has it.
  * @param {string} commit
  * @param {string} language
  * @returns {Promise<string | undefined>} its path; undefined when git cannot
  */
 async function checkOut(commit, language) {
   const folder = join(checks.toolsOf(language), `accepted-${commit}`);
-  const archive = join(folder, 'source.tar');
-  mkdirSync(folder, { recursive: true });
+  if (existsSync(folder)) return folder;
+  const partial = `${folder}.partial`;
+  const archive = join(partial, 'source.tar');
+  mkdirSync(partial, { recursive: true });
   if ((await run(['git', 'archive', '--output', archive, commit, `clients/${language}`])).code !== 0) return undefined;
-  const { code, output } = await run(['tar', '-xf', archive, '-C', folder]);
+  const { code, output } = await run(['tar', '-xf', archive, '-C', partial]);
   if (code !== 0) throw new Error(output);
-  return join(folder, 'clients', language);
+  renameSync(join(partial, 'clients', language), folder);
+  rmSync(partial, { recursive: true });
+  return folder;
 }
 
 /** Accepts the API of the last commit, as at a release. */

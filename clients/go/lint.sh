@@ -1,10 +1,12 @@
 #!/bin/sh
-# Prints the findings of staticcheck. It reads whole packages; the caller keeps those in new files.
-# `go vet` is a part of test.sh.
+# Runs gofmt and go vet, and prints the findings of staticcheck. That reads whole packages; the caller keeps those in new files.
 set -e
-command -v go >/dev/null || { echo "go is not installed"; exit 77; }
+. ./environment.sh
+# The cache of staticcheck holds absolute paths, and the caller would ignore a finding with the path of another clone.
+enter_copy clients/go
 
-version=v0.8.2
-bin="$TOOLS/staticcheck-$version"
-[ -x "$bin/staticcheck" ] || GOBIN="$bin" go install "honnef.co/go/tools/cmd/staticcheck@$version"
-"$bin/staticcheck" -fail none ./...
+unformatted=$(gofmt -l .)
+[ -z "$unformatted" ] || { echo "gofmt would change $unformatted"; exit 1; }
+go vet ./...
+use_tool honnef.co/go/tools/cmd/staticcheck@v0.8.2
+STATICCHECK_CACHE="$TOOLS/staticcheck-$(pwd | digest)" staticcheck -fail none ./...

@@ -1,26 +1,24 @@
 #!/bin/sh
-# Tests the module. `full` adds the slow tests, the race detector and all conformance tests.
+# Tests the module with the race detector. `full` adds the slow tests and all conformance tests.
 set -e
-command -v go >/dev/null || { echo "go is not installed"; exit 77; }
+. ./environment.sh
 
-export MILLRACE_BROKER="node $PWD/../../broker/bin/millrace.js"
-conformance() { node ../../conformance/bin/millrace-conformance.js run "$@"; }
+go build -ldflags=-w -o "$BUILT/worker" ./internal/conformance
+go build -ldflags=-w -o "$BUILT/codec-peer" ./internal/codecpeer
 
-unformatted=$(gofmt -l .)
-[ -z "$unformatted" ] || { echo "gofmt would change $unformatted"; exit 1; }
-go vet ./...
-go build -o "$TOOLS/worker" ./internal/conformance
-go build -o "$TOOLS/codec-peer" ./internal/codecpeer
+# Go would reuse results although the broker has changed. lint.sh runs go vet.
+run_tests() { go test -race -count=1 -vet=off "$@" ./...; }
+# The checker of the fault runs is a module of its own.
+(cd "$top/test/faults/histories" && run_tests)
 
+# A race ends a worker at once, so that its scenario fails. By default the detector would also delay each exit by a second.
+export GORACE="halt_on_error=1 atexit_sleep_ms=0"
 if [ "$1" = full ]; then
-  go test -race ./...
-  conformance --client "$TOOLS/worker" --parallel 4 --job-stream
-  conformance --client "$TOOLS/worker" --parallel 4
-  conformance --client "$TOOLS/worker poll" --parallel 4
+  run_tests
+  conformance "$BUILT/worker" --job-stream
+  conformance "$BUILT/worker"
+  conformance "$BUILT/worker poll"
 else
-  go test -short ./...
-  for scenario in each-once outcome-error drain idle-types bad-text canceled canceled-on-arrival handler-crash handler-future decimal-numbers job-id token-basic attempt-checkpoint attempt-tokens; do
-    conformance --client "$TOOLS/worker" --scenario "$scenario" --job-stream
-  done
-  conformance --client "$TOOLS/worker" --parallel 4 --job-stream --scenario 'steps-*' --scenario job-attempt --scenario job-progress
+  run_tests -short
+  quick_conformance "$BUILT/worker" --scenario attempt-checkpoint
 fi

@@ -3,18 +3,18 @@
 set -e
 . ./environment.sh
 
-maven -DskipTests package dependency:build-classpath
+build
 libraries=$(classpath)
 
-# The classes of the contract are left out: the check of the proto files covers them.
+# archive MODULES FOLDER: writes FOLDER/api.jar. The classes of the contract are left out: the check of the proto files covers them.
 archive() {
-  rm -rf "${TOOLS:?}/$2"
   find "$1/client/src/main" "$1/testing/src/main" "$1/spring-boot-starter/src/main" -name '*.java' \
-    -exec javac -J"$MAVEN_OPTS" -proc:none -nowarn --release 17 -cp "$libraries" -d "$TOOLS/$2" {} +
-  jar --create --file "$TOOLS/$2.jar" -C "$TOOLS/$2" .
+    -exec javac -J-XX:TieredStopAtLevel=1 -proc:none -nowarn --release 17 -cp "$libraries" -d "$2/classes" {} +
+  jar --create --file "$2/api.jar" -C "$2/classes" .
 }
-archive "$1" accepted-classes
-archive . present-classes
-tool japicmp japicmp.JApiCmp --old "$TOOLS/accepted-classes.jar" --new "$TOOLS/present-classes.jar" \
+accepted="$1/api-$(sources_digest api.sh pom.xml contract)"
+fill_once "$accepted" archive "$1" "$accepted"
+present=$(printf '%s;' client/target/*.jar testing/target/*.jar spring-boot-starter/target/*.jar)
+tool japicmp japicmp.JApiCmp --old "$accepted/api.jar" --new "${present%;}" \
   --old-classpath "$libraries" --new-classpath "$libraries" \
   --only-incompatible --error-on-binary-incompatibility --error-on-source-incompatibility

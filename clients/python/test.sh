@@ -1,14 +1,17 @@
 #!/bin/sh
-# Tests the package in an environment of its own. `full` adds the slow tests, and types and style of all files.
+# Tests the package in an environment of its own. `full` adds the slow tests.
 set -e
 . ./environment.sh
 
-export MILLRACE_BROKER="node $PWD/../../broker/bin/millrace.js"
+# This environment only points to the sources of this clone and to the shared dependencies.
+"$venv/bin/python" -m venv --clear --without-pip "$BUILT/test"
+packages_of() { "$1/bin/python" -c 'import sysconfig; print(sysconfig.get_path("purelib"))'; }
+packages=$(packages_of "$BUILT/test")
+ln -s "$(packages_of "$venv")"/* "$packages"
+echo "$PWD/src" >"$packages/millrace.pth"
+
 if [ "$1" = full ]; then
-  "$venv/bin/ruff" check .
-  "$venv/bin/ruff" format --check .
-  "$venv/bin/mypy"
-  "$venv/bin/pytest"
+  "$BUILT/test/bin/python" -m pytest
 else
-  "$venv/bin/pytest" -m 'not slow'
+  "$BUILT/test/bin/python" -m pytest -m 'not slow'
 fi

@@ -3,12 +3,19 @@
 set -e
 . ./environment.sh
 
-# The JSON of rustdoc is unstable. RUSTC_BOOTSTRAP allows it for this crate without a nightly tool chain.
+# The JSON of rustdoc is unstable. RUSTC_BOOTSTRAP allows it without a nightly tool chain. Only rustdoc gets the variable: build
+# scripts watch it, so Cargo would compile most dependencies again, here and for the next tests.
+printf '#!/bin/sh\nRUSTC_BOOTSTRAP=millrace exec rustdoc "$@"\n' >"$TOOLS/rustdoc"
+chmod +x "$TOOLS/rustdoc"
+
+# describe CRATE FOLDER: writes FOLDER/millrace.json.
 describe() {
-  RUSTC_BOOTSTRAP=millrace RUSTDOCFLAGS='-Z unstable-options --output-format json --cap-lints allow' \
+  rm -f "$CARGO_TARGET_DIR/doc/millrace.json"
+  RUSTDOC="$TOOLS/rustdoc" RUSTDOCFLAGS='-Z unstable-options --output-format json --cap-lints allow' \
     cargo doc --quiet --locked --all-features --no-deps --manifest-path "$1/Cargo.toml"
-  mv "$CARGO_TARGET_DIR/doc/millrace.json" "$TOOLS/$2.json"
+  mv "$CARGO_TARGET_DIR/doc/millrace.json" "$2"
 }
-describe "$1" accepted
-describe . present
-cargo run --quiet --locked --all-features --example compare-api -- "$TOOLS/accepted.json" "$TOOLS/present.json"
+api="api-$(rustdoc --version | cat - api.sh | digest)"
+fill_once "$1/$api" describe "$1" "$1/$api"
+fill_once "$derived/$api" describe . "$derived/$api"
+cargo run --quiet --locked --all-features --example compare-api -- "$1/$api/millrace.json" "$derived/$api/millrace.json"

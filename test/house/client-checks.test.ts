@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClientChecks } from '../../scripts/client-checks.mjs';
 
 /** Makes a repository with the language `toy`, whose file old.py is not linted. */
-function repositoryWith(script: string): string {
+function repositoryWith(script: string): { top: string; cache: string } {
   const top = mkdtempSync(join(tmpdir(), 'millrace-clients-'));
   const log = vi.spyOn(console, 'log').mockImplementation(() => {});
   onTestFinished(() => {
@@ -26,7 +26,7 @@ function repositoryWith(script: string): string {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
   }
-  return top;
+  return { top, cache: join(top, 'cache') };
 }
 
 it.each([
@@ -36,7 +36,7 @@ it.each([
   ['lacks its tool chain in a strict run', 'exit 77', { isStrict: true }, 'FAILED'],
   ['runs out of time', 'sleep 600', { limitMs: 50 }, 'FAILED'],
 ])('a language that %s', async (_, script, options, verdict) => {
-  expect(await new ClientChecks({ top: repositoryWith(script), ...options }).run('toy', ['test.sh'])).toBe(verdict);
+  expect(await new ClientChecks({ ...repositoryWith(script), ...options }).run('toy', ['test.sh'])).toBe(verdict);
 });
 
 it.each([
@@ -45,5 +45,5 @@ it.each([
   ['reports an old file', 'echo "old.py:3:1: unused import"', 'ok'],
   ['crashes', 'exit 2', 'FAILED'],
 ])('a linter that %s', async (_, script, verdict) => {
-  expect(await new ClientChecks({ top: repositoryWith(script) }).lint('toy')).toBe(verdict);
+  expect(await new ClientChecks(repositoryWith(script)).lint('toy')).toBe(verdict);
 });

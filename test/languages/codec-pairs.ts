@@ -78,7 +78,7 @@ const peers: Readonly<Record<string, () => Peer>> = {
   go: () => program('.cache/clients/go/codec-peer'),
   java,
   python: () => program('.cache/clients/python/test/bin/python', 'clients/python/tests/codec_peer.py'),
-  rust: () => program('.cache/clients/rust/target/debug/examples/codec-peer'),
+  rust: () => program('.cache/clients/rust/codec-peer'),
 };
 
 /** Variables, and the envelopes that the broker must get for them. */

@@ -81,6 +81,7 @@ class Libpq:
 def url() -> Iterator[str]:
     initdb = shutil.which("initdb") or next(Path("/usr/lib/postgresql").glob("*/bin/initdb"), None)
     if initdb is None or ctypes.util.find_library("pq") is None:
+        assert os.environ.get("CI") != "true", "CI needs PostgreSQL and libpq: run .ci/install"
         pytest.skip("PostgreSQL is not installed")
     # PostgreSQL refuses to run as root.
     owner: dict[str, Any] = {"user": 65_534, "group": 65_534} if os.getuid() == 0 else {}

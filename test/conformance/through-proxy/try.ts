@@ -24,7 +24,7 @@ const programs: Readonly<Record<string, readonly [built: string, command: (built
     (built) => `java -cp "${built}/classes:${built}/test-classes:$(cat ${built}/classpath)" dev.millrace.ConformanceWorker`,
   ],
   python: ['.cache/clients/python/test/bin/python', (built) => `${built} conformance/clients/millrace_worker.py`],
-  rust: ['.cache/clients/rust/target/debug/examples/conformance', (built) => built],
+  rust: ['.cache/clients/rust/worker', (built) => built],
 };
 
 const { values, positionals } = parseArgs({
