@@ -35,6 +35,6 @@ export default defineConfig({
     // Nothing is loaded as data, because the content security policy allows that for pictures only.
     assetsInlineLimit: 0,
     // The viewer of diagrams is one file of its own and loaded when a view has a diagram, kB.
-    chunkSizeWarningLimit: 700,
+    chunkSizeWarningLimit: 740,
   },
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { findImpurity, findRepeatedNames, findSilentFiles } from './comments.ts';
 import { findDeadLinks, findHomelessRpcs, findUndocumentedCodes, findUnprovenElements } from './completeness.ts';
 import { findAvoidedWords, findUnusedTerms } from './glossary.ts';
-import { findDeadTests, findImportsAcrossPackages } from './imports.ts';
+import { findDeadTests, findImportsAcrossPackages, findRxjsInternals } from './imports.ts';
 import { findUnkeptNames, findUnlistedPages } from './promised-names.ts';
 import { fileLinesMax, findLongFiles, findLongFunctions, functionLinesMax } from './size.ts';
 import { type Finding, inOneLine, type SourceFile } from './source-file.ts';
@@ -25,6 +25,7 @@ const told = (text: string): Files => ({ ...kept, 'docs/a.md': text });
 
 const functionOf = (lines: number): string =>
   `/** A file that holds one function. */\nfunction long() {\n${'  work();\n'.repeat(lines - 2)}}\n`;
+const commented = (lines: number): string => functionOf(lines).replaceAll('work();', '// Why.\n\n/**\n * How.\n */\nwork(); // When.');
 const closure = (lines: number): string => `const inner = () => {\n${'  work();\n'.repeat(lines - 2)}};\n`;
 /** With a glossary of one term and one word to avoid. */
 const glossed = (files: Files): Files => ({
@@ -44,6 +45,19 @@ const plants: readonly (readonly [name: string, check: Check, faulty: Files, rep
     findLongFunctions,
     { 'a.ts': `function make() {\n${closure(23).repeat(3)}}\n` },
     { 'a.ts': `function make() {\n${closure(22).repeat(3)}}\n` },
+  ],
+  ['a file too long without its comments', findLongFiles, { 'a.ts': commented(fileLinesMax + 1) }, { 'a.ts': commented(fileLinesMax) }],
+  [
+    'a function too long without its comments',
+    findLongFunctions,
+    { 'a.ts': commented(functionLinesMax + 1) },
+    { 'a.ts': commented(functionLinesMax) },
+  ],
+  [
+    'a private module of RxJS',
+    findRxjsInternals,
+    { 'a.ts': "export { Subject } from 'rxjs/internal/Subject';" },
+    { 'a.ts': "export { Subject } from 'rxjs';" },
   ],
   ['a word to avoid', findAvoidedWords, glossed({ 'docs/a.md': 'Deploy the workflow.' }), glossed({ 'docs/a.md': 'Deploy the process.' })],
   [

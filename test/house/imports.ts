@@ -39,6 +39,18 @@ export function findImportsAcrossPackages(files: readonly SourceFile[]): Finding
   });
 }
 
+/** Finds imports of the private modules of RxJS, which any of its versions may move. */
+export function findRxjsInternals(files: readonly SourceFile[]): Finding[] {
+  return files
+    .filter(({ path, text }) => /\.(tsx?|m?js)$/.test(path) && text.includes('rxjs/'))
+    .flatMap(({ path, text }) =>
+      ts
+        .preProcessFile(text, true, true)
+        .importedFiles.filter(({ fileName }) => /^rxjs\/(internal|dist|src)\b/.test(fileName))
+        .map(({ fileName }) => ({ path, message: `'${fileName}' is private: import from 'rxjs'` })),
+    );
+}
+
 function specifierOf(statement: ts.Statement): string | undefined {
   if (!ts.isImportDeclaration(statement) && !ts.isExportDeclaration(statement)) return undefined;
   return statement.moduleSpecifier && ts.isStringLiteral(statement.moduleSpecifier) ? statement.moduleSpecifier.text : undefined;

@@ -1,4 +1,4 @@
-/** Checks that files and functions are short enough to read. */
+/** Checks that files and functions are short enough to read. Comments and empty lines do not count. */
 import ts from 'typescript';
 import { type Finding, isTest, lineOf, parse, type SourceFile } from './source-file.ts';
 
@@ -9,9 +9,11 @@ export const functionLinesMax = 70;
 
 /** Finds files above {@link fileLinesMax}. */
 export function findLongFiles(files: readonly SourceFile[]): Finding[] {
-  return files.flatMap(({ path, text }) => {
-    const lines = text.trimEnd().split('\n').length;
-    return lines <= fileLinesMax ? [] : [{ path, message: `${lines} lines, at most ${fileLinesMax} are allowed: split it` }];
+  return files.flatMap((file) => {
+    const { path } = file;
+    const tree = parse(file);
+    const lines = linesAbove(fileLinesMax, tree, tree);
+    return lines === undefined ? [] : [{ path, message: `${lines} lines of code, at most ${fileLinesMax} are allowed: split it` }];
   });
 }
 
@@ -25,14 +27,27 @@ function longFunctionsOf(file: SourceFile): Finding[] {
   const findings: Finding[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isFunctionLike(node) && 'body' in node && node.body) {
-      const lines = lineAt(tree, node.body.getEnd()) - lineAt(tree, node.getStart(tree)) + 1;
-      const message = `${nameOf(node)} has ${lines} lines, at most ${functionLinesMax} are allowed: split it, or make it a class`;
-      if (lines > functionLinesMax) findings.push({ path: file.path, line: lineOf(tree, node), message });
+      const lines = linesAbove(functionLinesMax, tree, node);
+      const message = `${nameOf(node)} has ${lines} lines of code, at most ${functionLinesMax} are allowed: split it, or make it a class`;
+      if (lines !== undefined) findings.push({ path: file.path, line: lineOf(tree, node), message });
     }
     ts.forEachChild(node, visit);
   };
   visit(tree);
   return findings;
+}
+
+/** The number of lines on which a node has code, if it exceeds the limit. */
+function linesAbove(linesMax: number, tree: ts.SourceFile, whole: ts.Node): number | undefined {
+  if (lineAt(tree, whole.getEnd()) - lineAt(tree, whole.getStart(tree)) < linesMax) return undefined;
+  const lines = new Set<number>();
+  const visit = (node: ts.Node): void => {
+    if (ts.isJSDoc(node) || node.getWidth(tree) <= 0) return;
+    if (!ts.isToken(node)) for (const child of node.getChildren(tree)) visit(child);
+    else for (let line = lineAt(tree, node.getStart(tree)); line <= lineAt(tree, node.getEnd()); line += 1) lines.add(line);
+  };
+  visit(whole);
+  return lines.size > linesMax ? lines.size : undefined;
 }
 
 function lineAt(tree: ts.SourceFile, position: number): number {

@@ -6,7 +6,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { findImpurity, findRepeatedNames, findSilentFiles } from './comments.ts';
 import { findDeadLinks, findHomelessRpcs, findUndocumentedCodes, findUnprovenElements } from './completeness.ts';
 import { findAvoidedWords, findUnusedTerms } from './glossary.ts';
-import { findDeadTests, findImportsAcrossPackages } from './imports.ts';
+import { findDeadTests, findImportsAcrossPackages, findRxjsInternals } from './imports.ts';
 import { findUnkeptNames, findUnlistedPages } from './promised-names.ts';
 import { findLongFiles, findLongFunctions } from './size.ts';
 import { type Finding, inOneLine, isTypeScript, readRepository, type SourceFile } from './source-file.ts';
@@ -31,6 +31,7 @@ const checks: Readonly<Record<string, readonly [(files: readonly SourceFile[]) =
   'comments say more than names': [findRepeatedNames, files],
   'core reads no clock and makes no promise': [findImpurity, files],
   'packages are imported by their name': [findImportsAcrossPackages, files],
+  'nothing private of RxJS is imported': [findRxjsInternals, files],
   'every test runs and can fail': [findDeadTests, files],
   'every element has a scenario and a row': [findUnprovenElements, files],
   'every RPC has its file and a row': [findHomelessRpcs, files],

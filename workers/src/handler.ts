@@ -1,11 +1,10 @@
 /** What a handler is, and how its result becomes one promise. */
-import type { Observable } from 'rxjs';
+import { isObservable, type Observable, Subscription } from 'rxjs';
 import type { JobContext } from './context.ts';
 import { isError, messageOf } from './errors.ts';
 import type { Job, Variables } from './job.ts';
 import { isReference } from './job-codec.ts';
 import type { Outcome } from './outcome.ts';
-import { isObservable, Subscription } from './rxjs-core.ts';
 
 /** What a handler may return: variables or nothing to complete the job, or an outcome. */
 export type HandlerResult<O> = O | Outcome<O> | void;

@@ -1,7 +1,8 @@
 /** A worker at work. It connects credits, sources, runner and drain. */
+
 import { setMaxListeners } from 'node:events';
 import { checkNamesOfCall, type NamesOf } from '@millrace/client';
-import type { Observable } from 'rxjs';
+import { defer, type Observable, Subject } from 'rxjs';
 import { Cluster } from './cluster.ts';
 import { type Connection, connect } from './connect.ts';
 import { CreditPool } from './credit-pool.ts';
@@ -18,7 +19,6 @@ import { type ClusterOptions, type WorkerOptions, workerDefaults } from './optio
 import { createPauses, type Pauses } from './pauses.ts';
 import { Runner, type SettledJob } from './runner.ts';
 import { sample } from './rx/sample.ts';
-import { defer, Subject } from './rxjs-core.ts';
 import { type RunningSources, startSources } from './start-sources.ts';
 import { createStatus, type StatusKeeper, type WorkerStatus } from './status.ts';
 import type { Task } from './task.ts';

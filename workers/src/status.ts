@@ -1,10 +1,9 @@
 /** What a worker is doing, as a value that can be observed. */
-import type { Observable } from 'rxjs';
+import { defer, map, type Observable, Subject, startWith } from 'rxjs';
 import type { Cluster, ClusterRole } from './cluster.ts';
 import type { HealthState } from './cluster-health.ts';
 import type { CreditPool } from './credit-pool.ts';
 import type { DeprecatedCounts } from './deprecated.ts';
-import { defer, map, Subject, startWith } from './rxjs-core.ts';
 import type { SourceMode } from './sources/source.ts';
 import type { Task } from './task.ts';
 

@@ -1,5 +1,5 @@
 /** A value that is read at intervals while there is a subscriber. */
-import { Observable } from '../rxjs-core.ts';
+import { Observable } from 'rxjs';
 import type { Cancel, Timing } from '../timing.ts';
 
 /** Emits what `read` returns, at once and every `everyMs` milliseconds, until the signal aborts. */
