@@ -15,7 +15,7 @@ import { Connections } from './connections.ts';
 import { type DeprecatedClientMembers, withDeprecatedMembers } from './deprecated.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { Endpoint } from './endpoint.ts';
-import { createEnqueueCommands } from './enqueue-commands.ts';
+import { enqueueCalls } from './enqueue-calls.ts';
 import { optionsFromEnvironment } from './environment.ts';
 import { GATEWAY_BYTES_MAX } from './error-texts.ts';
 import { invalidArgument } from './errors.ts';
@@ -28,6 +28,7 @@ import { composeInterceptors } from './interceptor.ts';
 import { createJobCommands, type JobCommands } from './job-commands.ts';
 import type { EnqueueCommands } from './job-definition.ts';
 import { createJobSources, type JobSources } from './job-sources.ts';
+import { openJobStream } from './job-stream.ts';
 import type { JobStream, JobStreamOptions } from './job-stream-types.ts';
 import { checkNames, checkNamesOfCall, type NamesOf } from './known-names.ts';
 import { createLimitCommands, type LimitCommands } from './limit-commands.ts';
@@ -41,7 +42,8 @@ import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.
 import { CALL_OPTION_NAMES, withCheckedRequests } from './request-fields.ts';
 import { createResourceCommands, type ResourceCommands } from './resource-commands.ts';
 import { retryPolicy } from './retry.ts';
-import { createSchedules, type Schedules } from './schedules.ts';
+import { scheduleCalls } from './schedule-calls.ts';
+import type { Schedules } from './schedules.ts';
 import { createSuspensionCommands, type SuspensionCommands } from './suspension-commands.ts';
 import { credentialsSource, type TlsOptions } from './tls.ts';
 import type { Transport } from './transport.ts';
@@ -208,7 +210,7 @@ function clientOver(
   const client: Omit<Client, 'command'> = {
     ...shared,
     ...createQuestions(rest),
-    ...createEnqueueCommands(transport),
+    ...enqueueCalls(transport),
     ...withCheckedRequests({
       ...createInstanceCommands(transport),
       ...createResourceCommands(transport),
@@ -225,10 +227,9 @@ function clientOver(
       ...createWorkerCommands(transport),
     }),
     tenantId: transport.tenantId,
-    schedules: createSchedules(transport),
+    schedules: scheduleCalls(transport),
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
-    // Only workers open job streams, so other programs do not load their code.
-    openJobStream: async (options) => (await import('./job-stream.ts')).openJobStream(transport, options ?? {}),
+    openJobStream: (options) => openJobStream(transport, options ?? {}),
     with(defaults) {
       checkNames('options of a call', defaults, CALL_OPTION_NAMES);
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);

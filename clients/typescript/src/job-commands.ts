@@ -1,7 +1,9 @@
 /** Commands for single jobs. All but `reportProgress` are idempotent. */
+
 import { GatewayService, type JobResult as WireResult } from '@millrace/proto/gateway';
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandsService } from '@millrace/proto/v1/commands';
+import { LogLevel, ProgressService } from '@millrace/proto/v1/progress';
 import { type Duration, parseDuration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
 import { type WriteJournalRequest, type WrittenJournal, writeJournal } from './journal.ts';
@@ -279,7 +281,6 @@ async function reportProgress(transport: Transport, request: ReportProgressReque
   const { done = 0, of = 0, message = '' } = progress ?? {};
   if (![done, of, droppedLines].every((count) => Number.isSafeInteger(count) && count >= 0))
     throw invalidArgument(`Expected whole numbers from 0, but the progress is ${done} of ${of}, with ${droppedLines} dropped lines`);
-  const { LogLevel, ProgressService } = await import('@millrace/proto/v1/progress');
   const report = {
     jobKey: keyToWire(jobKey),
     leaseToken,

@@ -48,11 +48,11 @@ export function scheduleCalls(transport: Transport): Schedules {
       return changeOf(await call(service.setSchedule, { ...name, settings }, options));
     },
     get: async (schedule, options) => scheduleOf((await call(service.getSchedule, nameOf(schedule), options)).schedule),
-    list: (request = {}, options) => list(call, { ...request, tenantId: request.tenantId ?? transport.tenantId }, options),
+    list: async (request = {}, options) => list(call, { ...request, tenantId: request.tenantId ?? transport.tenantId }, options),
     pause: async (schedule, options) => changeOf(await call(service.pauseSchedule, nameOf(schedule), options)),
     resume: async (schedule, options) => changeOf(await call(service.resumeSchedule, nameOf(schedule), options)),
     run: async (schedule, options) => runOf(await call(service.runSchedule, { ...nameOf(schedule), requestId: randomUUID() }, options)),
-    backfill(request, options) {
+    async backfill(request, options) {
       if (typeof request === 'string') throw invalidArgument('Expected { id, from, to }, but got a text');
       const name = nameOf(request, { ...NAME_FIELDS, from: true, to: true });
       return call(
@@ -61,7 +61,7 @@ export function scheduleCalls(transport: Transport): Schedules {
         options,
       );
     },
-    remove: (schedule, options) => call(service.removeSchedule, nameOf(schedule), options),
+    remove: async (schedule, options) => call(service.removeSchedule, nameOf(schedule), options),
   };
 }
 

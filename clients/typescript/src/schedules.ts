@@ -3,7 +3,6 @@ import type { Duration } from './duration.ts';
 import type { JobDefaults, JobDefinition } from './job-definition.ts';
 import type { ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
-import type { Transport } from './transport.ts';
 import type { Variables } from './variables.ts';
 
 /** Where a call takes this, the id alone will do for the tenant of the client. */
@@ -164,19 +163,4 @@ export interface Schedules {
    * await client.schedules.remove('ledger');
    */
   remove(schedule: string | ScheduleName, options?: CallOptions): Promise<{ readonly removed: boolean }>;
-}
-
-/** Creates the commands on top of a transport. Their code is loaded with the first call. */
-export function createSchedules(transport: Transport): Schedules {
-  const loaded = async (): Promise<Schedules> => (await import('./schedule-calls.ts')).scheduleCalls(transport);
-  return {
-    set: async (settings, options) => (await loaded()).set(settings, options),
-    get: async (schedule, options) => (await loaded()).get(schedule, options),
-    list: async (request, options) => (await loaded()).list(request, options),
-    pause: async (schedule, options) => (await loaded()).pause(schedule, options),
-    resume: async (schedule, options) => (await loaded()).resume(schedule, options),
-    run: async (schedule, options) => (await loaded()).run(schedule, options),
-    backfill: async (request, options) => (await loaded()).backfill(request, options),
-    remove: async (schedule, options) => (await loaded()).remove(schedule, options),
-  };
 }
