@@ -19,7 +19,7 @@ export async function buildEsm(folder) {
   const dist = join(root, folder, 'dist');
   const files = readdirSync(dist, { recursive: true }).filter((file) => !file.startsWith('cjs'));
   for (const file of files) if (/\.js(\.map)?$/.test(file)) rmSync(join(dist, file));
-  const { exports } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+  const { exports, devDependencies = {} } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
   /** @type {Record<string, string>} */
   const input = {};
   for (const { source } of Object.values(exports))
@@ -30,7 +30,8 @@ export async function buildEsm(folder) {
     treeshake: false,
     tsconfig: false,
     transform: { target: 'es2023', typescript: { onlyRemoveTypeImports: true } },
-    external: (id) => !/^[.\0]/.test(id) && !isAbsolute(id),
+    // A development dependency is bundled: the builder reads durations, but its users need not install the contract and gRPC.
+    external: (id) => !/^[.\0]/.test(id) && !isAbsolute(id) && !Object.keys(devDependencies).some((name) => id.startsWith(`${name}/`)),
     experimental: { attachDebugInfo: 'none' },
   });
   await bundle.write({

@@ -124,7 +124,10 @@ async function bundleStart() {
 
 /** Bundles the web page into the folder of the broker's package that the REST server sends files from. */
 async function bundle() {
-  const inputs = [...listFiles(['page', 'bpmn/src'], (path) => /\.(tsx?|css|html|json)$/.test(path)), 'package-lock.json'];
+  const inputs = [
+    ...listFiles(['page', 'bpmn/src', 'proto/src/duration.ts'], (path) => /\.(tsx?|css|html|json)$/.test(path)),
+    'package-lock.json',
+  ];
   if (isFresh('bundle', inputs, ['broker/page/index.html'])) return true;
   clearStamp('bundle');
   if (!(await runStep('bundling the web page', ['node', 'node_modules/vite/bin/vite.js', 'build', 'page']))) return false;

@@ -47,6 +47,7 @@ export async function ship() {
     const inputs = [
       ...listFiles([`${folder}/src`], (path) => !NOT_OF_PACKAGE.test(path)),
       ...generated,
+      ...(folder === 'bpmn' ? ['proto/src/duration.ts'] : []),
       'tsconfig.base.json',
       'package-lock.json',
       'scripts/build-cjs.mjs',

@@ -1,6 +1,6 @@
 /** Reads the model and its parameters from the variable `provider` of Camunda's templates. Camunda 8.10, "AI Agent model providers". */
 import type { ProviderMetadata } from 'ai';
-import { type DiagramSettings, isoDurationMs } from './camunda-settings.ts';
+import { type DiagramSettings, durationSettingMs } from './camunda-settings.ts';
 import type { ModelSettings } from './model-call.ts';
 
 /** The model that a diagram asks for. */
@@ -39,7 +39,7 @@ export function providerOf(diagram: DiagramSettings): Provider {
     providerOptions: providerOptionsOf(diagram, provider, parameters),
   });
   const model = diagram.text(`${at}.model.model`) ?? diagram.text(`${at}.model.deploymentName`) ?? '';
-  const timeoutMs = isoDurationMs(`${at}.timeouts.timeout`, diagram.text(`${at}.timeouts.timeout`));
+  const timeoutMs = durationSettingMs(`${at}.timeouts.timeout`, diagram.text(`${at}.timeouts.timeout`));
   return { requested: { provider, model }, settings: settings ?? {}, timeoutMs };
 }
 

@@ -1,4 +1,5 @@
 /** Reads nested settings by their dotted names and remembers which were read, so that none is ignored silently. */
+import { readDurationMs } from '@millrace/client';
 import { NonRetryable } from '@millrace/worker';
 import { isObject } from './conversation.ts';
 import { asText } from './json.ts';
@@ -76,11 +77,12 @@ export class DiagramSettings {
 }
 
 /** Reads a duration such as PT1M30S. Throws `NonRetryable` for another text. */
-export function isoDurationMs(name: string, text: string | undefined): number | undefined {
+export function durationSettingMs(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  const parts = /^P(?=.*\d)(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text.trim());
-  if (parts === null) throw new NonRetryable(`Expected the setting ${name} to be a duration such as PT30S, but it is '${text}'`);
-  return Math.round([86_400_000, 3_600_000, 60_000, 1_000].reduce((sum, unitMs, index) => sum + unitMs * Number(parts[index + 1] ?? 0), 0));
+  // Released versions take an empty time part, as in P1DT.
+  const ms = readDurationMs(text.trim().replace(/(?<=^P\d+D)T$/i, ''));
+  if (ms === undefined) throw new NonRetryable(`Expected the setting ${name} to be a duration such as PT30S, but it is '${text}'`);
+  return ms;
 }
 
 function isEmpty(value: unknown): boolean {

@@ -7,7 +7,7 @@ import { type Job, NonRetryable, realTiming } from '@millrace/worker';
 import type { LanguageModel } from 'ai';
 import { type AgentHandler, defaults, requireModel, requirePrompt } from './agent.ts';
 import { providerOf, type RequestedModel } from './camunda-provider.ts';
-import { DiagramSettings, isoDurationMs } from './camunda-settings.ts';
+import { DiagramSettings, durationSettingMs } from './camunda-settings.ts';
 import { jsonIn } from './json.ts';
 import { type AgentLimits, readLimits } from './limits.ts';
 import { elementsOf, type Plan, step } from './step.ts';
@@ -67,7 +67,7 @@ function planOf(job: Job, options: CamundaAgentOptions): Plan {
     windowTokens: Infinity,
     modelTimeoutMs: timeoutMs ?? parseDuration(defaults.modelTimeout),
     eventsInterrupt: onEvent === 'INTERRUPT_TOOL_CALLS',
-    backoff: isoDurationMs('retryBackoff', job.headers['retryBackoff'] || undefined),
+    backoff: durationSettingMs('retryBackoff', job.headers['retryBackoff'] || undefined),
     timing: realTiming,
   };
   refuseUnsupported(job, diagram, options.ignore ?? []);

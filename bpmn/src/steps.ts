@@ -1,4 +1,5 @@
 /** The steps of a process as plain values, made from the checked options of the builder. */
+import { readDurationMs } from '@millrace/proto/duration';
 import { inputMapping, reading, required } from './names.ts';
 import type {
   DecisionOptions,
@@ -109,11 +110,12 @@ export function serviceTask(id: string, options: ServiceTaskOptions<string, unkn
   return { ...task, extensions: [definition, mapping, taskHeaders, result, waits] };
 }
 
-const BACKOFF_MS_MAX = 365 * 86_400_000;
+const DAY_MS = 86_400_000;
+const BACKOFF_MS_MAX = 365 * DAY_MS;
 
 function storedBackoff(id: string, backoff: { readonly from: string; readonly to: string }): Xml {
   const { from, to, ...rest } = { ...backoff };
-  const [fromMs, toMs] = [lengthOf(from)?.ms ?? 0, lengthOf(to)?.ms ?? 0];
+  const [fromMs, toMs] = [readDurationMs(String(from)) ?? 0, readDurationMs(String(to)) ?? 0];
   if (fromMs < 1 || toMs < fromMs || toMs > BACKOFF_MS_MAX || Object.keys(rest).length > 0)
     throw new RangeError(
       `Expected the backoff of '${id}' to be like { from: '1s', to: '1h' }, with 1ms <= from <= to <= 365d, but got ${JSON.stringify(backoff)}`,
@@ -196,21 +198,16 @@ export function timerDefinition(kind: 'timeDuration' | 'timeDate' | 'timeCycle',
   return xml('bpmn:timerEventDefinition', {}, xml(`bpmn:${kind}`, { 'xsi:type': 'bpmn:tFormalExpression' }, value));
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** Reads a number with a unit. */
-function lengthOf(duration: string): { readonly amount: string; readonly unit: string; readonly ms: number } | undefined {
-  const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(String(duration)) ?? [];
-  const unitMs = UNIT_MS[unit];
-  return unitMs === undefined ? undefined : { amount, unit, ms: Math.round(Number(amount) * unitMs) };
-}
-
 function isoDuration(id: string, duration: string): string {
   if (typeof duration === 'string' && /^[P=]/.test(duration)) return duration;
-  const length = lengthOf(duration);
-  if (length === undefined)
+  const ms = readDurationMs(String(duration));
+  if (ms === undefined)
     throw new RangeError(`Expected the duration of '${id}' to be like '90s', '3d', 'P1M' or '=delay', but got ${JSON.stringify(duration)}`);
-  const { amount, unit, ms } = length;
-  if (unit === 'ms' || amount.includes('.')) return `PT${ms / 1_000}S`;
-  return unit === 'd' ? `P${amount}D` : `PT${amount}${unit.toUpperCase()}`;
+  // A single whole unit stays as it is written.
+  const [, amount, unit] = /^(\d+)([smhd])$/.exec(duration) ?? [];
+  if (unit !== undefined) return unit === 'd' ? `P${amount}D` : `PT${amount}${unit.toUpperCase()}`;
+  // Timers count days by the calendar, so whole days and weeks must not become seconds.
+  const daysMs = readDurationMs(/^(?:\s*\d+\s*[wd][a-z]*)+/.exec(duration)?.[0] ?? '') ?? 0;
+  const time = `T${(ms - daysMs) / 1_000}S`;
+  return daysMs === 0 ? `P${time}` : `P${daysMs / DAY_MS}D${ms > daysMs ? time : ''}`;
 }

@@ -1,9 +1,11 @@
 /** Turns payloads into the fields of envelopes and back, with the stores. One instance serves one set of variables. */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { decrypt, encrypt, KEY_BYTES } from './cipher.ts';
 import { bufferOf, CONTENT_BYTES_MAX, type Fields, KEY_ID, type PayloadType } from './envelope.ts';
-import { askStore, CodecError } from './errors.ts';
+import { CodecError } from './errors.ts';
 import type { Settings } from './settings.ts';
+import { askStoreWithRetries } from './store-retries.ts';
 import type { KeyStore, ObjectStore, SubjectKey } from './stores.ts';
 
 export interface Payload {
@@ -33,8 +35,12 @@ export class Contents {
     if (content.length > CONTENT_BYTES_MAX)
       throw new CodecError('too-large', `Expected at most ${CONTENT_BYTES_MAX} bytes, but the value has ${content.length}. Split it`);
     if (!isStored) return { ...fields, data: content.toString('base64') };
-    const object = randomBytes(16).toString('hex');
-    await askStore('object', () => this.#objectStore().put(object, content));
+    const object = await askStoreWithRetries('object', async () => {
+      // A store never gets an id twice, and a failed attempt may still be writing.
+      const id = randomBytes(16).toString('hex');
+      await this.#objectStore().put(id, content);
+      return id;
+    });
     return { ...fields, object, size: content.length, sha256: digestOf(content) };
   }
 
@@ -48,7 +54,7 @@ export class Contents {
   }
 
   async #load(id: string, { size, sha256 }: Fields): Promise<Buffer> {
-    const content = await askStore('object', () => this.#objectStore().get(id));
+    const content = await askStoreWithRetries('object', () => this.#objectStore().get(id));
     if (content === undefined) {
       const cure = 'Give all clients and workers the same store, restore the object, or set the variable anew';
       throw new CodecError('object-missing', `Expected the object ${id} in the store, but it is missing. ${cure}`);
@@ -59,7 +65,7 @@ export class Contents {
   }
 
   async #currentKey(subject: string): Promise<SubjectKey> {
-    const current = this.#currentKeys.get(subject) ?? (await askStore('key', () => this.#keyStore().current(subject)));
+    const current = this.#currentKeys.get(subject) ?? (await askStoreWithRetries('key', () => this.#keyStore().current(subject)));
     if (current.key.length !== KEY_BYTES || typeof current.id !== 'string' || !KEY_ID.test(current.id))
       throw new CodecError('damaged', `Expected the key store to give ${KEY_BYTES} bytes and an id like ${KEY_ID} for '${subject}'`);
     this.#currentKeys.set(subject, current);
@@ -67,7 +73,7 @@ export class Contents {
   }
 
   async #key(subject: string, id: string): Promise<Uint8Array> {
-    const key = this.#keys.get(`${id}:${subject}`) ?? (await askStore('key', () => this.#keyStore().get(subject, id)));
+    const key = this.#keys.get(`${id}:${subject}`) ?? (await askStoreWithRetries('key', () => this.#keyStore().get(subject, id)));
     if (key === undefined) {
       const cure = 'Give all clients and workers the same key store, or restore the key';
       throw new CodecError('key-missing', `Expected the key '${id}' of the subject '${subject}', but it is missing. ${cure}`);

@@ -103,7 +103,7 @@ test('expressions read the variables of the job, but not the error of an earlier
 test('a header that is not valid stops the job before the call', async () => {
   const server = await localServer();
   await expect(workerFor(server)({}, { resultExpression: '={a: ' })).rejects.toThrow("'resultExpression' is not valid FEEL");
-  await expect(workerFor(server)({}, { retryBackoff: '5s' })).rejects.toThrow('a duration such as PT30S');
+  await expect(workerFor(server)({}, { retryBackoff: 'soon' })).rejects.toThrow('a duration such as PT30S');
   expect(server.seen).toEqual([]);
 });
 

@@ -1,5 +1,7 @@
 /** Ends the job of an HTTP task as its headers say: `resultVariable`, `resultExpression`, `errorExpression` and `retryBackoff`. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { exponentialBackoffMs, readDurationMs } from '@millrace/client';
 import { type Job, NonRetryable, type Outcome, outcome } from '@millrace/worker';
 import { HeaderExpression } from './header-expression.ts';
 import type { HttpResponse, Readings } from './response.ts';
@@ -27,7 +29,6 @@ export interface Answer extends Readings {
 const READS_BODY = /\bbody\b|\bresponse\b(?!\s*\.\s*(?:status|reason|headers)\b)/;
 const OWN_CODES = /\b(?:TIMEOUT|CONNECTION_FAILED)\b/;
 const CAMUNDA_CODES = /\b(?:408|SSL_HANDSHAKE_FAILED)\b/;
-const ISO_DURATION = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
 
 /** The headers of a job, compiled. */
 export class JobEnding {
@@ -133,12 +134,12 @@ function growingBackoffMs({ attempt, minDelay, factor, maxDelay, jitterFactor }:
   const [count, growth, spread] = [Number(attempt), Number(factor ?? 1.6), Number(jitterFactor ?? 0.1)];
   if (!(count >= 1 && growth > 0 && spread >= 0 && minMs <= maxMs))
     throw new NonRetryable('Expected backoff with attempt >= 1, factor > 0, jitterFactor >= 0 and minDelay <= maxDelay, but it has others');
-  const ms = Math.min(maxMs, Math.max(minMs, minMs * growth ** (count - 1) || 0));
+  const ms = Math.max(minMs, exponentialBackoffMs({ firstMs: minMs, maxMs, factor: growth }, count - 1));
   return Math.max(0, Math.round(ms * (1 + spread * jitter)));
 }
 
 function millisecondsOf(what: string, text: string): number {
-  const parts = ISO_DURATION.exec(text);
-  if (parts === null) throw new NonRetryable(`Expected ${what} to be a duration such as PT30S, but it is '${text}'`);
-  return Math.round([86_400_000, 3_600_000, 60_000, 1000].reduce((sum, unitMs, at) => sum + unitMs * Number(parts[at + 1] ?? 0), 0));
+  const ms = readDurationMs(text);
+  if (ms === undefined) throw new NonRetryable(`Expected ${what} to be a duration such as PT30S, but it is '${text}'`);
+  return ms;
 }

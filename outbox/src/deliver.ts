@@ -1,5 +1,5 @@
 /** Sends one row, so that it takes effect once however often it was tried before. */
-import { type Client, MillraceError, parseJson } from '@millrace/client';
+import { type Client, exponentialBackoffMs, MillraceError, parseJson } from '@millrace/client';
 import { checkedOptions, KEEP_MS_DEFAULT, type RowOptions } from './row-options.ts';
 import type { Failure, Row } from './table.ts';
 
@@ -9,7 +9,7 @@ export type Commands = Pick<Client, 'enqueue' | 'createInstance' | 'publishMessa
 const REQUEST_ID_TRUSTED_MS = 300_000;
 /** Allows for a call under way, for clocks that differ, and for the lag of the history. */
 const MARGIN_MS = 60_000;
-const WAIT_MS = { first: 250, max: 60_000 };
+const BACKOFF = { firstMs: 250, maxMs: 60_000 };
 const ERROR_LENGTH_MAX = 2_000;
 /** With these codes, a single attempt has certainly had no effect. */
 const REFUSALS = new Set(['INVALID_ARGUMENT', 'NOT_FOUND', 'ALREADY_EXISTS', 'FAILED_PRECONDITION', 'RESOURCE_EXHAUSTED']);
@@ -114,6 +114,6 @@ function failureOf(row: Row, error: unknown): Failure {
     is_final: isRefused || error instanceof InDoubt,
     is_unwritten: hadNoEffect && row.unsure_ms === null,
     is_own_fault: isRefused || code === 'NOT_FOUND' || code === 'FAILED_PRECONDITION' || code === 'PERMISSION_DENIED',
-    wait_ms: Math.max(details.retryAfterMs ?? 0, Math.min(WAIT_MS.max, WAIT_MS.first * 2 ** (row.tries - 1))),
+    wait_ms: Math.max(details.retryAfterMs ?? 0, exponentialBackoffMs(BACKOFF, row.tries - 1)),
   };
 }

@@ -1,7 +1,9 @@
 /** The loop that claims rows, sends them, and notes what became of them. */
+
 import type { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkNames, type Duration, parseDuration } from '@millrace/client';
+import pRetry from 'p-retry';
 import { type Commands, deliver } from './deliver.ts';
 import { claim, invalid, type Queryable, settle, type TableOptions, tableOf } from './table.ts';
 import { withTimeLimit } from './time-limit.ts';
@@ -29,8 +31,8 @@ export interface Relay {
 const NAMES = { pool: true, client: true, table: true, batchSize: true, pollInterval: true, lease: true, onError: true };
 const BATCH_SIZE_MAX = 1_000;
 const LEASE_MS = { min: 1_000, max: 60_000 };
-/** Pause after an error of the database. */
-const ERROR_PAUSE_MS = 2_000;
+/** After an error of the database, the relay tries again every two seconds until it is stopped. */
+const DATABASE_RETRIES = { retries: Number.POSITIVE_INFINITY, minTimeout: 2_000, factor: 1 };
 
 /** Sends committed rows until it is stopped. Any number of relays may run. Throws MillraceError INVALID_ARGUMENT for wrong options. */
 export function relayOutbox(options: RelayOptions): Relay {
@@ -73,17 +75,23 @@ export function relayOutbox(options: RelayOptions): Relay {
     }
   }
 
+  /** p-retry gives up at a TypeError and at what is no Error, and a pool may throw anything. */
+  function reportAndRetry(cause: unknown): never {
+    report(cause);
+    throw new Error('The batch has failed', { cause });
+  }
+
   const stopping = new AbortController();
   async function run(): Promise<void> {
     // A pool of `pg` ends the process if it loses an idle connection and nobody listens. A relay always keeps one.
     const events = pool as Partial<EventEmitter>;
     events.on?.('error', report);
-    while (!stopping.signal.aborted) {
-      const pauseMs = await relayBatch().catch((error: unknown) => {
-        report(error);
-        return ERROR_PAUSE_MS;
-      });
-      await sleep(pauseMs, undefined, { signal: stopping.signal }).catch(() => undefined);
+    const { signal } = stopping;
+    while (!signal.aborted) {
+      // Both reject only when the relay is stopped.
+      await pRetry(() => relayBatch().catch(reportAndRetry), { ...DATABASE_RETRIES, signal })
+        .then((pauseMs) => sleep(pauseMs, undefined, { signal }))
+        .catch(() => undefined);
     }
     events.off?.('error', report);
   }

@@ -1,6 +1,8 @@
 /** The words and the links of the web page, without a browser. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { invalid, valid } from '../durations/cases.ts';
 
 /** What the modules of the page read when they are loaded. */
 beforeAll(() => {
@@ -88,4 +90,10 @@ test('a link that is cut off inside an escape is read', async () => {
   vi.stubGlobal('history', { pushState() {} });
   go('/instances/%E0%A');
   expect(address.value.path).toEqual(['instances', '%E0%A']);
+});
+
+test('the delay of a job reads the shared cases of durations', async () => {
+  const { delayOf } = (await pageModule('delay')) as { delayOf(text: string): number };
+  for (const [text, ms] of valid) expect(delayOf(text), text).toBe(ms);
+  for (const text of invalid) expect(() => delayOf(text), text).toThrow('Write a number with a unit');
 });

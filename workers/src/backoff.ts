@@ -1,4 +1,5 @@
 /** How long to wait after a failure. The wait is never 0, so no failure can make a hot loop. */
+import { exponentialBackoffMs } from '@millrace/client';
 import { pause, type Timing } from './timing.ts';
 
 /** Bounds of a backoff. */
@@ -22,7 +23,7 @@ const CEILING_MS_MIN = 10;
  */
 export function backoffMs(attempt: number, random: () => number, options: BackoffOptions = {}): number {
   const { baseMs = 100, factor = 4, ceilingMs = 5_000 } = options;
-  const ceiling = Math.max(CEILING_MS_MIN, Math.min(ceilingMs, baseMs * factor ** Math.min(attempt, 30)));
+  const ceiling = Math.max(CEILING_MS_MIN, exponentialBackoffMs({ firstMs: baseMs, maxMs: ceilingMs, factor }, Math.min(attempt, 30)));
   return ceiling * (0.5 + random() / 2);
 }
 

@@ -3,7 +3,7 @@
  * stay in the broker.
  */
 
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, type NamesOf, readDurationMs } from '@millrace/client';
 import type { DemandLimit } from './demand-limit.ts';
 import type { Timing } from './timing.ts';
 
@@ -19,15 +19,13 @@ export interface Rate {
   readonly perTenant?: boolean;
 }
 
-const units: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000 };
-
 /** Reads `'50/s'`, `'10/2s'`, `'100/m per tenant'`. Throws a RangeError for anything else. */
 export function parseRate(text: string): Rate {
-  const match = /^\s*(\d+(?:\.\d+)?)\s*\/\s*(\d+)?\s*(ms|s|min|m|h|d)\s*(per tenant)?\s*$/.exec(text);
-  const jobs = Number(match?.[1]);
-  const perMs = Number(match?.[2] ?? 1) * (units[match?.[3] ?? ''] ?? Number.NaN);
+  const [, count, period = '', perTenant] = /^(\d+(?:\.\d+)?)\s*\/([^/]+?)(per tenant)?$/.exec(text.trim()) ?? [];
+  const jobs = Number(count);
+  const perMs = readDurationMs(/^(ms|s|m|min|h|d)$/.test(period.trim()) ? `1${period}` : period) ?? 0;
   if (!(jobs > 0 && perMs > 0)) throw new RangeError(`Expected a rate like '50/s' or '100/m per tenant', but got '${text}'`);
-  return { jobs, perMs, perTenant: match?.[4] !== undefined };
+  return { jobs, perMs, perTenant: perTenant !== undefined };
 }
 
 const rateNames: NamesOf<Rate> = { jobs: true, perMs: true, burst: true, perTenant: true };

@@ -11,6 +11,7 @@ describe('parseDuration', () => {
     ['5m', 300_000],
     ['3h', 10_800_000],
     ['2d', 172_800_000],
+    ['1h30m', 5_400_000],
     [-1, -1],
     ['-1ms', -1],
   ] as const)('reads %s as %d ms', (duration, spanMs) => {
@@ -21,7 +22,7 @@ describe('parseDuration', () => {
     expect(() => parseDuration('2' as never)).toThrow("Expected a duration with a unit, such as '500ms', ");
   });
 
-  it.each(['', '10', '10 sec', 's', '1h30m', Number.NaN, Number.POSITIVE_INFINITY, undefined, null])('refuses %s', (duration) => {
+  it.each(['', '10', '10 sec', 's', '30m1h', Number.NaN, Number.POSITIVE_INFINITY, undefined, null])('refuses %s', (duration) => {
     expect(() => parseDuration(duration as never)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   });
 });

@@ -1,25 +1,23 @@
 /** Reads durations as people write them. */
+import { readDurationMs } from '@millrace/proto/duration';
 import { invalidArgument } from './errors.ts';
 
 /**
  * A duration: milliseconds as a number, or a number with a unit, such as '500ms', '1.5s', '5m',
- * '3h' or '2d'.
+ * '3h' or '2d'. At run time, options take every text that `parseDuration` reads. In typed code, write `parseDuration('1h30m')`.
  */
 export type Duration = number | `${number}ms` | `${number}s` | `${number}m` | `${number}h` | `${number}d`;
 
-/** Length of each unit, ms. */
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
 /**
- * Converts a duration to whole milliseconds. Negative durations are allowed, because they have a
+ * Converts a duration to whole milliseconds. It reads numbers with units ('90s', '1h30m', '1w', '1 hour') and
+ * ISO 8601 without months and years ('PT10M'). Negative durations are allowed, because they have a
  * meaning for long polls. Throws MillraceError INVALID_ARGUMENT for what is no duration.
  *
  * @example
  * parseDuration('1.5s'); // 1500
  */
-export function parseDuration(duration: Duration): number {
-  const parts = typeof duration === 'string' ? /^\s*(-?\d+(?:\.\d+)?)\s*(ms|s|m|h|d)\s*$/.exec(duration) : undefined;
-  const spanMs = typeof duration === 'number' ? duration : Number(parts?.[1]) * (UNIT_MS[parts?.[2] ?? ''] ?? Number.NaN);
+export function parseDuration(duration: number | string): number {
+  const spanMs = typeof duration === 'string' ? signedMs(duration) : duration;
   if (!Number.isFinite(spanMs)) {
     // A text may come from a command line or the environment, where nobody can write a number.
     const examples = typeof duration === 'string' ? 'with a unit, such as' : 'such as 1500,';
@@ -28,4 +26,9 @@ export function parseDuration(duration: Duration): number {
     );
   }
   return Math.round(spanMs);
+}
+
+function signedMs(text: string): number {
+  const unsigned = text.replace(/^\s*-(?=\d)/, '');
+  return (readDurationMs(unsigned) ?? Number.NaN) * (unsigned === text ? 1 : -1);
 }

@@ -1,5 +1,7 @@
 /** The connection to one gateway: its channel, its state, and the backoff after failures. */
+
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState, status } from '@grpc/grpc-js';
+import { exponentialBackoffMs } from './backoff.ts';
 import { CommandSender } from './command-sender.ts';
 import { type ErrorDetails, MillraceError } from './errors.ts';
 import { type GatewaySilence, HEALTH_CHECK_PATH } from './gateway-silence.ts';
@@ -123,7 +125,7 @@ export class Endpoint {
   }
 
   #fail(): void {
-    this.#backoffUntilMs = Date.now() + Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** this.#failures);
+    this.#backoffUntilMs = Date.now() + exponentialBackoffMs({ firstMs: BACKOFF_MIN_MS, maxMs: BACKOFF_MAX_MS }, this.#failures);
     this.#failures += 1;
   }
 

@@ -1,6 +1,8 @@
 /** The public API of @millrace/client. */
 
+export { readDurationMs } from '@millrace/proto/duration';
 export type { AuthOptions } from './auth.ts';
+export { type ExponentialBackoff, exponentialBackoffMs } from './backoff.ts';
 export type { ArchiveHealth, Backup, BackupCommands } from './backup-commands.ts';
 export { type Client, createClient } from './client.ts';
 export type { ClockState, ClusterCommands } from './cluster-commands.ts';

@@ -1,6 +1,7 @@
 /** Limits of job types, which the cluster enforces for all workers. Millrace only: other gateways answer UNIMPLEMENTED. */
+import { readDurationMs } from '@millrace/proto/duration';
 import { LimitsService, type JobLimitUse as WireUse } from '@millrace/proto/v1/limits';
-import { type Duration, parseDuration } from './duration.ts';
+import { parseDuration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
 import type { CallOptions } from './options.ts';
 import type { Transport } from './transport.ts';
@@ -94,8 +95,8 @@ function isCount(value: number): boolean {
 
 function rateToWire(rate: JobRate | undefined): { readonly rateCount: number; readonly ratePeriodMs: number } {
   if (rate === undefined) return { rateCount: 0, ratePeriodMs: 0 };
-  const [, count, length, unit] = /^(\d+)\/(\d*)(ms|s|m|h|d)$/.exec(rate) ?? [];
-  const [rateCount, ratePeriodMs] = [Number(count), unit === undefined ? 0 : parseDuration(`${length || 1}${unit}` as Duration)];
+  const [, count, period = ''] = /^(\d+)\/([\w ]+)$/.exec(rate) ?? [];
+  const [rateCount, ratePeriodMs] = [Number(count), readDurationMs(/^(ms|s|m|h|d)$/.test(period) ? `1${period}` : period) ?? 0];
   if (isCount(rateCount) && isCount(ratePeriodMs)) return { rateCount, ratePeriodMs };
   throw invalidArgument(`Expected a rate of whole numbers, such as '50/s', '100/m', '1000/h' or '5/10s', but got ${JSON.stringify(rate)}`);
 }

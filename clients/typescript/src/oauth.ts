@@ -2,11 +2,12 @@
  * OAuth 2.0 client credentials (RFC 6749, section 4.4). All calls share one token, which is fetched
  * by one request at a time.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+
+import pRetry from 'p-retry';
 import type { Authenticator } from './authenticator.ts';
+import { exponentialBackoffMs } from './backoff.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { invalidArgument, MillraceError } from './errors.ts';
-import { backoffMs, retryPolicy } from './retry.ts';
 import { postForm, type TokenResponse } from './token-request.ts';
 
 /** The token endpoint, and the credentials for it. */
@@ -75,7 +76,7 @@ const TOKEN_LIFE_DEFAULT_SECONDS = 300;
 /** A failure is remembered for up to this many times `failureMemory`. */
 const FAILURE_MEMORY_FACTOR_MAX = 10;
 /** Quick attempts after the first failure of an endpoint that worked; waits in milliseconds. */
-const QUICK_RETRIES = retryPolicy({ attemptsMax: 3, backoffMin: '300ms', budget: '2s' });
+const QUICK_RETRIES = { retries: 2, minTimeout: 100, randomize: true, maxRetryTime: 2_000 };
 /** Characters of an answer that are shown in an error. */
 const SHOWN_CHARACTERS_MAX = 200;
 
@@ -127,32 +128,22 @@ export class OAuthAuthenticator implements Authenticator {
 
   async #renew(): Promise<string> {
     try {
-      this.#token = await this.#fetchWithRetries();
+      this.#token = await pRetry(() => this.#fetchToken(), {
+        ...QUICK_RETRIES,
+        // An endpoint that is known to be down is asked once for each `failureMemory`.
+        shouldRetry: ({ error }) => this.#failure === undefined && error instanceof MillraceError && error.retryable,
+      });
       this.#failure = undefined;
       return this.#token.header;
     } catch (thrown) {
       const count = (this.#failure?.count ?? 0) + 1;
-      const memoryMs = this.#failureMemoryMs * Math.min(2 ** (count - 1), FAILURE_MEMORY_FACTOR_MAX);
+      const firstMs = this.#failureMemoryMs;
+      const memoryMs = exponentialBackoffMs({ firstMs, maxMs: firstMs * FAILURE_MEMORY_FACTOR_MAX }, count - 1);
       const error = MillraceError.from(thrown, { method: 'token' });
       this.#failure = { error, untilMs: this.#platform.nowMs() + memoryMs, count };
       throw error;
     } finally {
       this.#pending = undefined;
-    }
-  }
-
-  async #fetchWithRetries(): Promise<Token> {
-    const endMs = performance.now() + QUICK_RETRIES.budgetMs;
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await this.#fetchToken();
-      } catch (error) {
-        // An endpoint that is known to be down is asked once for each `failureMemory`.
-        const mayHelp = this.#failure === undefined && error instanceof MillraceError && error.retryable;
-        const leftMs = endMs - performance.now();
-        if (!mayHelp || attempt >= QUICK_RETRIES.attemptsMax || leftMs <= 0) throw error;
-        await sleep(Math.min(leftMs, backoffMs(QUICK_RETRIES, attempt, Math.random)));
-      }
     }
   }
 

@@ -1,4 +1,5 @@
 /** Decides whether, when and how often a failed command is sent again. */
+import { exponentialBackoffMs } from './backoff.ts';
 import { parseDuration } from './duration.ts';
 import { isTooLarge, MillraceError, withRetryable } from './errors.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
@@ -83,7 +84,7 @@ export function mayRetry(error: MillraceError, idempotent: boolean): boolean {
  * with each attempt ("full jitter"), so that many clients do not come back at the same moment.
  */
 export function backoffMs(policy: RetryPolicy, attempt: number, random: () => number): number {
-  return Math.ceil(random() * Math.min(policy.backoffMaxMs, policy.backoffMinMs * 2 ** (attempt - 1)));
+  return Math.ceil(random() * exponentialBackoffMs({ firstMs: policy.backoffMinMs, maxMs: policy.backoffMaxMs }, attempt - 1));
 }
 
 /**

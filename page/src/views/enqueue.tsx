@@ -1,21 +1,13 @@
 /** The dialog that enqueues a job. */
+
 import type { JSX } from 'preact';
 import { link } from '../address.ts';
 import { ownCommand } from '../api.ts';
+import { delayOf } from '../delay.ts';
 import { ask, type Values } from '../parts/dialog.tsx';
 import { newRequestId } from '../request-id.ts';
 import { tenantChoices, tenantFields } from '../tenants.ts';
 import { t } from '../words.ts';
-
-const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-function delayOf(text: string): number {
-  if (text === '' || text === '0') return 0;
-  const [, amount = '', unit = ''] = /^(\d{1,9}(?:\.\d+)?) ?(ms|s|m|h|d)$/.exec(text) ?? [];
-  const unitMs = UNITS_MS[unit];
-  if (unitMs === undefined) throw new Error(t('The delay is “{text}”. Write a number with a unit: 30s, 15m, 2h or 1d.', { text }));
-  return Math.round(Number(amount) * unitMs);
-}
 
 /** The input stays as it is written, so that long numbers keep all digits. */
 function membersOf({ type = '', tenantId, input = '', id = '', delay = '' }: Values): string {

@@ -1,5 +1,5 @@
 /** Repeats a failed handler in this process, for faults that pass sooner than a round through the broker. */
-import { checkNames, type NamesOf } from '@millrace/client';
+import { checkNames, exponentialBackoffMs, type NamesOf } from '@millrace/client';
 import { openAttempt, type Repetition, repetitionKey } from '../attempt.ts';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
@@ -23,8 +23,6 @@ export interface RetryOptions {
 
 /** The end of a lease that is kept for reporting the last failure, in milliseconds; a quarter of a short lease. */
 const REPORT_MS_MAX = 500;
-/** More doublings would overflow, and a wait of 0 would become NaN. */
-const DOUBLINGS_MAX = 64;
 
 const optionNames: NamesOf<RetryOptions> = { retries: true, delay: true, maxDelay: true, shouldRetry: true };
 
@@ -58,7 +56,7 @@ export function retry(options: RetryOptions = {}): Interceptor {
       attempt.close();
       repetition.onPlanned?.();
       // The lease may be renewed meanwhile, so each step waits only as long as it is known to last.
-      let waitMs = Math.min(delayMsMax, delayMs * 2 ** Math.min(number - 1, DOUBLINGS_MAX) * (1 + timing.random()));
+      let waitMs = exponentialBackoffMs({ firstMs: delayMs * (1 + timing.random()), maxMs: delayMsMax }, number - 1);
       do {
         const stepMs = Math.min(waitMs, leftMs());
         await pause(timing, stepMs, signal);

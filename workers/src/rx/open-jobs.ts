@@ -1,4 +1,5 @@
 /** The jobs that one pipeline has emitted, until they have ended. None of them stays unsettled in silence. */
+import { exponentialBackoffMs } from '@millrace/client';
 import { onRepetition } from '../attempt.ts';
 import { clockOf } from '../attempt-clock.ts';
 import type { JobContext } from '../context.ts';
@@ -129,7 +130,7 @@ export class OpenJobs {
       settle(backoffMs > 0 ? { ...outcome.giveBack(), backoff: backoffMs } : outcome.giveBack());
     };
     // A job returns to the head of its queue. Dropped again and again, it would block those behind it.
-    const backoffMs = ctx.attempt > 1 ? Math.min(this.#leaseMs * 2 ** (ctx.attempt - 1), BACKOFF_MS_MAX) : 0;
+    const backoffMs = ctx.attempt > 1 ? exponentialBackoffMs({ firstMs: this.#leaseMs, maxMs: BACKOFF_MS_MAX }, ctx.attempt - 1) : 0;
     let cancel = this.#timing.after(this.#leaseMs, () => drop(backoffMs));
     const signal = peekSignal(ctx);
     const onAbort = () => {

@@ -2,6 +2,7 @@
 import {
   checkNames,
   encodeVariables,
+  exponentialBackoffMs,
   type JobDefinition,
   type JournalEntry,
   type NamesOf,
@@ -16,8 +17,6 @@ import type { StepOptions, WaitOptions } from './steps.ts';
 
 /** Longest name of an entry, in UTF-16 units. */
 const NAME_LENGTH_MAX = 256;
-/** More doublings would overflow. */
-const DOUBLINGS_MAX = 64;
 
 type Without<Entry, Name extends string> = Entry extends unknown ? Omit<Entry, Name> : never;
 /** A sleep, wait or call before it has its name. */
@@ -55,7 +54,7 @@ export function triesOf(code: unknown, options: StepOptions | undefined): Tries 
   const fromMs = backoff.from === undefined ? Math.min(1_000, givenToMs ?? 1_000) : durationMs(backoff.from);
   const toMs = givenToMs ?? Math.max(60_000, fromMs);
   if (toMs < fromMs) throw new RangeError(`Expected a backoff that rises, but it goes from ${fromMs} ms to ${toMs} ms`);
-  return { attempts: Math.floor(attempts), pauseMs: (failures) => Math.min(toMs, fromMs * 2 ** Math.min(failures - 1, DOUBLINGS_MAX)) };
+  return { attempts: Math.floor(attempts), pauseMs: (failures) => exponentialBackoffMs({ firstMs: fromMs, maxMs: toMs }, failures - 1) };
 }
 
 /** The wait that a step's error asks for, in milliseconds. */

@@ -318,3 +318,17 @@ test('the history has the effect of a command as soon as that is answered', asyn
     expect((await testBroker.history(processInstanceKey)).elements[0]?.state).toBe('terminated');
   }
 });
+
+test('the clock stays where it was when the broker does not move it', async () => {
+  const beforeMs = testBroker.nowMs();
+  vi.spyOn(testBroker.client, 'pinClock').mockRejectedValueOnce(new Error('refused'));
+  await expect(testBroker.advance('1 hour')).rejects.toThrow('refused');
+  expect(testBroker.nowMs()).toBe(beforeMs);
+  await testBroker.advance('1 hour');
+  expect(testBroker.nowMs()).toBe(beforeMs + 3_600_000);
+});
+
+test('the commands of schedules reject bad input, and do not throw', async () => {
+  for (const name of ['set', 'get', 'list', 'pause', 'resume', 'run', 'backfill', 'remove'] as const)
+    await expect(testBroker.client.schedules[name]({ unknown: 1 } as never), name).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+});

@@ -2,7 +2,9 @@
  * A broker inside a test: the real engine, a clock that the test moves, and all records at hand.
  * Only a history is stored on disk.
  */
+
 import { type Client, createClient, stringifyJson, type VariableCodec } from '@millrace/client';
+import { durationMs } from '../../duration.ts';
 import { copyOf } from '../../job-copy.ts';
 import { silentLogger } from '../../log.ts';
 import type { WorkerOptions } from '../../options.ts';
@@ -15,7 +17,7 @@ import { busyReasons, dueDates, restraintOf } from './idle.ts';
 import { createHistories, type InstanceHistory } from './instance-history.ts';
 import { readRecord, type TestRecord } from './record.ts';
 import { type StartedWorkers, watchStartedWorkers } from './started-workers.ts';
-import { type TestDuration, testDurationMs } from './test-duration.ts';
+import type { TestDuration } from './test-duration.ts';
 import { createWaits, type OpenUserTask } from './waits.ts';
 
 export interface TestBrokerOptions {
@@ -112,7 +114,7 @@ const STOPS_MAX = 100_000;
  * await testBroker.expectInstance(processInstanceKey).toHaveCompleted();
  */
 export async function createTestBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
-  const timeoutMs = testDurationMs(options.timeout ?? '10s');
+  const timeoutMs = durationMs(options.timeout ?? '10s');
   const time = new Date(options.now ?? Date.now());
   if (Number.isNaN(time.getTime())) throw new RangeError(`Expected a date such as '2026-01-01T00:00:00Z' as now, but got '${options.now}'`);
   const module = await loadBroker();
@@ -162,20 +164,18 @@ class InProcessTestBroker implements TestBroker {
     worker({ address: this.address, log: silentLogger, codec: options.client?.codec ?? this.client.codec, ...options })) as typeof worker;
 
   readonly advance = async (duration: TestDuration, options: IdleOptions = {}): Promise<void> => {
-    const targetMs = this.#clockMs + testDurationMs(duration);
+    const targetMs = this.#clockMs + durationMs(duration);
     await this.untilIdle(options);
     for (let stops = 0; this.#clockMs < targetMs; stops += 1) {
       if (stops === STOPS_MAX) throw new Error(`More than ${STOPS_MAX} due dates are on the way: advance in shorter steps`);
       const ahead = dueDates(this.#waits, this.#engine.restraints()).filter(({ atMs }) => atMs > this.#clockMs);
-      // Set first: a job can overtake the answer.
-      this.#clockMs = ahead.reduce((least, { atMs }) => Math.min(least, atMs), targetMs);
-      this.#clockMs = (await this.client.pinClock({ time: this.#clockMs })).timeMs;
+      await this.#moveClock(ahead.reduce((least, { atMs }) => Math.min(least, atMs), targetMs));
       await this.untilIdle(options);
     }
   };
 
   readonly untilIdle = async ({ timeout, ignore = [] }: IdleOptions = {}): Promise<void> => {
-    const limitMs = timeout === undefined ? this.#timeoutMs : testDurationMs(timeout);
+    const limitMs = timeout === undefined ? this.#timeoutMs : durationMs(timeout);
     const limit = AbortSignal.timeout(limitMs);
     for (;;) {
       await this.#readRecords();
@@ -260,6 +260,17 @@ class InProcessTestBroker implements TestBroker {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+
+  /** A job that falls due can reach its handler before the broker's answer comes, so `nowMs` moves first. */
+  async #moveClock(time: number): Promise<void> {
+    let clockMs = this.#clockMs;
+    this.#clockMs = time;
+    try {
+      clockMs = (await this.client.pinClock({ time })).timeMs;
+    } finally {
+      this.#clockMs = clockMs;
+    }
   }
 
   /** Reads what is new. One read follows the other, because the records of a log have an order. */

@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
 import type { ClockMove } from '../../gateway/service/admin/clock-move.ts';
-import { parseDurationMs } from '../../platform/duration.ts';
+import { parseRequestDurationMs } from '../../platform/duration.ts';
 import { accepted, invalidRequest } from '../http/problem-document.ts';
 import { answerJson, type PageRequest, type ProcessView, startedGateway } from './page-request.ts';
 
@@ -26,7 +26,7 @@ export async function answerClock(page: PageRequest<ProcessView>): Promise<void>
 function moveOf(body: unknown): ClockMove | Problem {
   const { advance, pin, reset } = (typeof body === 'object' && body !== null ? body : {}) as Record<string, unknown>;
   if (typeof advance === 'string') {
-    const byMs = parseDurationMs(advance, ['iso']);
+    const byMs = parseRequestDurationMs(advance);
     if (byMs === undefined) return { problem: `"advance" is '${advance}': use a duration such as PT3H` };
     return { kind: 'ADVANCE', byMs };
   }

@@ -1,6 +1,6 @@
 /** Reads how much history the user wants to keep: `30d,10GB`. */
 
-import { HOURS_OR_DAYS, parseDurationMs } from '../../platform/duration.ts';
+import { parseRetentionMs } from '../../platform/duration.ts';
 import { readBytes } from '../exporters/exporter-spec.ts';
 import type { Retention } from './retention.ts';
 
@@ -22,7 +22,7 @@ export function readKeep(text: string): Retention | undefined {
   // Of two ages or two sizes, one would be ignored.
   if (new Set(parts.map((part) => readBytes(part) === undefined)).size < parts.length) return undefined;
   for (const part of parts) {
-    const keepMs = parseDurationMs(part, HOURS_OR_DAYS);
+    const keepMs = parseRetentionMs(part);
     const keepBytes = readBytes(part);
     if (keepMs !== undefined) found = { ...found, keepMs };
     else if (keepBytes !== undefined) found = { ...found, keepBytes };

@@ -1,8 +1,10 @@
 /** Camunda's statistics of jobs: how many were created, completed and failed in a time. They count what the history has. */
+
 import { DAY_MS } from '../../../../core/feel/calendar.ts';
 import { parsePeriod } from '../../../../core/model/time/period.ts';
 import { dateMs } from '../../../downstream/read-model/date-text.ts';
 import type { Filter, Statistics } from '../../../downstream/read-model/questions.ts';
+import { parseRequestDurationMs } from '../../../platform/duration.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
 import { type Operation, writeJson } from '../operation.ts';
 import { date, flag, integer, nullable, object, text } from '../shape.ts';
@@ -49,6 +51,9 @@ function workersOf(group: Group): number {
 function resolutionOf(resolution: unknown, { from, to }: JobEvents['about']): number {
   const lengthMs = (dateMs(to) ?? 0) - (dateMs(from) ?? 0);
   if (resolution === undefined) return RESOLUTIONS_MS.find((ms) => lengthMs / ms <= INTERVALS_MAX) ?? DAY_MS;
+  const ms = typeof resolution === 'string' ? parseRequestDurationMs(resolution) : undefined;
+  if (ms !== undefined) return ms;
+  // The periods of timers have further forms, such as P0Y0M1D.
   const period = typeof resolution === 'string' ? parsePeriod(resolution) : undefined;
   if (period === undefined || period.months !== 0)
     throw invalidRequest("'filter.resolution' is not a duration without months and years: use one such as PT1H");

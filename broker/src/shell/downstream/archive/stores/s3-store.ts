@@ -1,7 +1,7 @@
 /** An archive in Amazon S3 or a compatible store. The AWS SDK finds the credentials in its usual places. */
 import { createHash, getFips } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
 import type { ListObjectsV2CommandInput, ListObjectsV2CommandOutput, PutObjectOutput, S3ClientConfig } from '@aws-sdk/client-s3';
+import pRetry from 'p-retry';
 import { ArchiveError, type ArchiveStore, type StoredObject } from './archive-store.ts';
 import type { S3Address } from './s3-address.ts';
 import {
@@ -103,18 +103,20 @@ export class S3Store implements ArchiveStore {
     return async (client, options) => {
       // Node has no MD5 in FIPS mode.
       const sum = this.#sendsMd5 && !getFips() ? { ContentMD5: createHash('md5').update(content).digest('base64') } : {};
-      for (let tries = 1; ; tries++) {
-        try {
-          const written = await client.send(new PutObjectCommand({ ...this.#object(key), ...sum, ...condition, Body: content }), options);
-          return void this.#checkSettings(written);
-        } catch (error) {
-          if (!(isThrottled(error) || isContended(error)) || tries === THROTTLED_TRIES_MAX) throw error;
-        }
-        await wait(THROTTLED_PAUSE_MS, undefined, { signal: options.abortSignal });
+      const upload = async (attempt: number): Promise<void> => {
         // All leaders write the same owner into a new archive.
-        const found = await this.get(key).catch(() => undefined);
+        const found = attempt === 1 ? undefined : await this.get(key).catch(() => undefined);
         if (found !== undefined && (condition !== undefined || Buffer.compare(found, content) === 0)) return;
-      }
+        const written = await client.send(new PutObjectCommand({ ...this.#object(key), ...sum, ...condition, Body: content }), options);
+        void this.#checkSettings(written);
+      };
+      await pRetry(upload, {
+        retries: THROTTLED_TRIES_MAX - 1,
+        minTimeout: THROTTLED_PAUSE_MS,
+        factor: 1,
+        signal: options.abortSignal,
+        shouldRetry: ({ error }) => isThrottled(error) || isContended(error),
+      });
     };
   }
 

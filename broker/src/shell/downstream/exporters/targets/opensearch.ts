@@ -4,7 +4,7 @@
  * replaces itself. The guide on exporters has the options.
  */
 
-import { HOURS_OR_DAYS, parseDurationMs } from '../../../platform/duration.ts';
+import { parseRetentionMs } from '../../../platform/duration.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import { errorText } from '../error-text.ts';
 import type { BrokerBatch, ExportedPartition, ExportedRecord, Exporter, ExporterContext } from '../exporter.ts';
@@ -92,7 +92,7 @@ function retentionOf(
 ): (newest: ExportedRecord | undefined) => Promise<void> {
   const { retention } = context.options;
   if (retention === undefined) return () => Promise.resolve();
-  const keepMs = parseDurationMs(retention, HOURS_OR_DAYS) || undefined;
+  const keepMs = parseRetentionMs(retention) || undefined;
   if (keepMs === undefined) throw new Error(`option 'retention' is '${retention}': use a time such as 30d`);
   const { clock } = systemPlatform;
   let nextLookMs = Number.NEGATIVE_INFINITY;

@@ -1,0 +1,18 @@
+/** A relay whose database fails. */
+import { relayOutbox } from '@millrace/outbox';
+import { expect, onTestFinished, test, vi } from 'vitest';
+
+test.each([new Error('down'), new TypeError('down'), 'down'])(
+  'a relay reports %s, tries again after a pause, and stops during one',
+  async (thrown) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const errors: unknown[] = [];
+    const pool = { query: vi.fn().mockRejectedValue(thrown) };
+    const relay = relayOutbox({ pool, client: { enqueue: vi.fn() } as never, onError: (error) => errors.push(error) });
+    await vi.advanceTimersByTimeAsync(39_000);
+    await relay.stop();
+    expect(errors).toEqual(Array(20).fill(thrown));
+    expect(vi.getTimerCount()).toBe(0);
+  },
+);
