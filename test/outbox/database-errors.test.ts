@@ -8,8 +8,12 @@ test.each([new Error('down'), new TypeError('down'), 'down'])(
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const errors: unknown[] = [];
-    const pool = { query: vi.fn().mockRejectedValue(thrown) };
-    const relay = relayOutbox({ pool, client: { enqueue: vi.fn() } as never, onError: (error) => errors.push(error) });
+    const pool = { query: vi.fn<() => Promise<never>>().mockRejectedValue(thrown) };
+    const relay = relayOutbox({
+      pool,
+      client: { enqueue: vi.fn<() => Promise<never>>() } as never,
+      onError: (error) => errors.push(error),
+    });
     await vi.advanceTimersByTimeAsync(39_000);
     await relay.stop();
     expect(errors).toEqual(Array(20).fill(thrown));

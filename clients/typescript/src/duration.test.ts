@@ -19,7 +19,7 @@ describe('parseDuration', () => {
   });
 
   it('asks for a unit in a text, and offers no bare number', () => {
-    expect(() => parseDuration('2' as never)).toThrow("Expected a duration with a unit, such as '500ms', ");
+    expect(() => parseDuration('2')).toThrow("Expected a duration with a unit, such as '500ms', ");
   });
 
   it.each(['', '10', '10 sec', 's', '30m1h', Number.NaN, Number.POSITIVE_INFINITY, undefined, null])('refuses %s', (duration) => {

@@ -22,7 +22,7 @@ export async function drain(call: CommandCall, clusterId: number): Promise<boole
   if (!moves && options.isSet('allowSignals')) throw new UsageError('--allow-signals needs --move');
   const timeout = options.text('timeout');
   const waits = options.isSet('wait') || timeout !== undefined;
-  const deadlineMs = Date.now() + parseDuration((timeout ?? TIMEOUT_DEFAULT) as Duration);
+  const deadlineMs = Date.now() + parseDuration(timeout ?? TIMEOUT_DEFAULT);
   if (waits && (await find(client, clusterId))?.foreign === true)
     throw new UsageError(
       `--wait is not possible, and nothing was changed: drain it without the flag. The foreign cluster ${clusterId} cannot say what it has left`,

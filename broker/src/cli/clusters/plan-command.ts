@@ -19,7 +19,7 @@ const MEASURE_DEFAULT: Duration = '5s';
 
 async function plan(call: CommandCall): Promise<boolean> {
   const { client, options, json } = call;
-  const wanted = Math.ceil(parseDuration((options.text('measure') ?? MEASURE_DEFAULT) as Duration) / SAMPLE_MS);
+  const wanted = Math.ceil(parseDuration(options.text('measure') ?? MEASURE_DEFAULT) / SAMPLE_MS);
   if (wanted < 1 || wanted > SAMPLES_MAX) throw new UsageError(`--measure '${options.text('measure')}' is not from 1s to 1h`);
   let fleet = await client.listClusters();
   if (fleet.clusters.length === 0) throw new Error(NO_FLEET);
