@@ -2,27 +2,52 @@
  * `npm run pack` packs the published packages into dist/packages. `npm install DIR/*.tgz` then
  * installs them without a registry.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { clearStamp, fingerprint, isFresh, leaveStamp } from './freshness.mjs';
 import { inWords, root, run } from './run.mjs';
-import { setUp } from './set-up.mjs';
-import { publicPackages } from './shipped-files.mjs';
+import { setUp, takeTurn } from './set-up.mjs';
+import { packableFiles, publicPackages } from './shipped-files.mjs';
 
 const target = join(root, 'dist', 'packages');
+/** What npm said about the archives. */
+const REPORT = '.cache/packed.json';
+
+/** @typedef {{ folder: string, file: string, bytes: number, unpackedBytes: number }} Packed */
 
 /**
- * Packs all published packages of a built clone. Throws when that fails.
- * @returns {Promise<{ folder: string, file: string, bytes: number, unpackedBytes: number }[]>} in
- * the order of `publicPackages`
+ * Packs all published packages of a built clone, unless their files are the same as last time. Concurrent callers share one
+ * packing. Throws when that fails.
+ * @returns {Promise<Packed[]>} in the order of `publicPackages`
  */
 export async function packAll() {
+  const release = await takeTurn();
+  try {
+    const inputs = ['scripts/pack.mjs', ...publicPackages.flatMap(packableFiles)];
+    if (!isFresh('pack', inputs, [REPORT]) || !readReport().every(({ file }) => existsSync(file))) {
+      clearStamp('pack');
+      const before = fingerprint(inputs);
+      await pack();
+      if (fingerprint(inputs) === before) leaveStamp('pack', inputs);
+    }
+    return readReport();
+  } finally {
+    release();
+  }
+}
+
+async function pack() {
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
   const paths = publicPackages.map((name) => `./${name}`);
   const { code, output } = await run(['npm', 'pack', ...paths, '--ignore-scripts', '--json', '--pack-destination', target]);
   if (code !== 0) throw new Error(`Expected npm to pack ${paths.join(', ')}, but it said:\n${output}`);
-  const packed = JSON.parse(output.slice(output.indexOf('[\n')));
-  return packed.map(({ filename, size, unpackedSize }, index) => ({
+  writeFileSync(join(root, REPORT), JSON.stringify(JSON.parse(output.slice(output.indexOf('[\n')))));
+}
+
+/** @returns {Packed[]} */
+function readReport() {
+  return JSON.parse(readFileSync(join(root, REPORT), 'utf8')).map(({ filename, size, unpackedSize }, index) => ({
     folder: publicPackages[index],
     file: join(target, filename),
     bytes: size,

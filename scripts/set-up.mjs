@@ -135,14 +135,21 @@ async function bundle() {
   return true;
 }
 
-/** Lets one set-up at a time work in a clone; a turn whose owner is gone is taken over. */
-async function takeTurn() {
+/**
+ * Lets one set-up or packing at a time work in a clone; a turn whose owner is gone is taken over.
+ * @returns {Promise<() => void>} ends the turn
+ */
+export async function takeTurn() {
   const path = join(root, '.cache', 'set-up.pid');
   mkdirSync(join(root, '.cache'), { recursive: true });
   for (const startedAtMs = Date.now(); Date.now() - startedAtMs < LOCK_WAIT_MAX_MS; ) {
     try {
       writeFileSync(path, String(process.pid), { flag: 'wx' });
-      const release = () => rmSync(path, { force: true });
+      const release = () => {
+        // At the exit, the file may be that of another process.
+        process.off('exit', release);
+        rmSync(path, { force: true });
+      };
       process.once('exit', release);
       return release;
     } catch (error) {

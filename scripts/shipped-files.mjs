@@ -37,6 +37,15 @@ export function manifestOf(folder) {
 }
 
 /**
+ * All files that npm could pack of a package, from the top of the repository.
+ * @param {string} folder
+ * @returns {string[]}
+ */
+export function packableFiles(folder) {
+  return filesBelow(folder, '', /^node_modules$|\.tsbuildinfo$/).map((path) => `${folder}/${path}`);
+}
+
+/**
  * Completes the packages. It is part of every build because npm's setting `ignore-scripts` turns off `prepack`; then `npm pack` takes
  * the folders as they are.
  */
