@@ -4,6 +4,27 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
+      - series: 'millrace_partition_memory_bytes{partition="1", instance="a"}'
+        values: 40x10
+      - series: 'millrace_partition_memory_bytes{partition="2", instance="a"}'
+        values: 10x4 35x5
+      - series: 'millrace_partition_memory_budget_bytes{partition="1", instance="a"}'
+        values: 100x10
+      - series: 'millrace_partition_memory_budget_bytes{partition="2", instance="a"}'
+        values: 100x10
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: MillraceMemoryNearlyFull
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: MillraceMemoryNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: Broker a uses 75% of its memory budget
+              description: It will refuse new work. Start workers, resolve incidents, shorten the time to live of messages, or add memory.
+  - interval: 1m
+    input_series:
       - series: 'millrace_incidents_open{process="order", element="charge", type="JOB_NO_RETRIES"}'
         values: 0x4 3x20
       - series: 'millrace_jobs_oldest_age_seconds{process="order", type="ship"}'

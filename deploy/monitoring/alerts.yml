@@ -37,6 +37,16 @@ groups:
         annotations:
           summary: Partition {{ $labels.partition }} of {{ $labels.instance }} is not healthy
           description: GET /health/ready on the management port says why.
+      - alert: MillraceMemoryNearlyFull
+        # Buffered messages are refused from 0.75 on, and all new work from 1.
+        expr: >-
+          sum by (namespace, instance) (millrace_partition_memory_bytes)
+          / max by (namespace, instance) (millrace_partition_memory_budget_bytes) > 0.7
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory budget
+          description: It will refuse new work. Start workers, resolve incidents, shorten the time to live of messages, or add memory.
       - alert: MillraceReplicasMissing
         expr: max by (namespace, partition) (millrace_partition_missing_replicas) > 0
         for: 10m

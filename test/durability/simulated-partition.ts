@@ -2,10 +2,12 @@
  * A partition on a simulated machine. It starts from the disk as a crash left it, and can crash
  * again.
  */
+
 import { readFileSync } from 'node:fs';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
 import { valueTypes } from '../../broker/src/core/protocol/value-types.ts';
+import type { OpenPartitionOptions } from '../../broker/src/shell/partition/replica/open-options.ts';
 import { openPartition } from '../../broker/src/shell/partition/replica/open-partition.ts';
 import type { Answer, Partition, SubmitOptions } from '../../broker/src/shell/partition/replica/partition.ts';
 import type { Replicate } from '../../broker/src/shell/partition/replica/state/log-and-state.ts';
@@ -43,6 +45,10 @@ export interface Defects {
   readonly store?: (sound: StateStore) => StateStore;
 }
 
+interface Settings extends Partial<Pick<OpenPartitionOptions, 'segmentBytes' | 'waitingInMemoryMax' | 'budgets' | 'metrics'>> {
+  readonly isOnlyPartition?: boolean;
+}
+
 /** A machine without data. */
 export function newRemains(capacityBytes = Number.MAX_SAFE_INTEGER): Remains {
   return { disk: createSimDisk({ capacityBytes }), store: { position: 0, rows: new Map() }, elapsedMs: 0 };
@@ -76,7 +82,7 @@ export class SimulatedPartition {
     remains: Remains,
     defects: Defects = {},
     plan?: SimDisk['plan'],
-    { segmentBytes = SEGMENT_BYTES, isOnlyPartition = false } = {},
+    { segmentBytes = SEGMENT_BYTES, isOnlyPartition = false, ...others }: Settings = {},
   ): Promise<SimulatedPartition> {
     const { replicate, store = (sound) => sound } = defects;
     const world = createWorld(remains, plan);
@@ -94,6 +100,7 @@ export class SimulatedPartition {
       send: () => {},
       metrics: {},
       log: { info: () => {}, warn: () => {}, error: () => {} },
+      ...others,
     };
     const opening = openPartition(options, () => Promise.resolve({ store: store(world.store) }), replicate);
     const opened = await run(world.scheduler, opening);

@@ -95,6 +95,7 @@ const BROKER_ONLY: ReadonlySet<string> = new Set([
   'exporter',
   'read-model',
   'keep',
+  'keep-free-percent',
   'archive',
   'archive-base-interval',
   'archive-keep-log',

@@ -60,7 +60,7 @@ export async function printStatus(
   const stopped = Array.from({ length: topology.partitionsCount }, (_, index) => index + 1).filter((id) => !led.has(id));
   if (stopped.length > 0)
     process.stderr.write(
-      `without a healthy leader, so they do not work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state)}\n`,
+      `without a healthy leader, so they do not work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state, stopped)}\n`,
     );
   const faults = faultsOf(state);
   for (const line of [...faults, ...warningsOf(state)]) printError(line);
@@ -88,7 +88,10 @@ function warningsOf(state: ClusterState | undefined): readonly string[] {
 }
 
 /** What to do about partitions without a leader. */
-function cureFor({ clusterSize, brokers }: ClusterState): string {
+function cureFor({ clusterSize, brokers }: ClusterState, stopped: readonly number[]): string {
+  const leaders = brokers.flatMap(({ alive, replicas }) => (alive ? replicas.filter(({ role }) => role === 'leader') : []));
+  if (stopped.every((id) => leaders.some((leader) => leader.partitionId === id && leader.health === 'unhealthy')))
+    return 'Their leaders run, and name the cause, such as a full disk';
   if (isBrokerDown(brokers, clusterSize))
     return `${START_BROKERS}. If more than half of the replicas have lost their data for good, empty data folders do not help: see 'millrace help recover'`;
   return "All brokers run. If it stays so, they do not reach each other, or more than half of the replicas have lost their data: see their logs, and 'millrace help recover'";

@@ -26,7 +26,9 @@ export function problemOf(config: Config): string | undefined {
   return undefined;
 }
 
-function* exporterProblems({ exporter }: Config): Iterable<string> {
+function* exporterProblems({ exporter, readModel, keepFreePercent }: Config): Iterable<string> {
+  if (keepFreePercent !== undefined && readModel !== 'sqlite')
+    yield '--keep-free-percent frees nothing, because the history is not on this disk: leave it out, or use --read-model sqlite';
   const names = new Set<string>([READ_MODEL]);
   for (const text of exporter) {
     const spec = readExporterSpec(text);

@@ -57,6 +57,8 @@ export interface Config {
   /** `sqlite`, `off`, or the address of a PostgreSQL database. */
   readonly readModel: string;
   readonly keep: Retention;
+  /** Finished history is deleted early while less of the disk is free, from 1 to 90. Undefined: never. */
+  readonly keepFreePercent?: number | undefined;
   /** A folder, or `s3://bucket/prefix`. Undefined: nothing is backed up. */
   readonly archive?: string | undefined;
   /** In milliseconds. */

@@ -1,5 +1,6 @@
 /** The parts that make a process a member of its cluster. */
 
+import cluster from 'node:cluster';
 import { EVERYBODY } from '../../shell/api/access/permissions.ts';
 import { provenanceInMemory } from '../../shell/cluster/cluster-identity.ts';
 import { ClusterMember } from '../../shell/cluster/cluster-member.ts';
@@ -10,6 +11,8 @@ import { LocalReplicas, type ReplicaFolder } from '../../shell/cluster/replicas/
 import { SingleBroker } from '../../shell/cluster/single-broker.ts';
 import { clusterHealth } from '../../shell/gateway/service/admin/cluster-health.ts';
 import { LocalClusterView } from '../../shell/gateway/service/admin/local-cluster-view.ts';
+import { DiskClaims } from '../../shell/partition/replica/budgets/disk-claims.ts';
+import { MemoryBudget, memoryBudgetBytes } from '../../shell/partition/replica/budgets/memory-budget.ts';
 import { instanceLimitsOf } from '../../shell/partition/replica/leader/instance-limits.ts';
 import type { Assembly, Environment } from '../assembly.ts';
 import { portOf } from '../config/config.ts';
@@ -118,6 +121,9 @@ function localReplicas(
   { config, platform, log, controlledClock, openPartition }: Environment,
   folder: ReplicaFolder | undefined,
 ): LocalReplicas {
+  // The brokers of `--processes` share one container and one disk.
+  const processes = cluster.isWorker ? config.clusterSize : 1;
+  const limits = platform.memoryLimits?.();
   const settings = {
     clusterId: config.clusterId,
     firstPartitionCount: config.partitions,
@@ -125,6 +131,7 @@ function localReplicas(
     timeZone: config.timeZone,
     resetsLogTime: config.resetLogTime === 'on',
     instanceLimits: instanceLimitsOf(config),
+    budgets: limits && { memory: new MemoryBudget(memoryBudgetBytes(limits, processes), log), disk: new DiskClaims(processes) },
     onClockMove: controlledClock && ((listener: () => void) => controlledClock.onMove(listener)),
     log,
   };

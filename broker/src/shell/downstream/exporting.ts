@@ -39,6 +39,7 @@ interface ExportSettings {
   readonly exporter: readonly string[];
   readonly readModel: string;
   readonly keep: Retention;
+  readonly keepFreePercent?: number | undefined;
 }
 
 export interface ExportingOptions {
@@ -147,11 +148,16 @@ function completeSince(partitions: ExporterStatus['partitions']): string | null 
   return sinceMs === 0 ? null : new Date(sinceMs).toISOString();
 }
 
-function specsOf({ exporter, readModel, keep }: ExportSettings): readonly ExporterSpec[] {
+function specsOf({ exporter, readModel, keep, keepFreePercent = 0 }: ExportSettings): readonly ExporterSpec[] {
   const specs = exporter.map(readExporterSpec).filter((spec): spec is ExporterSpec => !isProblem(spec));
   if (readModel === 'off') return specs;
   const isShared = readModel !== 'sqlite';
-  const options = { keepMs: String(keep.keepMs), keepBytes: String(keep.keepBytes), ...(isShared && { url: readModel }) };
+  const options = {
+    keepMs: String(keep.keepMs),
+    keepBytes: String(keep.keepBytes),
+    keepFreePercent: String(keepFreePercent),
+    ...(isShared && { url: readModel }),
+  };
   const own = {
     name: READ_MODEL,
     module: READ_MODEL,

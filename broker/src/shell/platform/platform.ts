@@ -2,9 +2,11 @@
  * The platform: everything that the broker gets from the machine. Tests replace it by a simulated
  * one.
  */
+
 import type { Build } from '../../core/protocol/levels.ts';
 import { type Clock, systemClock } from './clock.ts';
 import type { Disk } from './disk.ts';
+import { type MemoryLimits, memoryLimits } from './memory-limits.ts';
 import type { Network } from './network.ts';
 import { nodeDisk } from './node-disk.ts';
 import { nodeNetwork } from './node-network.ts';
@@ -21,6 +23,8 @@ export interface Platform {
   readonly network: Network;
   /** Undefined in a simulation. */
   readonly usage?: (() => ProcessUsage) | undefined;
+  /** Without it, a broker has no budgets for its memory and its disk. */
+  readonly memoryLimits?: (() => MemoryLimits) | undefined;
   /** Lets a test run a broker as another build. Default: this one. */
   readonly build?: Build | undefined;
 }
@@ -33,4 +37,5 @@ export const systemPlatform: Platform = {
   disk: nodeDisk,
   network: nodeNetwork,
   usage: processUsage,
+  memoryLimits,
 };

@@ -1,7 +1,7 @@
 /** Options for exporters and the read model. */
 import { isPostgresAddress } from '../../../shell/downstream/exporters/postgres/address.ts';
 import { KEEP_DEFAULT, readKeep } from '../../../shell/downstream/read-model/keep.ts';
-import { type OptionTable } from '../config-option.ts';
+import { integer, type OptionTable } from '../config-option.ts';
 
 const EXPORTER = /^[A-Za-z0-9_-]+:[^\s?]+(\?.*)?$/;
 /** A comma between two exporters. Options have commas, too, such as those between `a:9092,b:9092`. */
@@ -36,5 +36,13 @@ export const exportOptions = {
     description: 'retention of the history: age, size or both',
     expected: 'whole hours or days, a size or both, such as 30d,10GB',
     parse: readKeep,
+  },
+  keepFreePercent: {
+    flag: 'keep-free-percent',
+    argument: 'N',
+    defaultValue: undefined,
+    defaultText: 'none',
+    description: 'deletes the oldest history early while less of the disk is free',
+    ...integer(1, 90),
   },
 } satisfies Partial<OptionTable>;

@@ -125,6 +125,13 @@ export class InstancePages {
     return this.#stored.size;
   }
 
+  /** See {@link Table.bytes}: of the tables whose rows are paged. */
+  get bytes(): number {
+    let sum = 0;
+    for (const { bytes } of this.#tables.values()) sum += bytes;
+    return sum;
+  }
+
   /** Whether the store may have an outdated page of this instance: the memory is right. */
   isResident(instance: number): boolean {
     return this.#stored.get(instance) !== undefined;
@@ -166,6 +173,14 @@ export class InstancePages {
     if (before !== undefined) this.#storeRest(before, new Set(index.keys));
     this.#stored.set(instance, index);
     return { before, after: { index, rows }, inTables };
+  }
+
+  /** Returns the page of an instance in memory that has not changed since it was taken or loaded. */
+  unchangedPage(instance: number): InstancePage | undefined {
+    const index = this.#stored.get(instance);
+    if (index === undefined || this.hasChanged(instance)) return undefined;
+    const rows = this.#rowsOf(instance, Number.POSITIVE_INFINITY);
+    return rows && { index, rows };
   }
 
   /** Must be called when the store no longer has the page that an instance has left. */

@@ -1,6 +1,7 @@
 /** The table: rows of one kind, with indexes, undo, and hand-over to the store on disk. */
 
 import { PagedMap } from './paged-map.ts';
+import { rowBytes } from './row-bytes.ts';
 import { completeRow } from './stored-rows.ts';
 import { TABLES, type TableName } from './tables.ts';
 import type { Undoable, UndoLog } from './undo-log.ts';
@@ -28,6 +29,8 @@ interface OwnCell<K, R> {
   place: number;
   /** The store has never had a row of this key. */
   isNew: boolean;
+  /** What the row weighed when it was last weighed; 0 before that. */
+  bytes: number;
 }
 
 const STORED = -1;
@@ -56,6 +59,8 @@ export class Table<K extends number | string, R extends object> implements Undoa
   #deleted = new PagedMap<K, true>();
   /** Most lookups of a text ask for the same one as the lookup before. */
   #lastCell: OwnCell<K, R> | undefined;
+  #bytes = 0;
+  #deletedBytes = 0;
 
   constructor(name: TableName, undoLog: UndoLog) {
     this.id = TABLES[name];
@@ -71,6 +76,23 @@ export class Table<K extends number | string, R extends object> implements Undoa
   /** Number of keys that the next {@link takeDirty} hands over. */
   get dirtyCount(): number {
     return this.#changed.length + this.#deleted.size;
+  }
+
+  /** Estimated heap of the rows. A change counts from its hand-over to the store on, or from {@link weighChanged}. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The same for all stored rows that were deleted since the table was loaded. */
+  get deletedBytes(): number {
+    return this.#deletedBytes;
+  }
+
+  /** Brings {@link bytes} up to date. Returns the bytes of the changed rows. */
+  weighChanged(): number {
+    let bytes = 0;
+    for (const cell of this.#changed) bytes += this.#weigh(cell);
+    return bytes;
   }
 
   get(key: K): R | undefined {
@@ -115,7 +137,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
     const cell = this.#find(key);
     const before = cell?.row;
     if (cell !== undefined) cell.row = row;
-    else this.#add(key, row, false);
+    this.#weigh(cell ?? this.#add(key, row, false));
     this.#tell(key, before, row);
   }
 
@@ -133,6 +155,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   moveToPage(key: K): boolean {
     const cell = this.#ownCell(key);
     const { isNew } = cell;
+    if (cell.place !== STORED) this.#weigh(cell);
     cell.isNew = false;
     this.#unmark(cell);
     return !isNew;
@@ -159,6 +182,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   /** The rows changed since the last call; what came and went meanwhile is not among them. */
   takeDirty(into: RowChange[]): void {
+    this.weighChanged();
     for (const cell of this.#changed) {
       cell.place = STORED;
       cell.isNew = false;
@@ -183,7 +207,16 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   #take(key: K): OwnCell<K, R> | undefined {
     this.#lastCell = undefined;
-    return this.#cells.delete(key);
+    const cell = this.#cells.delete(key);
+    if (cell !== undefined) this.#bytes -= cell.bytes;
+    return cell;
+  }
+
+  #weigh(cell: OwnCell<K, R>): number {
+    const bytes = rowBytes(cell.key, cell.row);
+    this.#bytes += bytes - cell.bytes;
+    cell.bytes = bytes;
+    return bytes;
   }
 
   /** Returns the row before. */
@@ -200,11 +233,12 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   /** `isChange` is false for a row that came from the store. */
-  #add(key: K, row: R, isChange: boolean): void {
+  #add(key: K, row: R, isChange: boolean): OwnCell<K, R> {
     const wasDeleted = this.#deleted.delete(key) !== undefined;
-    const cell = { key, row, place: STORED, isNew: isChange && !wasDeleted };
+    const cell = { key, row, place: STORED, isNew: isChange && !wasDeleted, bytes: 0 };
     this.#cells.set(key, cell);
     if (isChange || wasDeleted) this.#mark(cell);
+    return cell;
   }
 
   /** Returns the row, if there was one. */
@@ -213,7 +247,9 @@ export class Table<K extends number | string, R extends object> implements Undoa
     if (cell === undefined) return undefined;
     this.#unmark(cell);
     // A row that the store has never had need not be deleted there.
-    if (!cell.isNew) this.#deleted.set(key, true);
+    if (cell.isNew) return cell.row;
+    this.#deleted.set(key, true);
+    this.#deletedBytes += cell.bytes;
     return cell.row;
   }
 

@@ -145,7 +145,7 @@ interface Total {
 /** The numbers of a partition that only grow, as counters. Their gauges are deprecated, and stay for existing queries. */
 const totals: Readonly<Record<string, Total>> = {
   commands: { name: 'commands', help: 'Commands processed' },
-  commandsRefused: { name: 'commands_refused', help: 'Commands refused because of overload or a nearly full disk' },
+  commandsRefused: { name: 'commands_refused', help: 'Commands refused because of overload, or for lack of memory or disk space' },
   batches: { name: 'batches', help: 'Batches appended to the log' },
   records: { name: 'records', help: 'Records appended to the log' },
   syncs: { name: 'syncs', help: 'Syncs of the log' },
@@ -161,6 +161,9 @@ const totals: Readonly<Record<string, Total>> = {
 const gaugeHelp: Readonly<Record<string, string>> = {
   creates: 'Creates that this broker has processed as the leader since its start, rejected ones included',
   diskFull: '1 while the disk is nearly full and new work is refused',
+  diskRoomBytes: 'Free bytes of the disk that are left for new work, beside the reserve; the same for all partitions of a broker',
+  memoryBytes: "Estimated bytes of the partition's state in memory",
+  memoryBudgetBytes: 'Bytes that the states of all partitions of this process may take together',
   replicationStopped: "1 while a follower's disk is full, so that it does not count as a replica",
   logTimeAheadSeconds: 'How far the time of the log is ahead of the clocks',
 };

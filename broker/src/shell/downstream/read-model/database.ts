@@ -63,6 +63,8 @@ export class SqlDatabase implements Database {
     this.#connection = new Libsql(path, { timeout: BUSY_MS });
     try {
       open.set(this.#connection, this.#connection.prepare('SELECT 1'));
+      // It lets the file shrink, and must come before the first page. Later it would wait for the writer.
+      if (this.get('PRAGMA page_count')?.['page_count'] === 0) this.exec('PRAGMA auto_vacuum = INCREMENTAL');
       this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;
         PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`);
     } catch (error) {
@@ -115,6 +117,16 @@ export class SqlDatabase implements Database {
   async sync(): Promise<boolean> {
     const { busy, log, checkpointed } = this.get('PRAGMA wal_checkpoint(PASSIVE)') ?? {};
     return busy === 0 && log === checkpointed;
+  }
+
+  /** Like {@link sync}, and gives the log's space back. Returns false at once if a reader still needs the log. */
+  truncateLog(): boolean {
+    this.exec('PRAGMA busy_timeout = 0');
+    try {
+      return this.get('PRAGMA wal_checkpoint(TRUNCATE)')?.['busy'] === 0;
+    } finally {
+      this.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    }
   }
 
   async close(): Promise<void> {

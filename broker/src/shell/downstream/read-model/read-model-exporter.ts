@@ -1,4 +1,5 @@
 /** The read model as an exporter: it writes the records of each partition into a file, or into PostgreSQL. */
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { systemPlatform } from '../../platform/platform.ts';
 import type { Exporter, ExporterContext } from '../exporters/exporter.ts';
@@ -6,8 +7,9 @@ import { readPostgresAddress } from '../exporters/postgres/address.ts';
 import { TargetChanged, TargetRefused } from '../exporters/target-changed.ts';
 import { emptyDatabase, setDatabaseAside } from './copy/database-files.ts';
 import { openHistoryFile, setAsideIfDamaged } from './copy/history-file.ts';
-import { rewriteHistory } from './copy/rewrite.ts';
+import { rewrite, rewriteHistory } from './copy/rewrite.ts';
 import { rewriteTables } from './copy/rewrite-tables.ts';
+import { HistorySpace } from './history-space.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import type { Retention } from './retention.ts';
 import { RetentionSchedule } from './retention-schedule.ts';
@@ -23,12 +25,12 @@ const CHECKPOINT_MS = 5_000;
 
 export function createExporter(context: ExporterContext): Exporter {
   const { folder, options, log } = context;
-  const retention: Retention = { keepMs: Number(options['keepMs']), keepBytes: Number(options['keepBytes']) };
   const { url } = options;
   const address = url === undefined ? undefined : readPostgresAddress(url);
   if (isProblem(address)) throw new Error(`--read-model cannot be used: ${address.problem}`);
   const writers = new Map<number, ReadModelWriter>();
-  const deleting = keepDeleting(writers, retention, context);
+  const space = url === undefined ? new HistorySpace(systemPlatform.disk, folder) : undefined;
+  const deleting = keepDeleting(writers, space, context);
   const erasureProblems = new Map<number, string | undefined>();
   /** The position of an erasure is reported only after this, so it tells that the files are clean. */
   const historyOf = async (writer: ReadModelWriter, partitionId: number) => {
@@ -37,7 +39,7 @@ export function createExporter(context: ExporterContext): Exporter {
       erasureProblems.set(partitionId, await (url === undefined ? rewriteHistory(writer, place) : rewriteTables(writer.database, place)));
     return { completeSinceMs: writer.completeSinceMs, erasureProblem: erasureProblems.get(partitionId) };
   };
-  let checkpointMs = 0;
+  const checkpoint = checkpointer(writers);
   return {
     batch: { bytes: BATCH_BYTES, delayMs: DELAY_MS },
     async open({ partitionId, number }) {
@@ -52,6 +54,8 @@ export function createExporter(context: ExporterContext): Exporter {
     async export(batch) {
       const writer = writers.get(batch.partition.partitionId);
       if (writer === undefined) throw new Error(`Expected partition ${batch.partition.partitionId} to be open`);
+      const bytes = batch.packed.reduce((sum, piece) => sum + piece.bytes.length, 0);
+      const unsyncedBytesMax = space?.require(bytes);
       const startMs = systemPlatform.clock.monotonicMs();
       try {
         await writer.write(batch);
@@ -61,12 +65,8 @@ export function createExporter(context: ExporterContext): Exporter {
         writers.delete(partitionId);
         throw new TargetChanged(`the history is damaged: ${String(error)}`);
       }
-      const nowMs = systemPlatform.clock.monotonicMs();
-      deleting.noteWrite(nowMs - startMs);
-      if (nowMs - checkpointMs > CHECKPOINT_MS) {
-        checkpointMs = nowMs;
-        for (const one of writers.values()) await one.checkpoint();
-      }
+      deleting.noteWrite(systemPlatform.clock.monotonicMs() - startMs);
+      await checkpoint(bytes, unsyncedBytesMax);
       return { ...(await historyOf(writer, batch.partition.partitionId)), durablePosition: writer.durablePosition };
     },
     // A file loses nothing while its broker runs.
@@ -83,6 +83,18 @@ export function createExporter(context: ExporterContext): Exporter {
       deleting.stop();
       for (const writer of writers.values()) await writer.close();
     },
+  };
+}
+
+/** Returns the function that is called after each batch, and makes all histories durable when enough time or bytes have passed. */
+function checkpointer(writers: ReadonlyMap<number, ReadModelWriter>): (bytes: number, bytesMax?: number) => Promise<void> {
+  let [lastMs, unsyncedBytes] = [0, 0];
+  return async (bytes, bytesMax = Number.POSITIVE_INFINITY) => {
+    const nowMs = systemPlatform.clock.monotonicMs();
+    unsyncedBytes += bytes;
+    if (nowMs - lastMs <= CHECKPOINT_MS && unsyncedBytes <= bytesMax) return;
+    [lastMs, unsyncedBytes] = [nowMs, 0];
+    for (const writer of writers.values()) await writer.checkpoint();
   };
 }
 
@@ -111,12 +123,27 @@ async function openSchema(url: string, partition: number): Promise<ReadModelWrit
 }
 
 /** Deletes old instances from time to time, in slices. Nothing is deleted by a clock that the other brokers do not confirm. */
-function keepDeleting(writers: ReadonlyMap<number, ReadModelWriter>, retention: Retention, context: ExporterContext): RetentionSchedule {
-  const { log } = context;
+function keepDeleting(
+  writers: ReadonlyMap<number, ReadModelWriter>,
+  space: HistorySpace | undefined,
+  context: ExporterContext,
+): RetentionSchedule {
+  const { folder, log, options } = context;
+  const keep: Retention = { keepMs: Number(options['keepMs']), keepBytes: Number(options['keepBytes']) };
+  const freePercent = Number(options['keepFreePercent'] ?? 0);
   const schedule: RetentionSchedule = new RetentionSchedule(systemPlatform, async () => {
     let hasMore = false;
     try {
-      for (const writer of writers.values()) {
+      for (const [partitionId, writer] of writers) {
+        const shrunk = schedule.isStopped ? undefined : space?.shrink(writer.database);
+        if (shrunk === 'rewrite') await rewrite(writer, { folder, partitionId, log }, systemPlatform.disk);
+        hasMore ||= shrunk === 'more';
+        const retention =
+          space?.limit(
+            keep,
+            freePercent,
+            Array.from(writers.values(), ({ database }) => database),
+          ) ?? keep;
         const nowMs = context.trustedNowMs?.();
         hasMore = (!schedule.isStopped && nowMs !== undefined && (await writer.deleteOld(retention, nowMs, writers.size))) || hasMore;
       }

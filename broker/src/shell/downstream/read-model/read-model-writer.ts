@@ -1,9 +1,11 @@
 /** Writes the records of one partition into its database. */
+
 import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import { firstOf, type PackedRecords } from '../../partition/replica/records/packed-records.ts';
 import { systemPlatform } from '../../platform/platform.ts';
 import type { KnownRecord } from '../exporters/exporter.ts';
 import { TargetChanged } from '../exporters/target-changed.ts';
+import { SqlDatabase } from './database.ts';
 import {
   COMPLETE_SINCE,
   forget,
@@ -234,8 +236,8 @@ export class ReadModelWriter {
 
   *#deleteOld(retention: Retention, nowMs: number, partitions: number): Statements<boolean> {
     const { dialect } = this.database;
-    // Before the first batch, the database can turn out to belong to another cluster.
-    const known = this.#batches > 0 ? yield* remembered(dialect.locking) : undefined;
+    // Before the first batch, a shared database can turn out to belong to another cluster. A file on a full disk gets no batch.
+    const known = this.#batches > 0 || this.database instanceof SqlDatabase ? yield* remembered(dialect.locking) : undefined;
     if (known?.get(WRITER) !== this.#mark(this.#batches)) return false;
     const hasOldSums = known.has(HAS_TIME_SUMS) && (yield* this.#tables.sums.rollUp(dialect, nowMs));
     return (yield* deleteSlice(dialect, retention, nowMs, partitions)) || hasOldSums;

@@ -20,15 +20,24 @@ const EVENTS_SHARE = 0.25;
  */
 const RECOVERY_MS = 20_000;
 
+/** One byte of a command takes so many on the disk: in the log, the history, the store, and the store's compaction. */
+const DISK_BYTES_PER_BYTE = 4;
+/** The share of its room that a replica may use up between two checks, and between two flushes of its store. */
+const STEP_SHARE = 1 / 4;
+const STEP_BYTES_MIN = 1024 * 1024;
+
 /** A disk hangs if its syncs take so long between two checks, in milliseconds. */
 const HANG_MS_MIN = 5_000;
 
 /** What clients read. It says what to do and names no folder. */
-export const DISK_FULL_REASON = 'the disk of the broker is nearly full; retry later';
+export const DISK_FULL_REASON =
+  'the disk of the broker is nearly full; retry later. Let workers finish jobs, add space, or let the broker delete old history with --keep-free-percent';
 
 /** What the monitor needs of its partition. */
 export interface DiskMonitorParts {
   log(): Pick<Log, 'checkSpace' | 'hasNextSegment' | 'syncTimes'>;
+  /** Returns this replica's part of the free bytes that accepted work does not need. Default: it needs none. */
+  readonly room?: ((freeBytes: number) => number) | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   /** `diskFull` is set to 1 while commands that create work are refused. `syncs` and `syncMilliseconds` are sums. */
@@ -54,6 +63,10 @@ export class DiskMonitor {
   #isForEvents = false;
   /** Monotonic time since which there is enough space again; undefined while there is not. */
   #enoughSinceMs: number | undefined;
+  #freeBytes = 0;
+  /** Bytes of new commands for which there was room at the last check. */
+  #commandBytes = Number.POSITIVE_INFINITY;
+  #uncheckedBytes = 0;
 
   constructor(parts: DiskMonitorParts) {
     this.#parts = parts;
@@ -65,6 +78,16 @@ export class DiskMonitor {
     return this.#isFull;
   }
 
+  /** Free bytes of the disk at the last check, without the fixed reserve. */
+  get freeBytes(): number {
+    return this.#freeBytes;
+  }
+
+  /** Bytes of commands after which the space is measured, and the store flushed, whatever the time. */
+  get stepBytes(): number {
+    return Math.max(STEP_BYTES_MIN, STEP_SHARE * this.#commandBytes);
+  }
+
   /** Whether a sync does not end, so nothing is committed. */
   get isHanging(): boolean {
     return this.#isHanging;
@@ -72,12 +95,13 @@ export class DiskMonitor {
 
   /**
    * Returns why a command is refused; undefined when it is accepted. `exempt`: the command ends
-   * work.
+   * work. `bytes`: its size. `queuedBytes`: of the accepted commands that are not in the log yet.
    */
-  refusal(exempt: boolean): string | undefined {
-    if (!this.#isFull && this.#parts.log().hasNextSegment) return undefined;
-    this.check();
-    return this.#isForEvents || (this.#isFull && !exempt) ? DISK_FULL_REASON : undefined;
+  refusal(exempt: boolean, bytes = 0, queuedBytes = 0): string | undefined {
+    this.#uncheckedBytes += bytes;
+    if (this.#uncheckedBytes > this.stepBytes || this.#isForEvents || !this.#parts.log().hasNextSegment) this.check();
+    const lacksRoom = this.#isFull || queuedBytes > this.#commandBytes;
+    return this.#isForEvents || (lacksRoom && !exempt) ? DISK_FULL_REASON : undefined;
   }
 
   /** Measures the free space now. */
@@ -87,7 +111,10 @@ export class DiskMonitor {
     const { freeBytes, segmentShareLeft, problem } = log.checkSpace();
     if (problem !== undefined && this.#isMeasured) this.#parts.unmeasured(problem);
     this.#isMeasured = problem === undefined;
-    const isEnough = log.hasNextSegment && freeBytes > 0;
+    this.#freeBytes = freeBytes;
+    this.#commandBytes = (this.#parts.room?.(freeBytes) ?? Number.POSITIVE_INFINITY) / DISK_BYTES_PER_BYTE;
+    this.#uncheckedBytes = 0;
+    const isEnough = log.hasNextSegment && freeBytes > 0 && this.#commandBytes > 0;
     this.#isForEvents = !log.hasNextSegment && segmentShareLeft < EVENTS_SHARE;
     const nowMs = clock.monotonicMs();
     this.#enoughSinceMs = isEnough ? (this.#enoughSinceMs ?? nowMs) : undefined;

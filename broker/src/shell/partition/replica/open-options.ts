@@ -13,6 +13,8 @@ import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Snapshot } from '../store/snapshot.ts';
+import type { DiskClaims } from './budgets/disk-claims.ts';
+import type { MemoryBudget } from './budgets/memory-budget.ts';
 import type { JobWaits } from './jobs/job-waits.ts';
 import type { LogHolds } from './log-holds.ts';
 import type { Partition } from './partition.ts';
@@ -120,6 +122,8 @@ export interface OpenPartitionOptions {
    * they go on. Default 10,000. While they are new, three times as many more stay in memory.
    */
   readonly waitingInMemoryMax?: number;
+  /** What the replicas of a process share. Default: memory has no limit in bytes, and the disk only a fixed reserve. */
+  readonly budgets?: { readonly memory: MemoryBudget; readonly disk: DiskClaims } | undefined;
   /**
    * Calls the listener after each move of a controlled clock. Returns a function that removes the
    * listener. Undefined with the system clock.

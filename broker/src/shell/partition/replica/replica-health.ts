@@ -1,16 +1,18 @@
 /** What operators hear of a replica: whether it works, and why not. */
+
 import type { State } from '../../../core/engine/state/state.ts';
 import type { DiskState } from '../../../core/membership/properties.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
 import { measureSpace } from '../../platform/disk.ts';
 import type { Log } from '../log/log.ts';
+import type { StateStore } from '../store/state-store.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import type { OpenPartitionOptions } from './open-options.ts';
 import type { PartitionStatus } from './partition.ts';
 
 /** What operators read while the disk is nearly full. */
 export const DISK_FULL_WARNING =
-  'the disk is nearly full: commands that create work are refused, and commands that end work are accepted. Free space, or let workers complete jobs';
+  'the disk is nearly full: commands that create work are refused, and commands that end work are accepted. Free space, let workers complete jobs, or let the broker delete old history with --keep-free-percent';
 
 /** What operators read while a replica cannot follow the others. */
 const REPLICATION_STOPPED_WARNING =
@@ -22,17 +24,32 @@ const DISK_HANGS_WARNING = 'the disk does not answer: a sync of the log has not 
 /** The health of one replica. It writes each change to the log of the broker. */
 export class ReplicaHealth {
   readonly disk: DiskMonitor;
+  /** See `DiskUser`. The snapshot writer keeps it up to date. */
+  unflushedPayloadBytes = 0;
   readonly #options: OpenPartitionOptions;
   #storeProblem = '';
   #isStoreFailed = false;
   #isReplicationStopped = false;
 
-  constructor(options: OpenPartitionOptions, log: () => Log) {
+  constructor(options: OpenPartitionOptions, log: () => Log, store: () => StateStore) {
     this.#options = options;
-    const { metrics, platform } = options;
+    const { id, metrics, platform, budgets } = options;
     const { clock, timers } = platform;
     this.disk = new DiskMonitor({
       log,
+      room:
+        budgets &&
+        ((freeBytes) => {
+          const user = {
+            log: log(),
+            store: store(),
+            exportedPosition: options.exportedPosition?.() ?? log().lastPosition,
+            unflushedPayloadBytes: this.unflushedPayloadBytes,
+          };
+          const roomBytes = budgets.disk.renew(id, user, freeBytes);
+          metrics['diskRoomBytes'] = Math.max(0, roomBytes);
+          return roomBytes / budgets.disk.replicas;
+        }),
       clock,
       timers,
       metrics,
@@ -116,7 +133,9 @@ export class ReplicaHealth {
 
   #health(failure: string | undefined): Pick<PartitionStatus, 'health' | 'reason'> {
     if (failure !== undefined) return { health: 'dead', reason: failure };
-    if (this.#storeProblem !== '') return { health: this.#isStoreFailed ? 'dead' : 'unhealthy', reason: this.#storeProblem };
+    // A store that waits for space is a part of the full disk, which must not cut off the workers.
+    if (this.#isStoreFailed || (this.#storeProblem !== '' && !this.disk.isFull))
+      return { health: this.#isStoreFailed ? 'dead' : 'unhealthy', reason: this.#storeProblem };
     if (this.disk.isHanging) return { health: 'unhealthy', reason: DISK_HANGS_WARNING };
     if (this.#isReplicationStopped) return { health: 'unhealthy', reason: REPLICATION_STOPPED_WARNING };
     return this.disk.isFull ? { health: 'unhealthy', reason: DISK_FULL_WARNING } : { health: 'healthy', reason: '' };

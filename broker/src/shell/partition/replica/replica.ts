@@ -11,7 +11,6 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { ConfigChange } from '../../../core/raft/configuration.ts';
 import type { Entry, Packet, SnapshotState } from '../../../core/raft/types.ts';
-import { turn } from '../../platform/event-loop.ts';
 import { until } from '../../platform/timers.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshot } from '../store/snapshot.ts';
@@ -303,7 +302,7 @@ export class Replica implements Partition, CommittedLog {
       const mustPause = this.#contents.machine.isWhole && this.#stateCommitted(this.#contents.machine.processedPosition);
       this.consensus.applied(last);
       this.#leadIfDue();
-      if (mustPause) await turn();
+      if (mustPause) await this.#contents.pause();
     });
   }
 

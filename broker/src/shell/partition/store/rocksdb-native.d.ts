@@ -20,6 +20,7 @@ declare module 'rocksdb-native' {
     flush(): Promise<void>;
     /** Merges all files. `close` waits for it. */
     compact(options: { bottommostLevelCompaction: number }): Promise<void>;
+    getProperty(name: string): Promise<string | undefined>;
     close(options?: { force?: boolean }): Promise<void>;
   }
 

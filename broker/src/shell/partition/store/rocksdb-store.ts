@@ -1,4 +1,5 @@
 /** The state store of real brokers, on RocksDB. Only this file knows the database. */
+
 import type RocksDB from 'rocksdb-native';
 import type { WriteBatch } from 'rocksdb-native';
 import type { RowChange } from '../../../core/engine/state/table.ts';
@@ -9,6 +10,7 @@ import { explainRocksDbFailure } from '../../platform/system-requirements.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { chunksOf, unpackRows } from './copied-rows.ts';
 import { openProblemKind } from './rocksdb-errors.ts';
+import { RocksFiles, writeBufferBytes } from './rocksdb-files.ts';
 import { decodeRow, encodeRow, RowCodec, type RowForm } from './row-codec.ts';
 import { decodeRowKey, encodeRowKey, META_TABLE } from './row-key.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -28,11 +30,6 @@ import {
   type TableScan,
 } from './state-store.ts';
 
-/**
- * Size of the memtable, in bytes: RocksDB writes a file when it is full. There are up to two of
- * them.
- */
-const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /**
  * Rows encoded before other work gets a turn: about 10 ms. The partition works half as long in its turn, so the store keeps
  * up with what it creates. The batch stays atomic.
@@ -84,14 +81,17 @@ interface RowReader {
  */
 export async function openRocksStore(directory: string, formats = STORE_FORMATS): Promise<OpenedStore> {
   const opened = await openDatabase(directory, formats);
-  return isProblem(opened) ? opened : { store: new RocksStore(directory, opened, formats) };
+  if (isProblem(opened)) return opened;
+  const store = new RocksStore(directory, opened, formats);
+  await store.files.measure(opened.database);
+  return { store };
 }
 
 async function openDatabase(directory: string, formats: readonly StoreFormat[]): Promise<OpenDatabase | StoreProblem> {
   let database: RocksDB;
   try {
     const { default: Database } = await import('rocksdb-native');
-    database = new Database(directory, { writeBufferSize: WRITE_BUFFER_BYTES, maxBackgroundJobs: 2 });
+    database = new Database(directory, { writeBufferSize: writeBufferBytes(directory), maxBackgroundJobs: 2 });
   } catch (error) {
     const { cause } = error as { readonly cause?: unknown };
     return { kind: 'unsupported', problem: `RocksDB cannot be loaded: ${explainRocksDbFailure(String(cause ?? error))}` };
@@ -120,6 +120,7 @@ async function openDatabase(directory: string, formats: readonly StoreFormat[]):
 }
 
 class RocksStore implements StateStore {
+  readonly files: RocksFiles;
   readonly #directory: string;
   readonly #codec: RowCodec;
   readonly #formats: readonly StoreFormat[];
@@ -144,6 +145,7 @@ class RocksStore implements StateStore {
   constructor(directory: string, { database, meta }: OpenDatabase, formats: readonly StoreFormat[]) {
     this.#formats = formats;
     this.#directory = directory;
+    this.files = new RocksFiles(directory);
     this.#database = database;
     this.#codec = new RowCodec(formsOf(meta.get(FORMS_NAME)));
     this.#storedForms = this.#codec.forms;
@@ -190,6 +192,7 @@ class RocksStore implements StateStore {
   flush(): Promise<StoreProblem | undefined> {
     return this.#writeInTurn('flushed', async () => {
       await this.#database.flush();
+      await this.files.measure(this.#database);
       this.#durablePosition = this.#committedPosition;
       return undefined;
     });
@@ -281,6 +284,7 @@ class RocksStore implements StateStore {
   async #compact(): Promise<StoreProblem | undefined> {
     try {
       await this.#database.compact({ bottommostLevelCompaction: ALL_LEVELS });
+      await this.files.measure(this.#database);
       return undefined;
     } catch (error) {
       return this.#failure ?? repeatProblem(`the state store cannot be compacted (${String(error)}): check the disk`);

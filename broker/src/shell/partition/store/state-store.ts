@@ -70,8 +70,18 @@ export interface TableScan extends AsyncIterable<KeyedRow> {
 /** Receives a loaded row, and owns it from then on. */
 export type RowVisitor = (table: number, key: RowKey, row: Row) => void;
 
+/** The space that a store takes on its disk. */
+export interface StoreFiles {
+  /** Bytes of its tables after the last flush, with deleted rows that are still in them. */
+  readonly tableBytes: number;
+  /** Measures the bytes of its write-ahead logs, and of the tables that are being written. */
+  temporaryBytes(): number;
+}
+
 /** An open store. It has one writer. */
 export interface StateStore {
+  /** Undefined for a store in memory. */
+  readonly files?: StoreFiles;
   /** Position of the newest committed batch; 0 when there is none. */
   readonly committedPosition: number;
   /**

@@ -38,8 +38,11 @@ export async function rewriteHistory(
   return problem;
 }
 
-/** Nothing is awaited until the writer has the new file, so the retention cannot write into the old one meanwhile. */
-async function rewrite(
+/**
+ * Resolves with the reason why old bytes remain, if they do. Nothing is awaited until the writer has the new file, so nothing
+ * is written into the old one meanwhile.
+ */
+export async function rewrite(
   writer: ReadModelWriter,
   { folder, partitionId }: HistoryPlace,
   disk: Parameters<typeof measureSpace>[0],
@@ -63,6 +66,8 @@ async function rewrite(
 function copyOf(database: SqlDatabase, folder: string, partitionId: number): SqlDatabase {
   const [unfinished, next] = [unfinishedRewritePath(folder, partitionId), nextDatabasePath(folder, partitionId)];
   try {
+    // The copy can shrink, also if its original cannot.
+    database.exec('PRAGMA auto_vacuum = INCREMENTAL');
     database.exec(`VACUUM INTO '${unfinished.replaceAll("'", "''")}'`);
     // Otherwise the writer and a reader would both switch the mode when they open it, and one of them would fail.
     syncFile(unfinished, WAL_VERSIONS);

@@ -1,7 +1,9 @@
 /** Decides whether the command of a caller gets into the inbox, and answers those that never reach the log. */
 
+import { queueName } from '../../../../core/engine/state/jobs.ts';
 import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
+import { effectOf } from '../budgets/command-effect.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
 import { estimateBytes, LATE_REASON, type WaitingCommand } from './inbox.ts';
@@ -12,6 +14,8 @@ import type { LoopQueues, Pacer } from './pacer.ts';
 const COMMANDS_BYTES_MAX = 1024 * 1024;
 /** Limit of one command, in bytes. Zeebe 8.6 has the same. */
 const COMMAND_BYTES_MAX = 4 * 1024 * 1024;
+/** Heap of a call that waits for its answer, such as the result of an instance, in bytes. */
+const REQUEST_BYTES = 2 * 1024;
 
 const QUIESCENT: Answer = {
   kind: 'unavailable',
@@ -53,7 +57,7 @@ export class Admission {
     if (plain !== undefined) return this.submit(plain, options);
     if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
     const exempt = options.exempt === true;
-    const reason = this.#exhaustion(bytes, exempt);
+    const reason = this.#exhaustion(command, bytes, exempt);
     if (reason !== undefined) {
       count(metrics, 'commandsRefused', 1);
       return Promise.resolve({ kind: 'exhausted', reason });
@@ -89,10 +93,37 @@ export class Admission {
     });
   }
 
-  #exhaustion(bytes: number, exempt: boolean): string | undefined {
+  #exhaustion(command: AnyCommand, bytes: number, exempt: boolean): string | undefined {
     if (this.#pacer.isPaused) return DISK_FULL_REASON;
-    const ofMemory = exempt ? undefined : this.#parts.pages.refusal();
-    return this.#parts.disk.refusal(exempt) ?? ofMemory ?? this.#queues.inbox.refusal(bytes, exempt);
+    const ofMemory = exempt ? this.#activationRefusal(command) : this.#memoryRefusal(command, bytes);
+    return this.#diskRefusal(command, bytes, exempt) ?? ofMemory ?? this.#queues.inbox.refusal(bytes, exempt);
+  }
+
+  #diskRefusal(command: AnyCommand, bytes: number, exempt: boolean): string | undefined {
+    const { disk, engine } = this.#parts;
+    const reason = disk.refusal(exempt, bytes, this.#queues.inbox.bytes);
+    if (reason === undefined || exempt) return reason;
+    const effect = effectOf(command, engine.state);
+    return effect === 'relieves' || effect === 'continues' ? disk.refusal(true) : reason;
+  }
+
+  #memoryRefusal(command: AnyCommand, bytes: number): string | undefined {
+    const { pages, requests, engine } = this.#parts;
+    if (pages.memory === undefined) return pages.refusal();
+    const { budget, unweighedBytes } = pages.memory;
+    const comingBytes = bytes + unweighedBytes + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size;
+    // Below the lowest limit, the kind of the command does not matter.
+    const fits = budget.admits('buffers', comingBytes) || budget.admits(effectOf(command, engine.state), comingBytes);
+    return fits ? pages.refusal() : budget.refused();
+  }
+
+  /** Workers that fail every job would otherwise bring a whole backlog into memory. Their demand is tried again. */
+  #activationRefusal(command: AnyCommand): string | undefined {
+    const budget = this.#parts.pages.memory?.budget;
+    if (command.valueType !== 'JOB_BATCH' || budget?.holdsJobsBack !== true) return undefined;
+    const { queue } = this.#parts.engine.state.jobs;
+    const { tenantIds, type } = command.value;
+    return tenantIds.some((tenantId) => queue.paged.count(queueName(tenantId, type)) > 0) ? budget.refused() : undefined;
   }
 
   #refuse(waiting: readonly WaitingCommand[], answer: Answer): void {

@@ -100,7 +100,7 @@ export class CommittedCommands {
     const { engine, pages, pieces } = this.#parts;
     const batch = this.#stages.next.records;
     const commands = this.#waiting;
-    let missing = engine.missingFor(commands);
+    let missing = pages.memory?.isBehind === true ? undefined : engine.missingFor(commands);
     let next = 0;
     while (next < commands.length && (next < UNMEASURED_COMMANDS || batch.bytes < EVENTS_BYTES_MAX)) {
       // Thousands of commands, or a few slow ones, must not hold up the heartbeats of a leader.
@@ -110,6 +110,8 @@ export class CommittedCommands {
       if (this.#stages.phase.hasStopped) break;
       missing = this.#process(commands[next] as AnyRecord);
       if (missing === undefined) next++;
+      // The store writes between two calls, and only then can instances leave the memory.
+      else if (next > 0 && pages.memory?.isBehind === true) break;
     }
     this.#waiting = next === commands.length ? [] : commands.slice(next);
     this.#sendJobNotices();

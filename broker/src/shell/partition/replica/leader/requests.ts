@@ -15,6 +15,10 @@ export class Requests {
   readonly #waiting = new TransientMap<number, Resolve>();
   #lastId = 0;
 
+  get size(): number {
+    return this.#waiting.size;
+  }
+
   /**
    * Adds a request and returns its number: the given one, or the next one of this process. When the
    * signal aborts, the request ends with `unavailable`.

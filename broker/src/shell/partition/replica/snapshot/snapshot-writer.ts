@@ -3,6 +3,7 @@
  * and the processed position, so the store is a snapshot at that position. The log
  * before the newest durable snapshot is deleted.
  */
+
 import type { PageChange } from '../../../../core/engine/state/instance-pages.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -10,6 +11,7 @@ import type { Clock } from '../../../platform/clock.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';
 import type { Log } from '../../log/log.ts';
 import type { StateBatch, StateStore, StoreProblem } from '../../store/state-store.ts';
+import { StoreShrinker } from '../budgets/store-shrinker.ts';
 import type { LogHolds } from '../log-holds.ts';
 import type { ReplicaHealth } from '../replica-health.ts';
 import type { Purge } from '../state/purge.ts';
@@ -69,6 +71,7 @@ interface Changes {
 /** The snapshot writer of one partition. It runs until {@link stop}. */
 export class SnapshotWriter {
   readonly #parts: SnapshotWriterParts;
+  readonly #shrinker: StoreShrinker;
   #cancel: Cancel | undefined;
   #running: Promise<void> = Promise.resolve();
   #phase: 'waiting' | 'due' | 'writing' | 'stopped' = 'waiting';
@@ -76,6 +79,8 @@ export class SnapshotWriter {
   /** See {@link Log.appendedBytes}: its value when the last flush began, or became due. */
   #flushedAtBytes = 0;
   #isFlushDue = false;
+  /** See `MemoryAccount.payloadBytes`: its values at the last batch, and at the last one that was flushed. */
+  readonly #payloadBytes = { taken: 0, flushed: 0 };
   /** The position at which the changed rows were counted last. */
   #countedAt = 0;
   #rowsPerCommit = ROWS_PER_COMMIT;
@@ -91,6 +96,7 @@ export class SnapshotWriter {
 
   constructor(parts: SnapshotWriterParts) {
     this.#parts = parts;
+    this.#shrinker = new StoreShrinker(parts.machine.engine.state, parts.store, parts.health.disk);
     this.#periodStartedMs = parts.clock.monotonicMs();
     this.#setTimer();
   }
@@ -102,15 +108,24 @@ export class SnapshotWriter {
    * than it can remove from memory meanwhile.
    */
   eventsCommitted(position: number): boolean {
+    const { memory } = this.#parts.machine.pages;
+    memory?.logGrown(this.#parts.log.appendedBytes);
+    this.#notePayload();
     // What the disk has refused waits for the interval.
     const mayWriteEarly = this.#phase === 'waiting' && this.#refused === undefined;
-    const isEarly = mayWriteEarly && (this.#askForFlush() || this.#countChangedRows(position) >= this.#rowsPerCommit);
+    const isEarly =
+      mayWriteEarly && (this.#askForFlush() || memory?.wantsWrite === true || this.#countChangedRows(position) >= this.#rowsPerCommit);
     if (this.#phase !== 'due' && !isEarly) return this.#phase === 'writing' && this.#parts.machine.pages.hasTooManyNew;
     this.#cancel?.();
     this.#phase = 'writing';
     const changes = this.#refused === undefined ? this.#take(position) : undefined;
     this.#running = this.#running.then(() => this.#writeNext(changes)).then(() => this.#setTimer());
     return true;
+  }
+
+  /** Resolves when the current batch is written. */
+  written(): Promise<void> {
+    return this.#running;
   }
 
   /** Stops the timer. Resolves when the current batch is written. */
@@ -135,7 +150,8 @@ export class SnapshotWriter {
   #setTimer(): void {
     if (this.#phase === 'stopped') return;
     this.#phase = 'waiting';
-    const { hasMore } = this.#parts.machine.engine.state.pages;
+    const { engine, pages } = this.#parts.machine;
+    const hasMore = engine.state.pages.hasMore || (this.#refused === undefined && pages.memory?.wantsWrite === true);
     this.#cancel = this.#parts.timers.schedule(hasMore ? BUSY_INTERVAL_MS : COMMIT_INTERVAL_MS, () => {
       this.#phase = 'due';
       this.#parts.wake();
@@ -145,10 +161,17 @@ export class SnapshotWriter {
   /** Makes the next batch end with a flush if the log has grown enough for that. Returns whether it has. */
   #askForFlush(): boolean {
     const { appendedBytes } = this.#parts.log;
-    if (appendedBytes - this.#flushedAtBytes < LOG_BYTES_PER_FLUSH) return false;
+    const { disk, unflushedPayloadBytes } = this.#parts.health;
+    const logBytes = appendedBytes - this.#flushedAtBytes;
+    if (logBytes < LOG_BYTES_PER_FLUSH && (this.#isDelayed || Math.max(logBytes, unflushedPayloadBytes) < disk.stepBytes)) return false;
     this.#flushedAtBytes = appendedBytes;
     this.#isFlushDue = true;
     return true;
+  }
+
+  #notePayload(): void {
+    const { health, machine } = this.#parts;
+    health.unflushedPayloadBytes = (machine.pages.memory?.payloadBytes ?? 0) - this.#payloadBytes.flushed;
   }
 
   /** Returns the number of changed rows, or 0 if they were counted only a few records ago. */
@@ -174,6 +197,9 @@ export class SnapshotWriter {
     const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, this.#lastOldKey());
     const rows: RowChange[] = [];
     for (const table of this.#parts.machine.engine.state.tables.values()) table.takeDirty(rows);
+    const { memory } = this.#parts.machine.pages;
+    memory?.taken();
+    this.#payloadBytes.taken = memory?.payloadBytes ?? 0;
     this.#rowsPerCommit = rowsBeforeNextCommit(rows);
     const { partition, erasures } = this.#parts.machine.engine.state;
     return { position, rows, pages, level: partition.level, erasedPosition: erasures.duePosition(this.#parts.clock.nowMs()) };
@@ -185,7 +211,9 @@ export class SnapshotWriter {
     if (changes === undefined) return;
     const { position, rows, pages, level, erasedPosition } = changes;
     await this.#write({ position, level, changes: rows.concat(await this.#parts.machine.pages.changesOf(pages)) }, pages);
-    if (this.#refused === undefined) this.#parts.purge.look(erasedPosition);
+    if (this.#refused !== undefined) return;
+    this.#parts.purge.look(erasedPosition);
+    if (this.#phase !== 'stopped') this.#shrinker.look(rows.length + pages.length === 0);
   }
 
   async #write(batch: StateBatch, pages: readonly PageChange[]): Promise<void> {
@@ -201,6 +229,7 @@ export class SnapshotWriter {
       this.#commits++;
       await this.#parts.machine.pages.stored(pages);
     }
+    if (this.#parts.machine.pages.memory !== undefined) await this.#parts.machine.pages.evict();
     if (this.#commits >= COMMITS_PER_FLUSH || this.#isFlushDue || isUrgent) await this.#flush();
   }
 
@@ -212,6 +241,8 @@ export class SnapshotWriter {
     const problem = await store.flush();
     if (problem !== undefined) return this.#report(problem);
     this.#commits = 0;
+    this.#payloadBytes.flushed = this.#payloadBytes.taken;
+    this.#notePayload();
     if (this.#isDelayed) health.storeResumed();
     this.#isDelayed = false;
     const { firstPosition } = log;

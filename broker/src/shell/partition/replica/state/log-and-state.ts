@@ -78,7 +78,8 @@ export async function openLogAndState(
   }
   const { store } = stored;
   const machine =
-    gapProblem(options, log, store, origin) ?? (await StateMachine.load(engineConfigOf(options), store, options.waitingInMemoryMax));
+    gapProblem(options, log, store, origin) ??
+    (await StateMachine.load(engineConfigOf(options), store, options.waitingInMemoryMax, options));
   if (!isProblem(machine)) return { log, terms, store, machine };
   await store.close();
   await log.close();

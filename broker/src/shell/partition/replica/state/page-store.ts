@@ -2,6 +2,7 @@
  * The process instances that wait, as pages in the store. It writes the pages of changed instances,
  * removes them from memory, and brings them back when the engine needs them.
  */
+
 import type { InstancePage, PageChange, PageIndex, PageRow } from '../../../../core/engine/state/instance-pages.ts';
 import { isLane } from '../../../../core/engine/state/job-lanes.ts';
 import type { WaitingJob } from '../../../../core/engine/state/paged-jobs.ts';
@@ -12,6 +13,7 @@ import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import type { StateStore, TableScan } from '../../store/state-store.ts';
+import type { MemoryAccount } from '../budgets/memory-account.ts';
 import { addDigests, digestOfRows, NO_ROWS } from './state-digest.ts';
 
 /** The highest table of the state. Behind it are those of the pages. */
@@ -57,8 +59,16 @@ interface StoredJob extends WaitingJob {
   readonly instance: number;
 }
 
+/** What may stay in memory. */
+interface PageLimits {
+  readonly waitingInMemoryMax: number | undefined;
+  readonly memory: MemoryAccount | undefined;
+}
+
 /** The pages of one partition. */
 export class PageStore {
+  /** Undefined: only the number of instances is limited. */
+  readonly memory: MemoryAccount | undefined;
   readonly #state: State;
   readonly #store: StateStore;
   readonly #waitingInMemoryMax: number;
@@ -72,16 +82,17 @@ export class PageStore {
   /** Instances that were ever paged out. A read that began before the last one is repeated. */
   #pagedOut = 0;
 
-  private constructor(state: State, store: StateStore, waitingInMemoryMax: number, totals: Map<string, number>, digest: bigint) {
+  private constructor(state: State, store: StateStore, limits: PageLimits, totals: Map<string, number>, digest: bigint) {
     this.#state = state;
     this.#store = store;
-    this.#waitingInMemoryMax = waitingInMemoryMax;
+    this.#waitingInMemoryMax = limits.waitingInMemoryMax ?? WAITING_IN_MEMORY_MAX;
+    this.memory = limits.memory;
     this.#totals = totals;
     this.#digest = digest;
   }
 
   /** Reads what the store has, after the tables of the state. All its pages are paged out. */
-  static async open(state: State, store: StateStore, waitingInMemoryMax = WAITING_IN_MEMORY_MAX): Promise<PageStore | Problem> {
+  static async open(state: State, store: StateStore, limits: PageLimits): Promise<PageStore | Problem> {
     const totals = new Map<string, number>();
     let digest = NO_ROWS;
     const problem = await store.load(
@@ -99,7 +110,7 @@ export class PageStore {
     }
     state.jobs.queue.beginLanes(state.jobs.lanes.rows());
     if (totals.size > 0) state.residency.pagedOut(state.partition.lastKey);
-    return new PageStore(state, store, waitingInMemoryMax, totals, digest);
+    return new PageStore(state, store, limits, totals, digest);
   }
 
   /**
@@ -114,7 +125,7 @@ export class PageStore {
 
   /** Whether new instances come faster than they end or leave the memory. Then the newest get pages first. */
   get hasTooManyNew(): boolean {
-    return this.#state.pages.withoutPage > this.#waitingInMemoryMax;
+    return this.#state.pages.withoutPage > this.#waitingInMemoryMax || this.memory?.budget.mustPage === true;
   }
 
   /** Returns why a command that begins work is refused at present; undefined if it is not. */
@@ -169,22 +180,41 @@ export class PageStore {
     const isTurnOver = turnCounter();
     for (const { before, after } of pages) {
       if (isTurnOver(after)) await turn();
-      if (after !== undefined) this.#pageOut(after);
-      else if (before !== undefined) {
+      if (after !== undefined) {
+        if (this.#state.pages.resident > this.#waitingInMemoryMax || this.hasTooManyNew) this.#pageOut(after);
+      } else if (before !== undefined) {
         this.#state.pages.pageRemoved(before.instance);
         this.#digests.delete(before.instance);
       }
     }
   }
 
+  /** Removes the unchanged instances from memory if the budget asks for it. The store must have all pages that were taken. */
+  async evict(): Promise<void> {
+    const { pages } = this.#state;
+    this.memory?.report();
+    if (this.memory?.budget.mustPage !== true) return;
+    const isTurnOver = turnCounter();
+    for (const instance of [...pages.residentInstances()]) {
+      const page = pages.unchangedPage(instance);
+      if (page !== undefined) this.#pageOut(page);
+      if (isTurnOver(page)) await turn();
+    }
+    this.memory.report();
+  }
+
   /**
    * Brings into memory what a step lacks. Nothing may be processed meanwhile. What the store does not have
-   * either does not exist.
+   * either does not exist. Of large pages only the first are read, and the step asks again if it needs the others.
    */
   async load({ keys, queues }: MissingRows): Promise<Problem | undefined> {
-    for (let start = 0; start < keys.length; start += KEYS_PER_READ) {
-      const problem = await this.#loadPages(keys.slice(start, start + KEYS_PER_READ));
-      if (problem !== undefined) return problem;
+    const count = Math.min(KEYS_PER_READ, this.memory?.pagesPerRead ?? KEYS_PER_READ);
+    let bytesLeft = this.memory?.readAheadBytes ?? Number.POSITIVE_INFINITY;
+    for (let start = 0; start < keys.length && bytesLeft > 0; start += count) {
+      const bytes = await this.#loadPages(keys.slice(start, start + count));
+      if (isProblem(bytes)) return bytes;
+      this.memory?.pagedIn(bytes);
+      bytesLeft -= bytes;
     }
     return this.#loadQueues(queues);
   }
@@ -253,15 +283,16 @@ export class PageStore {
 
   #pageOut(page: InstancePage): void {
     const { instance } = page.index;
-    const mayStay = this.#state.pages.resident <= this.#waitingInMemoryMax && !this.hasTooManyNew;
-    if (mayStay || !this.#state.pages.pageOut(page)) return;
+    if (!this.#state.pages.pageOut(page)) return;
     this.#pagedOut++;
     const sum = this.#pagedOutSum;
-    if (sum !== undefined) sum.change = addDigests(sum.change, this.#digests.get(instance) ?? NO_ROWS);
+    // The stored digest of an unchanged page may be that of another build.
+    if (sum !== undefined) sum.change = addDigests(sum.change, digestOfRows(page.rows));
     this.#digests.delete(instance);
   }
 
-  async #loadPages(keys: readonly number[]): Promise<Problem | undefined> {
+  /** Returns the bytes that have come into memory. */
+  async #loadPages(keys: readonly number[]): Promise<Problem | number> {
     const { pages, residency } = this.#state;
     const before = this.#pagedOut;
     const addresses = keys.flatMap((key) => [PAGES, PAGE_KEYS].map((table) => ({ table, key })));
@@ -280,9 +311,10 @@ export class PageStore {
     // What left the memory since may be newer than what was read.
     if (this.#pagedOut !== before) return this.#loadPages(keys);
     for (const [index, { key }] of linked.entries()) wanted.set(key, others[index] as StoredPage);
+    const { bytes } = pages;
     for (const [instance, page] of wanted) if (page !== undefined) this.#pageIn(instance, page);
     for (const key of keys) residency.know(key);
-    return undefined;
+    return pages.bytes - bytes;
   }
 
   #pageIn(instance: number, page: StoredPage): void {

@@ -4,7 +4,7 @@
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { Entry, SnapshotState } from '../../../../core/raft/types.ts';
-import { Pieces } from '../../../platform/event-loop.ts';
+import { Pieces, turn } from '../../../platform/event-loop.ts';
 import type { Log } from '../../log/log.ts';
 import type { StateStore } from '../../store/state-store.ts';
 import { LogHolds } from '../log-holds.ts';
@@ -51,7 +51,11 @@ export class ReplicaContents {
     this.#log = log;
     this.#store = store;
     this.#machine = machine;
-    this.health = new ReplicaHealth(parts.options, () => this.#log);
+    this.health = new ReplicaHealth(
+      parts.options,
+      () => this.#log,
+      () => this.#store,
+    );
     this.#purge = this.#createPurge();
     this.#snapshots = this.#createSnapshotWriter();
   }
@@ -91,6 +95,11 @@ export class ReplicaContents {
     return this.#snapshots.eventsCommitted(position);
   }
 
+  /** Lets other work go first. A follower cannot refuse entries, so it waits for the store while memory is short. */
+  pause(): Promise<void> {
+    return this.#machine.pages.memory?.wantsWrite === true ? this.#snapshots.written() : turn();
+  }
+
   /** Applies committed entries to the state. Call it in turn. `before` gets each of them first. */
   async apply(entries: readonly Entry[], before: (entry: Entry) => void): Promise<void> {
     for (const entry of entries) {
@@ -123,7 +132,7 @@ export class ReplicaContents {
   async reload(): Promise<void> {
     const { options, replica } = this.#parts;
     await this.#snapshots.stop();
-    const machine = await StateMachine.load(replica.engineConfig, this.#store, options.waitingInMemoryMax);
+    const machine = await StateMachine.load(replica.engineConfig, this.#store, options.waitingInMemoryMax, options);
     if (isProblem(machine)) return this.#fail(machine.problem);
     this.#machine = machine;
     this.#snapshots = this.#createSnapshotWriter();
@@ -146,6 +155,9 @@ export class ReplicaContents {
     this.#purge.stop();
     await this.#store.close();
     await this.#log.close();
+    const { id, budgets } = this.#parts.options;
+    budgets?.memory.release(id);
+    budgets?.disk.release(id);
   }
 
   #fail(reason: string): void {

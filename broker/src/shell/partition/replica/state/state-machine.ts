@@ -3,6 +3,7 @@
  * of the store, applies the events of committed batches, and keeps the commands that have no events
  * yet. A restart, a follower and a new leader use it in the same way.
  */
+
 import { Engine } from '../../../../core/engine/engine.ts';
 import type { EngineConfig } from '../../../../core/engine/processing.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
@@ -17,6 +18,7 @@ import type { Pieces } from '../../../platform/event-loop.ts';
 import { lastEntryOf } from '../../log/batch.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
 import type { RowVisitor, StateStore } from '../../store/state-store.ts';
+import { MemoryAccount, type MemoryOptions } from '../budgets/memory-account.ts';
 import { CompleteBatches } from '../raft/complete-batches.ts';
 import { PageStore, STATE_TABLE_MAX } from './page-store.ts';
 import { shareMembers } from './shared-members.ts';
@@ -68,7 +70,12 @@ export class StateMachine {
    * Loads the state that the store has. Process instances that wait are loaded when they are needed.
    * `waitingInMemoryMax`: see {@link OpenPartitionOptions}.
    */
-  static async load(config: EngineConfig, store: StateStore, waitingInMemoryMax?: number): Promise<StateMachine | Problem> {
+  static async load(
+    config: EngineConfig,
+    store: StateStore,
+    waitingInMemoryMax?: number,
+    options?: MemoryOptions,
+  ): Promise<StateMachine | Problem> {
     const engine = new Engine(config);
     let previous: object = {};
     const visit: RowVisitor = (table, key, row) => {
@@ -84,7 +91,8 @@ export class StateMachine {
       return {
         problem: `partition ${partitionId} is at feature level ${level}, and this build supports ${rangeText(levels)}: upgrade this broker`,
       };
-    const pages = await PageStore.open(engine.state, store, waitingInMemoryMax);
+    const memory = options?.budgets && new MemoryAccount(options.budgets.memory, engine.state, options);
+    const pages = await PageStore.open(engine.state, store, { waitingInMemoryMax, memory });
     return isProblem(pages) ? pages : new StateMachine(engine, pages, store.committedPosition);
   }
 

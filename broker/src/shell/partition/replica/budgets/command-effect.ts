@@ -1,0 +1,47 @@
+/** Tells what a command does to a broker that is short of memory or disk space. */
+import { nameOfSchedule } from '../../../../core/engine/state/schedules.ts';
+import type { State } from '../../../../core/engine/state/state.ts';
+import type { AnyCommand } from '../../../../core/protocol/record.ts';
+import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
+
+/**
+ * - `relieves`: it ends, removes, releases or only reads work.
+ * - `continues`: work that was accepted may need it to end, but it brings data of its own.
+ * - `begins`: it adds work.
+ * - `buffers`: it adds a message that nobody waits for, which may stay for days.
+ */
+export type CommandEffect = 'relieves' | 'continues' | 'begins' | 'buffers';
+
+const EFFECTS: Readonly<Partial<Record<ValueTypeName, CommandEffect>>> = {
+  BATCH_OPERATION: 'relieves',
+  HISTORY_DELETION: 'relieves',
+  INCIDENT: 'relieves',
+  INSTANCE_SUSPENSION: 'relieves',
+  JOB: 'relieves',
+  JOB_LIMIT_USE: 'relieves',
+  KEY_LOOKUP: 'relieves',
+  RESOURCE_DELETION: 'relieves',
+  SCHEDULE_LIST: 'relieves',
+  SUSPENSION: 'relieves',
+  INSTANCE_WATCH: 'continues',
+  PROCESS_INSTANCE_MIGRATION: 'continues',
+  PROCESS_INSTANCE_MODIFICATION: 'continues',
+  USER_TASK: 'continues',
+  VARIABLE_DOCUMENT: 'continues',
+};
+
+/**
+ * For commands without `SubmitOptions.exempt`. That option also puts a command first in the inbox and frees it from rate limits,
+ * which repairs must not be.
+ */
+export function effectOf(command: AnyCommand, state: State): CommandEffect {
+  if (command.valueType === 'MESSAGE' || command.valueType === 'MESSAGE_CORRELATION') {
+    const { tenantId, name, correlationKey } = command.value;
+    if (state.messageSubscriptions.firstFreeOfEach(tenantId, name, correlationKey).length > 0) return 'continues';
+    return command.valueType === 'MESSAGE' && command.value.timeToLive > 0 ? 'buffers' : 'begins';
+  }
+  if (command.valueType !== 'SCHEDULE') return EFFECTS[command.valueType] ?? 'begins';
+  // Services set their schedules at each start, and must be able to start to work a backlog off.
+  const isReplaced = command.intent === 'SET' && state.schedules.keyOf(nameOfSchedule(command.value)) !== undefined;
+  return isReplaced || command.intent === 'GET' ? 'relieves' : 'begins';
+}

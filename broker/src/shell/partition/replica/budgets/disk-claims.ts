@@ -1,0 +1,83 @@
+/**
+ * The free disk space that accepted work will still need, for all replicas of a process. New work gets only the rest. The
+ * claims come on top of the fixed reserve of `log/disk-budget.ts`.
+ */
+import type { Log } from '../../log/log.ts';
+import { placeBefore } from '../../log/segment.ts';
+import type { StateStore } from '../../store/state-store.ts';
+
+const MIB = 1024 * 1024;
+/** RocksDB frees space only by copying the rows that remain, up to this much at once: its `max_compaction_bytes`. */
+const COMPACTION_BYTES_MAX = 1600 * MIB;
+/** It also allocates a whole file in advance, however little is left to copy: its `target_file_size_base`. */
+const TABLE_FILE_BYTES = 64 * MIB;
+/** Records that the store lacks will be in one of its files, and in the copy of that. */
+const STORED_COPIES = 2;
+/** The most that is claimed for a history that lags. While it writes more, the log behind it is deleted. */
+const HISTORY_BYTES_MAX = 128 * MIB;
+
+/** What a replica has on the disk. */
+export interface DiskUser {
+  readonly log: Pick<Log, 'segmentAt' | 'firstPosition' | 'lastPosition'>;
+  readonly store: Pick<StateStore, 'durablePosition' | 'files'>;
+  /** The history and the exporters have the records up to here. */
+  readonly exportedPosition: number;
+  /** Variables that have come into the state since the store was flushed. They can be larger than their log. */
+  readonly unflushedPayloadBytes: number;
+}
+
+/** Returns the free bytes that a compaction of a store needs. */
+export function compactionBytes(tableBytes: number): number {
+  return Math.min(tableBytes, COMPACTION_BYTES_MAX);
+}
+
+export class DiskClaims {
+  readonly #processes: number;
+  readonly #claims = new Map<number, number>();
+
+  /** `processes`: how many brokers share the disk. The others are taken to claim as much as this one. */
+  constructor(processes: number) {
+    this.#processes = processes;
+  }
+
+  /** Number of replicas on the disk. */
+  get replicas(): number {
+    return this.#processes * Math.max(1, this.#claims.size);
+  }
+
+  /** Renews the claim of a replica. Returns what all claims leave of `freeBytes`; negative if they need more. */
+  renew(partitionId: number, { log, store, exportedPosition, unflushedPayloadBytes }: DiskUser, freeBytes: number): number {
+    const { files, durablePosition } = store;
+    const tableBytes = files?.tableBytes ?? 0;
+    const ofCompaction = compactionBytes(tableBytes) + Math.min(tableBytes / 2, TABLE_FILE_BYTES);
+    const ofStore = ofCompaction + STORED_COPIES * Math.max(bytesBehind(log, durablePosition), unflushedPayloadBytes);
+    const ofHistory = Math.min(HISTORY_BYTES_MAX, bytesBehind(log, exportedPosition));
+    this.#claims.set(partitionId, ofStore + ofHistory);
+    // A compaction that runs has a part of its claim already. That matters only where space is short.
+    if (files !== undefined && freeBytes < 2 * this.#sum())
+      this.#claims.set(partitionId, Math.max(0, ofStore - files.temporaryBytes()) + ofHistory);
+    return freeBytes - this.#sum();
+  }
+
+  release(partitionId: number): void {
+    this.#claims.delete(partitionId);
+  }
+
+  #sum(): number {
+    let bytes = 0;
+    for (const claim of this.#claims.values()) bytes += claim;
+    return this.#processes * bytes;
+  }
+}
+
+/** The size of the log behind a position, as exactly as the indexes of its segments tell. */
+function bytesBehind(log: DiskUser['log'], position: number): number {
+  let bytes = 0;
+  for (let next = Math.max(position + 1, log.firstPosition); next <= log.lastPosition; ) {
+    const segment = log.segmentAt(next);
+    if (segment === undefined || segment.lastPosition < next) break;
+    bytes += segment.endOffset - placeBefore(segment, next).offset;
+    next = segment.lastPosition + 1;
+  }
+  return bytes;
+}

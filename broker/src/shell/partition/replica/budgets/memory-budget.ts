@@ -1,0 +1,113 @@
+/** The memory that the states of all replicas in a process may take together. It decides paging and admission. */
+import type { State } from '../../../../core/engine/state/state.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import type { MemoryLimits } from '../../../platform/memory-limits.ts';
+import type { CommandEffect } from './command-effect.ts';
+
+const MIB = 1024 * 1024;
+/** Heap of a broker without any state. */
+const BASE_HEAP_BYTES = 40 * MIB;
+/** The same for its process, with the thread of the history and the buffers of both databases. */
+const BASE_PROCESS_BYTES = 256 * MIB;
+/** The other half of the rest is for garbage, and for copies on their way to the log, the store and workers. */
+const STATE_SHARE = 1 / 2;
+/** Some commands of the largest size must fit. */
+const BUDGET_BYTES_MIN = 24 * MIB;
+
+/** The share of the budget from which a command is refused. Buffered messages leave room for jobs, and those for their ends. */
+const REFUSED_FROM: Readonly<Record<CommandEffect, number>> = {
+  buffers: 0.75,
+  begins: 1,
+  continues: 1.25,
+  relieves: Number.POSITIVE_INFINITY,
+};
+/** The share of the budget for process instances that could be paged out. It shrinks when other rows need the room. */
+const INSTANCES_SHARE = { max: 1 / 4, min: 1 / 32 };
+/** A warning is repeated only after the use was this far below its limit. */
+const RECOVERED_SHARE = 0.9;
+
+const CURE =
+  "Let workers finish jobs, resolve incidents, give messages a shorter time to live, or raise the container's memory and --max-old-space-size";
+
+/** Estimated bytes of rows. */
+interface MemoryUse {
+  all: number;
+  instances: number;
+  incidents: number;
+}
+
+const KINDS = ['all', 'instances', 'incidents'] as const;
+const NO_USE: Readonly<MemoryUse> = { all: 0, instances: 0, incidents: 0 };
+
+/** `processes`: how many brokers share the container. */
+export function memoryBudgetBytes({ heapBytes, containerBytes }: MemoryLimits, processes: number): number {
+  const spareBytes = Math.min(heapBytes - BASE_HEAP_BYTES, containerBytes / processes - BASE_PROCESS_BYTES);
+  return Math.max(BUDGET_BYTES_MIN, Math.floor(STATE_SHARE * spareBytes));
+}
+
+export class MemoryBudget {
+  readonly bytes: number;
+  readonly #log: Logger;
+  readonly #uses = new Map<number, Readonly<MemoryUse>>();
+  readonly #sum: MemoryUse = { ...NO_USE };
+  #hasWarned = false;
+
+  constructor(bytes: number, log: Logger) {
+    this.bytes = bytes;
+    this.#log = log;
+  }
+
+  /** Number of replicas that share the budget. */
+  get replicas(): number {
+    return Math.max(1, this.#uses.size);
+  }
+
+  /** Whether process instances must leave the memory. */
+  get mustPage(): boolean {
+    const { all, instances } = this.#sum;
+    const roomBytes = Math.min(INSTANCES_SHARE.max * this.bytes, (this.bytes - (all - instances)) / 2);
+    return instances > Math.max(INSTANCES_SHARE.min * this.bytes, roomBytes);
+  }
+
+  /** Whether jobs must stay on the disk, because those that run, back off or have failed fill the memory. */
+  get holdsJobsBack(): boolean {
+    const { all, instances, incidents } = this.#sum;
+    return all > REFUSED_FROM.continues * this.bytes && instances + incidents > INSTANCES_SHARE.max * this.bytes;
+  }
+
+  /** `comingBytes`: of the command, and of what else was accepted and is in no state. */
+  admits(effect: CommandEffect, comingBytes: number): boolean {
+    const { all, instances } = this.#sum;
+    if (effect !== 'buffers') return all + comingBytes <= REFUSED_FROM[effect] * this.bytes;
+    return all - instances + comingBytes <= REFUSED_FROM.buffers * this.bytes && this.admits('begins', comingBytes);
+  }
+
+  /** Notes what a replica has in memory, and returns its bytes. */
+  note(partitionId: number, { tables, pages, incidents }: State): number {
+    let all = 0;
+    for (const { bytes } of tables.values()) all += bytes;
+    this.#replace(partitionId, { all, instances: pages.bytes, incidents: incidents.table.bytes });
+    if (this.admits('buffers', (1 - RECOVERED_SHARE) * this.bytes)) this.#hasWarned = false;
+    return all;
+  }
+
+  /** A command was refused for lack of memory. Returns the reason. */
+  refused(): string {
+    if (!this.#hasWarned)
+      this.#log.warn({ usedBytes: this.#sum.all, budgetBytes: this.bytes }, `the memory is nearly full, so commands are refused. ${CURE}`);
+    this.#hasWarned = true;
+    const [used, budget] = [this.#sum.all, this.bytes].map((bytes) => Math.round(bytes / MIB));
+    return `the memory of the broker is nearly full: unfinished work takes ${used} MiB of a budget of ${budget} MiB; retry later. ${CURE}`;
+  }
+
+  release(partitionId: number): void {
+    this.#replace(partitionId, NO_USE);
+    this.#uses.delete(partitionId);
+  }
+
+  #replace(partitionId: number, use: Readonly<MemoryUse>): void {
+    const before = this.#uses.get(partitionId) ?? NO_USE;
+    for (const kind of KINDS) this.#sum[kind] += use[kind] - before[kind];
+    this.#uses.set(partitionId, use);
+  }
+}

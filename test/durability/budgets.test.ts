@@ -1,0 +1,143 @@
+/** A partition with little memory or a small disk pages out, refuses in time, accepts the cures, and recovers. */
+import { expect, test, vi } from 'vitest';
+import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
+import { type ValueTypeName, valueTypes } from '../../broker/src/core/protocol/value-types.ts';
+import { DiskClaims } from '../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
+import { MemoryBudget, memoryBudgetBytes } from '../../broker/src/shell/partition/replica/budgets/memory-budget.ts';
+import { oldGenerationBytes } from '../../broker/src/shell/platform/memory-limits.ts';
+import { activateCommand, completeCommand, deployCommand, newRemains, SimulatedPartition } from './simulated-partition.ts';
+
+const MIB = 1024 * 1024;
+const BUDGET_BYTES = MIB;
+const LEASE_MS = 600_000;
+const body = 'x'.repeat(20_000);
+
+const commandOf = (valueType: ValueTypeName, intent: string, members: object = {}, key = -1): AnyCommand =>
+  ({ valueType, intent, key, value: { ...valueTypes[valueType].codec.initial, ...members } }) as AnyCommand;
+const create = (label: number): AnyCommand =>
+  commandOf('PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId: 'service-task', variables: JSON.stringify({ label, body }) });
+const publish = (text: string): AnyCommand =>
+  commandOf('MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'a', timeToLive: 60_000, variables: JSON.stringify({ text }) });
+const newBudgets = () => ({
+  memory: new MemoryBudget(BUDGET_BYTES, { info: () => {}, warn: () => {}, error: () => {} }),
+  disk: new DiskClaims(1),
+});
+
+async function start(remains = newRemains(), budgets = newBudgets()) {
+  const metrics: Record<string, number> = {};
+  const settings = { segmentBytes: MIB, waitingInMemoryMax: 10_000, budgets, metrics };
+  const partition = await SimulatedPartition.open(remains, {}, undefined, settings);
+  await partition.submit(deployCommand);
+  /** Returns how many commands were accepted before the first refusal. */
+  const pile = async (max: number, next: (index: number) => AnyCommand): Promise<number> => {
+    for (let index = 0; index < max; index++) if ((await partition.submit(next(index))).kind === 'exhausted') return index;
+    return max;
+  };
+  return { partition, metrics, remains, pile };
+}
+
+test('a backlog of three times the budget is paged out, and every job of it runs', async () => {
+  const { partition, metrics, pile } = await start();
+  expect(await pile(150, create)).toBe(150);
+  const labels = new Set<unknown>();
+  for (let round = 0; round < 30; round++) {
+    expect(metrics['memoryBytes']).toBeLessThan(BUDGET_BYTES / 2);
+    for (const job of await partition.activate(5, LEASE_MS)) {
+      labels.add(job.label);
+      await partition.submit(completeCommand(job), { exempt: true });
+    }
+  }
+  expect(labels.size).toBe(150);
+  await partition.pass(6_000);
+  expect(metrics['memoryBytes']).toBeLessThan(body.length);
+});
+
+test('instances that wait in memory make room for messages, and the state stays the same', async () => {
+  const { partition, metrics, remains, pile } = await start();
+  await pile(10, create);
+  await partition.pass(30_000);
+  await partition.hash();
+  expect(metrics['memoryBytes']).toBeGreaterThan(10 * body.length);
+  const messages = await pile(100, () => publish(body));
+  await partition.pass(6_000);
+  expect(metrics['memoryBytes']).toBeLessThan((messages + 5) * body.length);
+  const { hash } = await partition.hash();
+  await partition.close();
+  const restarted = await SimulatedPartition.open({ disk: remains.disk, store: partition.store.crash(0), elapsedMs: partition.elapsedMs });
+  expect(await restarted.hash()).toMatchObject({ hash });
+});
+
+test.each([
+  ['one byte', body],
+  ['two bytes', '€'.repeat(body.length / 2)],
+])('buffered messages with %s a character are refused until they expire, also after a restart, and jobs go on', async (_name, text) => {
+  const first = await start();
+  const bytes = body.length * (await first.pile(100, () => publish(text)));
+  expect(bytes / BUDGET_BYTES).toBeGreaterThan(0.6);
+  expect(bytes / BUDGET_BYTES).toBeLessThan(0.85);
+  await first.partition.close();
+  const { store, elapsedMs } = first.partition;
+  const { partition, pile } = await start({ disk: first.remains.disk, store: store.crash(0), elapsedMs });
+  expect(await partition.submit(publish(text))).toMatchObject({ kind: 'exhausted', reason: expect.stringContaining('memory') });
+  expect(await pile(3, create)).toBe(3);
+  await partition.pass(70_000);
+  expect(await pile(10, () => publish(text))).toBe(10);
+});
+
+test('equal messages count each, although a batch of the log has their text once', async () => {
+  const { partition, metrics } = await start();
+  const message = publish(body);
+  for (let round = 0; round < 8; round++) await partition.all(Array.from({ length: 12 }, () => partition.partition.submit(message)));
+  await partition.pass(6_000);
+  expect(metrics['memoryBytes']).toBeLessThan(0.85 * BUDGET_BYTES);
+});
+
+test('jobs that back off do not bring the whole backlog into memory', async () => {
+  const { partition, metrics, pile } = await start();
+  await pile(120, create);
+  for (let round = 0; round < 24; round++)
+    for (const { key } of await partition.activate(5, LEASE_MS))
+      await partition.submit(commandOf('JOB', 'FAIL', { retries: 2, retryBackoff: 30_000 }, Number(key)), { exempt: true });
+  expect(metrics['memoryBytes']).toBeLessThan(1.5 * BUDGET_BYTES);
+  expect(await partition.submit(activateCommand(1, LEASE_MS), { exempt: true })).toMatchObject({ kind: 'exhausted' });
+  expect(await pile(1, create)).toBe(0);
+  await partition.pass(45_000);
+  expect(await partition.activate(5, LEASE_MS)).toHaveLength(5);
+});
+
+test('the disk keeps room to compact the store, accepts the cures, and takes work again when the store has shrunk', async () => {
+  const { partition, pile } = await start(newRemains(32 * MIB));
+  await pile(20, create);
+  const files = { tableBytes: 28 * MIB, temporaryBytes: () => 0 };
+  Object.assign(partition.store, { files });
+  const purge = vi.spyOn(partition.store, 'purge').mockImplementation(async () => void (files.tableBytes = 0));
+  await partition.pass(6_000);
+  expect(await partition.submit(create(0))).toMatchObject({ kind: 'exhausted', reason: expect.stringContaining('--keep-free-percent') });
+  expect(await pile(1, () => commandOf('SCHEDULE', 'SET', { scheduleId: 'new' }))).toBe(0);
+  const cures = [
+    commandOf('BATCH_OPERATION', 'CREATE'),
+    commandOf('HISTORY_DELETION', 'DELETE'),
+    commandOf('INCIDENT', 'RESOLVE'),
+    commandOf('JOB', 'UPDATE_RETRIES'),
+    commandOf('SUSPENSION', 'RESUME'),
+    commandOf('INSTANCE_WATCH', 'WATCH'),
+  ];
+  expect(await pile(cures.length, (index) => cures[index] as AnyCommand)).toBe(cures.length);
+  // Its copy would not fit yet.
+  expect(purge).not.toHaveBeenCalled();
+  for (const job of await partition.activate(20, LEASE_MS)) await partition.submit(completeCommand(job), { exempt: true });
+  await partition.pass(35_000);
+  expect(purge).toHaveBeenCalledOnce();
+  expect(await pile(1, create)).toBe(1);
+});
+
+test.each([
+  ['', 4136, Number.POSITIVE_INFINITY, 1, 2048],
+  ['--max-old-space-size=512 --max_old_space_size=128', 320, Number.POSITIVE_INFINITY, 1, 44],
+  ['--max-semi-space-size=64', 448, 512, 1, 108],
+  ['', 1024, 2048, 4, 128],
+  ['', 1024, 128, 1, 24],
+])('the budget with "%s", a heap of %i MiB and a container of %d MiB for %i is %i MiB', (flags, heap, container, processes, budget) => {
+  const limits = { heapBytes: oldGenerationBytes(flags, heap * MIB), containerBytes: container * MIB };
+  expect(memoryBudgetBytes(limits, processes) / MIB).toBe(budget);
+});
