@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -191,10 +190,7 @@ func firstSet(names ...string) string {
 	return ""
 }
 
-var durationPattern = regexp.MustCompile(`^(\d+(?:\.\d+)?)\s*(ms|s|m|h|d|)$`)
-
-// fillDuration reads a number with a unit, or milliseconds. Days are a unit here, unlike in package
-// time, because all clients read the same variables.
+// fillDuration reads the first of the variables that is set, unless the program has set the target.
 func fillDuration(target *time.Duration, otherwise time.Duration, names ...string) error {
 	if *target != 0 {
 		return nil
@@ -204,12 +200,10 @@ func fillDuration(target *time.Duration, otherwise time.Duration, names ...strin
 	if text == "" {
 		return nil
 	}
-	parts := durationPattern.FindStringSubmatch(text)
-	if parts == nil {
+	duration, ok := parseDuration(text)
+	if !ok {
 		return invalid("expected %s to be a duration such as 10s, but got %q", strings.Join(names, " or "), text)
 	}
-	units := map[string]time.Duration{"": time.Millisecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}
-	number, _ := strconv.ParseFloat(parts[1], 64)
-	*target = time.Duration(number * float64(units[parts[2]]))
+	*target = duration
 	return nil
 }

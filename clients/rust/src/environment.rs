@@ -160,18 +160,7 @@ pub(crate) fn duration(names: &[&str]) -> Result<Option<Duration>, Error> {
 }
 
 fn parse_duration(text: &str) -> Result<Duration, Error> {
-    let (number, unit) = text.split_at(text.find(|letter: char| letter.is_alphabetic()).unwrap_or(text.len()));
-    let seconds = match unit {
-        "" | "ms" => Some(0.001),
-        "s" => Some(1.0),
-        "m" => Some(60.0),
-        "h" => Some(3_600.0),
-        "d" => Some(86_400.0),
-        _ => None,
-    };
-    let number: Option<f64> = number.trim().parse().ok();
-    let duration = number.zip(seconds).and_then(|(number, unit)| Duration::try_from_secs_f64(number * unit).ok());
-    duration.ok_or_else(|| Error::invalid(format!("expected a duration such as 10s, but got {text:?}")))
+    crate::duration::read(text).ok_or_else(|| Error::invalid(format!("expected a duration such as 10s, but got {text:?}")))
 }
 
 fn first_set(names: &[&str]) -> Option<String> {
@@ -203,6 +192,6 @@ mod tests {
         for (text, ms) in [("250", 250), ("1.5s", 1_500), ("2 m", 120_000), ("1d", 86_400_000)] {
             assert_eq!(parse_duration(text).unwrap(), Duration::from_millis(ms), "{text}");
         }
-        assert!(parse_duration("soon").is_err() && parse_duration("3 weeks").is_err());
+        assert!(parse_duration("soon").is_err() && parse_duration("3 months").is_err());
     }
 }

@@ -36,6 +36,7 @@ mod client;
 #[cfg(feature = "codec")]
 pub mod codec;
 pub mod contract;
+mod duration;
 mod environment;
 mod error;
 mod json;

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import random
 import re
 from datetime import datetime, timedelta
@@ -12,7 +13,18 @@ Duration = float | timedelta
 """Seconds as a number, or a `timedelta`."""
 
 _SECONDS_MAX = 2**53 // 1_000
-_UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
+_NUMBER = r"\d+(?:\.\d+)?"
+_UNITS_MS = {
+    "w|weeks?": 604_800_000,
+    "d|days?": 86_400_000,
+    "h|hours?": 3_600_000,
+    "m|min|minutes?": 60_000,
+    "s|seconds?": 1_000,
+    "ms|milliseconds?": 1,
+}
+# Both patterns have a group for each unit, from weeks down.
+_WITH_UNITS = "(?!$)" + "".join(rf"(?:({_NUMBER})\s*(?:{names})\s*)?" for names in _UNITS_MS)
+_ISO = rf"(?i)P(?!$)(?:(\d+)W)?(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:({_NUMBER})S)?)?"
 
 
 def seconds(duration: Duration) -> float:
@@ -50,12 +62,22 @@ def epoch_ms(name: str, time: datetime) -> int:
     return round(time.timestamp() * 1_000)
 
 
-def parse_duration(text: str) -> float:
-    """Read a duration from an environment variable: `10s`, `500ms`, or milliseconds."""
-    parts = re.fullmatch(r"\s*(\d+(?:\.\d+)?)\s*(ms|s|m|h|d)?\s*", text)
+def read_duration_ms(text: str) -> float | None:
+    """Read `1.5s`, `1h30m`, `1 hour` or `PT10M`, as all SDKs do. Return None for another text."""
+    parts = re.fullmatch(_WITH_UNITS, text.strip()) or re.fullmatch(_ISO, text.strip())
     if parts is None:
+        return None
+    amounts = zip(parts.groups("0"), _UNITS_MS.values(), strict=False)
+    total = sum(float(amount) * unit_ms for amount, unit_ms in amounts)
+    return total if math.isfinite(total) else None
+
+
+def parse_duration(text: str) -> float:
+    """Return the seconds of an environment variable, in which a bare number is milliseconds."""
+    total = read_duration_ms(f"{text}ms" if re.fullmatch(_NUMBER, text.strip()) else text)
+    if total is None:
         raise invalid_argument(f"Expected a duration such as 500ms, 10s or 5m, but got {text!r}")
-    return float(parts[1]) * _UNITS[parts[2] or "ms"]
+    return total / 1_000
 
 
 class Backoff:

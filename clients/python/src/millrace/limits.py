@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from millrace._connection import Connection, Method
 from millrace._contract.millrace.v1 import limits_pb2 as pb
+from millrace._time import read_duration_ms
 from millrace.errors import invalid_argument
 
 _INT32_MAX = 2**31 - 1
@@ -112,8 +113,9 @@ def _is_count(value: object) -> bool:
 
 def _parse_rate(rate: str) -> tuple[int, int]:
     """Return the count and the period in milliseconds."""
-    if parts := re.fullmatch(r"(\d{1,10})/(\d{0,10})(ms|s|m|h|d)", str(rate)):
-        count, period_ms = int(parts[1]), int(parts[2] or 1) * _UNITS_MS[parts[3]]
+    if parts := re.fullmatch(r"(\d{1,10})/([\w ]+)", str(rate)):
+        period = f"1{parts[2]}" if parts[2] in _UNITS_MS else parts[2]
+        count, period_ms = int(parts[1]), round(read_duration_ms(period) or 0)
         if _is_count(count) and _is_count(period_ms):
             return count, period_ms
     raise invalid_argument(

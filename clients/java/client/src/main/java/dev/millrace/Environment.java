@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
@@ -18,12 +17,6 @@ import javax.net.ssl.SSLException;
  * written for them finds its gateway.
  */
 record Environment(Map<String, String> variables) {
-  private static final Pattern DURATION =
-      Pattern.compile("(\\d+(?:\\.\\d+)?)\\s*(ms|s|m|h|d|)", Pattern.CASE_INSENSITIVE);
-
-  private static final Map<String, Long> UNITS =
-      Map.of("", 1L, "ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
-
   /** What Camunda's clients send when their variables name no audience. */
   private static final String CAMUNDA_AUDIENCE = "zeebe.camunda.io";
 
@@ -90,13 +83,12 @@ record Environment(Map<String, String> variables) {
     if (text == null) {
       return otherwise;
     }
-    var parts = DURATION.matcher(text);
-    if (!parts.matches()) {
+    var duration = Durations.parse(text);
+    if (duration.isEmpty()) {
       throw MillraceException.invalid(
           "expected " + names[0] + " to be a duration such as 10s, but got '" + text + "'");
     }
-    var unit = UNITS.get(parts.group(2).toLowerCase(Locale.ROOT));
-    return Duration.ofMillis((long) (Double.parseDouble(parts.group(1)) * unit));
+    return duration.get();
   }
 
   Authentication authentication() {

@@ -17,7 +17,6 @@ import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
@@ -132,7 +131,7 @@ final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClo
   }
 
   private Duration duration(String text) {
-    return DurationStyle.detectAndParse(beans.resolveEmbeddedValue(text));
+    return DurationBinding.parse(beans.resolveEmbeddedValue(text));
   }
 
   /** Spring's task schedulers refuse work from this event on, before any bean is stopped. */

@@ -12,8 +12,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 import org.springframework.core.io.support.ResourcePatternResolver;
 
 /**
@@ -25,6 +27,11 @@ import org.springframework.core.io.support.ResourcePatternResolver;
 @AutoConfiguration
 @EnableConfigurationProperties(MillraceProperties.class)
 public class MillraceAutoConfiguration {
+  @Bean
+  static ConfigurationPropertiesBindHandlerAdvisor millraceDurations(Environment environment) {
+    return parent -> new DurationBinding(parent, environment);
+  }
+
   @Bean
   @ConditionalOnMissingBean
   MillraceClient millraceClient(

@@ -33,7 +33,10 @@ import org.springframework.test.context.DynamicPropertySource;
 /** The starter respects what an application has set up: its mapper, {@code @Async}, its files. */
 @SpringBootTest(
     classes = ApplicationSettingsTest.Shop.class,
-    properties = "millrace.deploy=classpath:together/*.bpmn,classpath:together/*")
+    properties = {
+      "millrace.deploy=classpath:together/*.bpmn,classpath:together/*",
+      "millrace.worker.lease=1 minute"
+    })
 @DirtiesContext
 @Timeout(60)
 class ApplicationSettingsTest {
