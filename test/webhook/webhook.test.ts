@@ -3,7 +3,7 @@
 import '@millrace/broker/in-process';
 import { createHmac } from 'node:crypto';
 import { createClient, defineJob } from '@millrace/client';
-import { hmac, type WebhookOptions, webhook } from '@millrace/webhook';
+import { github, hmac, slack, type WebhookOptions, webhook } from '@millrace/webhook';
 import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { straightProcess } from '../bench/load/straight-process.ts';
@@ -110,4 +110,39 @@ test('what a later try can cure is 408 or 5xx', async () => {
   const stalled = new Request('http://localhost/hook', { method: 'POST', body: new ReadableStream(), duplex: 'half' });
   expect((await webhook(broker.client, { ...common, message, timeout: 10 })(stalled)).status).toBe(408);
   expect(() => webhook(broker.client, { ...common, message, keep: 0 })).toThrow('at least');
+});
+
+test('each refusal reaches onError, and keeps its status if that throws', async () => {
+  const heard: unknown[] = [];
+  const onError = (error: unknown): never => {
+    heard.push(error);
+    throw error;
+  };
+  const statuses = [
+    await post({ message, onError }, '{'),
+    await post({ message, onError }, {}, { 'x-signature': 'wrong' }),
+    await post({ message, onError, bodyBytesMax: 1 }, {}),
+  ];
+  expect(statuses).toEqual([400, 401, 413]);
+  expect(heard).toMatchObject(statuses.map((status) => ({ name: 'WebhookRefusal', status })));
+});
+
+test('GitHub may send a large push, Slack gets an empty 200, and a form keeps repeated fields', async () => {
+  const sign = (text: string): string => createHmac('sha256', 'secret').update(text).digest('hex');
+  const push = JSON.stringify({ id: 'push', key: 'p', commits: 'x'.repeat(1_500_000) });
+  expect(await post({ message, verify: github('secret') }, push, { 'x-hub-signature-256': `sha256=${sign(push)}` })).toBe(202);
+
+  const [body, seconds] = ['{"id":"dialog","key":"s"}', String(Math.floor(Date.now() / 1_000))];
+  const headers = { 'x-slack-request-timestamp': seconds, 'x-slack-signature': `v0=${sign(`v0:${seconds}:${body}`)}` };
+  const handle = webhook<Event>(broker.client, { ...common, message, verify: slack('secret') });
+  for (const _delivery of ['first', 'repeat']) {
+    const response = await handle(new Request('http://localhost/hook', { method: 'POST', body, headers }));
+    expect([response.status, await response.text()]).toEqual([200, '']);
+  }
+
+  const forms: unknown[] = [];
+  await post({ message: (form) => void forms.push(form) }, 'a[]=1&b=2&a[]=3&a[]=4', {
+    'content-type': 'application/x-www-form-urlencoded',
+  });
+  expect(forms).toEqual([{ 'a[]': ['1', '3', '4'], b: '2' }]);
 });

@@ -1,8 +1,11 @@
 /** Reads the body of a webhook. */
 import { parseJson } from '@millrace/client';
 
+type Fields = Readonly<Record<string, string | readonly string[]>>;
+
 /** A request that is answered with a status, and is no fault of the program. */
 export class Refusal extends Error {
+  override readonly name = 'WebhookRefusal';
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -37,17 +40,28 @@ export function parseBody(bytes: Uint8Array, headers: Headers): unknown {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
     const isForm = /^application\/x-www-form-urlencoded/i.test(headers.get('content-type') ?? '') && !/^\s*[{[]/.test(text);
-    return isForm ? unwrapped(Object.fromEntries(new URLSearchParams(text))) : parseJson(text);
+    return isForm ? unwrapped(fieldsOf(text)) : parseJson(text);
   } catch {
     throw new Refusal(400, 'The body is neither JSON nor a form in UTF-8');
   }
 }
 
+/** A repeated field becomes the list of its values. */
+function fieldsOf(form: string): Fields {
+  const fields = new Map<string, string | string[]>();
+  for (const [name, value] of new URLSearchParams(form)) {
+    const earlier = fields.get(name);
+    if (Array.isArray(earlier)) earlier.push(value);
+    else fields.set(name, earlier === undefined ? value : [earlier, value]);
+  }
+  return Object.fromEntries(fields);
+}
+
 /** GitHub by default, and Slack for interactions, send a JSON object as the only field `payload`. */
-function unwrapped(fields: Readonly<Record<string, string>>): unknown {
-  const { payload = '' } = fields;
+function unwrapped(fields: Fields): unknown {
+  const { payload } = fields;
   try {
-    return Object.keys(fields).length === 1 && /^\s*\{/.test(payload) ? parseJson(payload) : fields;
+    return Object.keys(fields).length === 1 && typeof payload === 'string' && /^\s*\{/.test(payload) ? parseJson(payload) : fields;
   } catch {
     return fields;
   }

@@ -1,6 +1,7 @@
 /** Checks the signatures of webhooks, over the bytes as they arrived. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { checkNames, type Duration, MillraceError, parseDuration } from '@millrace/client';
+import { withSender } from './senders.ts';
 
 /** Returns true if the sender is who it claims to be. Any other result refuses the request. */
 export type Verify = (body: Uint8Array, headers: Headers) => boolean | Promise<boolean>;
@@ -25,6 +26,7 @@ export interface HmacOptions extends ToleranceOptions {
 }
 
 const TOLERANCE_DEFAULT = '5m';
+const GITHUB_BYTES_MAX = 25 * 1024 * 1024;
 const BASE64 = /^[A-Za-z0-9+/]{2,}={0,2}$/;
 
 /** An HMAC of the body in a header. Throws MillraceError INVALID_ARGUMENT for an empty secret or a wrong option. */
@@ -48,7 +50,7 @@ export function hmac(secrets: Secrets, header: string, options: HmacOptions = {}
 
 /** GitHub's header `X-Hub-Signature-256`. It signs neither a time nor the other headers. Throws as {@link hmac} does. */
 export function github(secrets: Secrets): Verify {
-  return hmac(secrets, 'x-hub-signature-256', { prefix: 'sha256=' });
+  return withSender({ bodyBytesMax: GITHUB_BYTES_MAX }, hmac(secrets, 'x-hub-signature-256', { prefix: 'sha256=' }));
 }
 
 /** Stripe's header `Stripe-Signature`, with the scheme v1. Throws as {@link hmac} does. */
@@ -68,10 +70,10 @@ export function slack(secrets: Secrets, options: ToleranceOptions = {}): Verify 
   checkNames('options of slack', options, { tolerance: true });
   const matches = matcher(listOf(secrets), 'sha256', 'hex');
   const isFresh = freshness(options.tolerance);
-  return (body, headers) => {
+  return withSender<Verify>({ needsEmpty200: true }, (body, headers) => {
     const seconds = headers.get('x-slack-request-timestamp') ?? '';
     return isFresh(seconds) && matches(`v0:${seconds}:`, body, withPrefix([headers.get('x-slack-signature') ?? ''], 'v0='));
-  };
+  });
 }
 
 /**

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type Client, checkNames, type Duration, type EnqueueItem, MillraceError, parseDuration, type Variables } from '@millrace/client';
 import { parseBody, Refusal, readBody } from './body.ts';
+import { senderOf } from './senders.ts';
 import { invalid, type Verify } from './signatures.ts';
 
 /** A request whose signature is right. */
@@ -39,11 +40,14 @@ export interface WebhookOptions<Body = Variables> {
   readonly handshake?: ((body: Body, delivery: Delivery) => Response | undefined | Promise<Response | undefined>) | undefined;
   /** How long a message is kept, and the id of a job after its end. Repeats do nothing for so long. Default: '7d'; at least '10m'. */
   readonly keep?: Duration | undefined;
-  /** Default: 1 MiB. */
+  /** Default: 1 MiB; with `github`, the 25 MiB that GitHub may send. */
   readonly bodyBytesMax?: number | undefined;
   /** Longest wait for the body and the broker together. Default: '8s', because GitHub waits for 10 s. */
   readonly timeout?: Duration | undefined;
-  /** Gets the errors of your functions and of the broker; the sender sees only a status. Default: `console.error`. */
+  /**
+   * Gets the errors of your functions and of the broker, and for each refused request an error with the name `WebhookRefusal` and its
+   * `status`. Default: `console.error`.
+   */
   readonly onError?: ((error: unknown) => void) | undefined;
 }
 
@@ -63,43 +67,55 @@ const RETRY_AFTER_SECONDS = 5;
 
 /**
  * Returns the handler of a webhook's route. It answers 202 once the broker has stored the event, 200 for a repeat or an ignored
- * event, 4xx if the same request would fail again, and 408 or 5xx if the sender should retry. Throws MillraceError
- * INVALID_ARGUMENT for wrong options.
+ * event, 4xx if the same request would fail again, and 408 or 5xx if the sender should retry. With `slack`, each success is an
+ * empty 200. Throws MillraceError INVALID_ARGUMENT for wrong options.
  */
 export function webhook<Body = Variables>(client: Commands, options: WebhookOptions<Body>): (request: Request) => Promise<Response> {
   checkNames('options of webhook', options, NAMES);
+  const sender = senderOf(options.verify);
   // oxlint-disable-next-line no-console -- Failures must not go unnoticed by default.
-  const { verify, message, job, handshake, bodyBytesMax = 1024 * 1024, onError = console.error } = options;
+  const { verify, message, job, handshake, bodyBytesMax = sender.bodyBytesMax ?? 1024 * 1024, onError = console.error } = options;
   const [keepMs, timeoutMs] = [parseDuration(options.keep ?? '7d'), parseDuration(options.timeout ?? '8s')];
   if (typeof verify !== 'function') throw invalid('Expected the option verify, such as stripe(secret)');
   if (typeof (message ?? job) !== 'function') throw invalid('Expected the option message or job: a function of the body');
   if (keepMs < KEEP_MS_MIN) throw invalid(`Expected keep to be at least '10m', or repeats would take effect, but got ${keepMs} ms`);
   if (!(bodyBytesMax > 0 && timeoutMs > 0)) throw invalid('Expected bodyBytesMax and timeout to be above 0');
 
+  const success = (status: number, text: string): Response => (sender.needsEmpty200 === true ? new Response() : answer(status, text));
+
   async function handle(request: Request): Promise<Response> {
-    if (request.method !== 'POST') return answer(405, 'Use POST', { allow: 'POST' });
+    if (request.method !== 'POST') throw new Refusal(405, 'Use POST');
     const { headers } = request;
     const sending = { keepMs, signal: AbortSignal.timeout(timeoutMs) };
     const bytes = await readBody(request, bodyBytesMax, sending.signal);
     const verdict: unknown = await verify(bytes, headers);
-    if (verdict !== true) return answer(401, 'The signature is missing, wrong or too old');
+    if (verdict !== true) throw new Refusal(401, 'The signature is missing, wrong or too old');
     const body = parseBody(bytes, headers) as Body;
     const delivery = { headers, digest: createHash('sha256').update(bytes).digest('hex') };
     const greeting = await handshake?.(body, delivery);
     if (greeting !== undefined) return greeting;
     const [published, enqueued] = [await message?.(body, delivery), await job?.(body, delivery)];
-    if (published === undefined && enqueued === undefined) return answer(200, 'Ignored');
+    if (published === undefined && enqueued === undefined) return success(200, 'Ignored');
     const isNewMessage = published !== undefined && (await publish(client, published, sending));
     const isNewJob = enqueued !== undefined && (await enqueue(client, enqueued, sending));
-    return isNewMessage || isNewJob ? answer(202, 'Accepted') : answer(200, 'Repeated');
+    return isNewMessage || isNewJob ? success(202, 'Accepted') : success(200, 'Repeated');
   }
 
   return (request) =>
     handle(request).catch((error: unknown) => {
-      if (error instanceof Refusal) return answer(error.status, error.message);
+      if (error instanceof Refusal) return refuse(error, onError);
       onError(error);
       return answerOf(error);
     });
+}
+
+function refuse(refusal: Refusal, onError: (error: unknown) => void): Response {
+  try {
+    onError(refusal);
+  } catch {
+    // An `onError` that passes errors on to its framework must not turn a 401 into a 500.
+  }
+  return answer(refusal.status, refusal.message, refusal.status === 405 ? { allow: 'POST' } : {});
 }
 
 /** Resolves with false for a repeat. The broker keeps the message, and so its id, also after an instance has taken it. */

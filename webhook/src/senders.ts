@@ -1,0 +1,19 @@
+/** What the sender behind a signature scheme expects of its receiver. */
+
+export interface Sender {
+  /** The largest body that it sends. */
+  readonly bodyBytesMax?: number;
+  /** It takes any other answer for an error, or shows it to its user. */
+  readonly needsEmpty200?: boolean;
+}
+
+const senders = new WeakMap<object, Sender>();
+
+export function withSender<Verify extends object>(sender: Sender, verify: Verify): Verify {
+  senders.set(verify, sender);
+  return verify;
+}
+
+export function senderOf(verify: object): Sender {
+  return senders.get(verify) ?? {};
+}
