@@ -86,10 +86,12 @@ export async function claim(pool: Queryable, table: string, rowsMax: number, lea
       FROM due WHERE t.id = due.id RETURNING t.*, due.unsure_since AS earlier
     )
     SELECT id::text, kind, name, variables::text, options::text, tries,
-      (extract(epoch FROM now() - created_at) * 1000)::float8 AS age_ms,
-      (extract(epoch FROM now() - earlier) * 1000)::float8 AS unsure_ms
+      (extract(epoch FROM now() - created_at) * 1000)::float8 AS age,
+      (extract(epoch FROM now() - earlier) * 1000)::float8 AS unsure
     FROM claimed ORDER BY created_at`;
-  return (await pool.query(text, [])).rows as readonly Row[];
+  // Drivers can be set to rename columns that have an underscore.
+  const rows = (await pool.query(text, [])).rows as readonly (Omit<Row, `${string}_ms`> & { age: number; unsure: number | null })[];
+  return rows.map(({ age, unsure, ...row }) => ({ ...row, age_ms: age, unsure_ms: unsure }));
 }
 
 /** Deletes the rows that have taken effect, and notes the failures. `tries` tells whether another relay has claimed a row since. */

@@ -12,9 +12,11 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
 from pathlib import Path
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -25,6 +27,7 @@ from millrace._outbox.deliver import deliver
 from millrace._outbox.drivers import is_async, run, run_async
 from millrace._outbox.history import is_in_history
 from millrace._outbox.table import TABLE, Row, claim_sql
+from millrace._outbox.transaction import _warn_once
 from millrace.outbox import async_outbox, outbox, outbox_schema, relay_outbox
 
 if TYPE_CHECKING:
@@ -238,3 +241,33 @@ async def test_what_cannot_work_is_refused(url: str) -> None:
     for call in wrong:
         with pytest.raises(MillraceError, match="INVALID_ARGUMENT"):
             call()
+
+
+async def test_no_row_outlives_a_rollback_in_silence(
+    url: str, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    database: Any = Libpq(url)
+    run(database, f"DELETE FROM {TABLE}", [])
+    _warn_once.cache_clear()
+    with pytest.raises(MillraceError, match="is in none"):
+        outbox(database, require_transaction=True).enqueue("refused")
+    outbox(database, require_transaction=False).enqueue("meant")
+    assert "outside of a transaction" not in caplog.text
+    outbox(database).enqueue("warned")
+    assert "outside of a transaction" in caplog.text
+
+    database.in_atomic_block = False
+    aliases = SimpleNamespace(all=lambda: [database, SimpleNamespace(in_atomic_block=True)])
+    monkeypatch.setitem(sys.modules, "django.db", SimpleNamespace(connections=aliases))
+    with pytest.raises(MillraceError, match="is in none"):
+        outbox(database).enqueue("refused")
+
+    monkeypatch.setitem(sys.modules, "sqlalchemy.ext.asyncio", SimpleNamespace())
+    asyncpg = importlib.import_module("asyncpg")
+    async with asyncpg.create_pool(url, min_size=1) as pool, pool.acquire() as connection:
+        with pytest.raises(MillraceError, match="is in none"):
+            await async_outbox(connection).enqueue("refused")
+        async with connection.transaction():
+            await async_outbox(connection).enqueue("committed")
+    names = run(database, f"DELETE FROM {TABLE} RETURNING name", [])
+    assert sorted(names) == [("committed",), ("meant",), ("warned",)]

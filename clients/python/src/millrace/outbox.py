@@ -29,6 +29,7 @@ from millrace._outbox.table import (
     outbox_schema,
     settle_sql,
 )
+from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
 from millrace._time import backoff_ms, checked_ms
 from millrace.errors import invalid_argument
 from millrace.jobs import JobOptions, definition_of, options_to_wire
@@ -147,32 +148,47 @@ class Outbox(Generic[R]):
         return self._insert([str(uuid.uuid4()), kind, name, text, json.dumps(given)])
 
 
-def outbox(connection: Any, *, table: str = TABLE) -> Outbox[str]:
+def outbox(
+    connection: Any, *, table: str = TABLE, require_transaction: bool | None = None
+) -> Outbox[str]:
     """Return the outbox of a DB-API connection, such as one of psycopg or Django.
 
-    Raises INVALID_ARGUMENT for a pool or an asynchronous connection.
+    Raises INVALID_ARGUMENT for a pool or an asynchronous connection. With `require_transaction`,
+    so does a command outside of a transaction; `False` checks nothing. By default such a command
+    is refused if a transaction of Django or SQLAlchemy may be meant; else the first one is logged.
     """
     if is_async(connection) or not hasattr(connection, "cursor"):
         _refuse(connection, "a DB-API connection", "async_outbox")
     sql = insert_sql(table)
 
     def insert(values: list[str]) -> str:
+        if require_transaction is not False:
+            first = run(connection, TRANSACTION_ID, [])
+            if first != run(connection, TRANSACTION_ID, []):
+                refuse_or_warn(connection, require_transaction)
         run(connection, sql, values)
         return values[0]
 
     return Outbox(insert)
 
 
-def async_outbox(connection: Any, *, table: str = TABLE) -> Outbox[Awaitable[str]]:
+def async_outbox(
+    connection: Any, *, table: str = TABLE, require_transaction: bool | None = None
+) -> Outbox[Awaitable[str]]:
     """Return the outbox of a connection of asyncpg, or an `AsyncConnection` of psycopg.
 
     Await its commands. Raises INVALID_ARGUMENT for a pool or a synchronous connection.
+    `require_transaction` is as for `outbox`.
     """
     if not is_async(connection) or not hasattr(connection, "cursor"):
         _refuse(connection, "an asynchronous connection", "outbox")
     sql = insert_sql(table)
 
     async def insert(values: list[str]) -> str:
+        if require_transaction is not False:
+            first = await run_async(connection, TRANSACTION_ID, [])
+            if first != await run_async(connection, TRANSACTION_ID, []):
+                refuse_or_warn(connection, require_transaction)
         await run_async(connection, sql, values)
         return values[0]
 

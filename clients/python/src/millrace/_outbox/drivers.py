@@ -19,7 +19,10 @@ _LIMIT_SECONDS_MAX = 600
 
 def is_async(connection: Any) -> bool:
     """Return whether it is a connection of asyncpg, or an asynchronous one of psycopg."""
-    return inspect.iscoroutinefunction(getattr(connection, "execute", None))
+    # A pool of asyncpg wraps the methods of its connections in plain functions.
+    execute = getattr(connection, "execute", None)
+    wrapped = getattr(execute, "__wrapped__", None) if hasattr(connection, "fetch") else None
+    return inspect.iscoroutinefunction(execute) or inspect.iscoroutinefunction(wrapped)
 
 
 def run(connection: Any, sql: str, values: Sequence[str]) -> Rows:
