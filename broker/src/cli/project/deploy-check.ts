@@ -7,6 +7,7 @@ import { count } from '../questions/text.ts';
 import type { CommandOptions } from '../rpc-command.ts';
 import { activeElements, countRunning, modelOf, type Running, untilHistoryIsCurrent, versionsOf } from './deployed-versions.ts';
 import { type Need, needsOf, stillAhead } from './needs.ts';
+import { openNeeds } from './open-needs.ts';
 import type { Resource } from './process-modules.ts';
 
 /** Something that running instances of one version need, and that none of the new processes has. */
@@ -48,22 +49,23 @@ const nameOf = ({ kind, name }: Need): string => `${kind} ${name}`;
 
 async function findLacks(client: Client, processes: readonly ExecutableProcess[]): Promise<readonly Omit<Lack, 'isRetired'>[]> {
   const elements = processes.flatMap(({ root, elements: all }) => [root, ...all.values()]);
-  const had = new Set([...elements.flatMap(needsOf), ...processes.map(({ id }): Need => ({ kind: 'process', name: id }))].map(nameOf));
+  const offered = [...elements.flatMap(needsOf), ...processes.map(({ id }): Need => ({ kind: 'process', name: id }))];
   const lacks: Omit<Lack, 'isRetired'>[] = [];
   for (const { id } of processes)
     for (const definition of await versionsOf(client, id)) {
-      const needs = await lackingNeeds(client, definition, had);
+      const needs = await lackingNeeds(client, definition, offered);
       lacks.push(...needs.map((need) => ({ processId: id, version: definition.version, ...need })));
     }
   return lacks;
 }
 
-async function lackingNeeds(client: Client, definition: ProcessDefinition, had: ReadonlySet<string>): Promise<readonly (Need & Running)[]> {
+async function lackingNeeds(client: Client, definition: ProcessDefinition, offered: readonly Need[]): Promise<readonly (Need & Running)[]> {
   const all = await countRunning(client, definition);
   if (all.instances === 0) return [];
   const { root, elements } = await modelOf(client, definition);
   // An instance that waits for a listener of the process is at no element.
   const active = [root, ...(await activeElements(client, definition)).flatMap((id) => elements.get(id) ?? [])];
+  const had = new Set(offered.map(nameOf));
   const byName = new Map<string, { readonly need: Need; readonly at: Set<ExecutableElement> }>();
   for (const element of active)
     for (const need of [...stillAhead(element)].flatMap(needsOf)) {
@@ -77,5 +79,5 @@ async function lackingNeeds(client: Client, definition: ProcessDefinition, had: 
     const running = at.has(root) ? all : await countRunning(client, definition, ids);
     if (running.instances > 0) lacking.push({ ...need, ...running });
   }
-  return lacking;
+  return [...lacking, ...(await openNeeds(client, definition, [root, ...elements.values()], [...offered, ...lacking]))];
 }

@@ -169,3 +169,39 @@ test('migrate leaves no instance waiting for the old name of a message or signal
   await client.publishMessage({ name: 'stop-2', correlationKey: 'key', timeToLive: '1h' });
   await untilAt('unpack', 1);
 });
+
+test('the check counts the jobs and messages that migrated instances still wait for', async () => {
+  const model = (task: string, name: string): string => {
+    const wait = tag('bpmn:intermediateCatchEvent', { id: 'answered' }, referring('message', 'm'));
+    const elements = [tag('bpmn:startEvent', { id: 'start' }), serviceTask(task), wait, flow('start', task), flow('start', 'answered')];
+    return file(elements, message('m', name, '="key"')).replace('id="process"', 'id="letter"');
+  };
+  await deployed('letter', model('telex', 'wired'));
+  await client.createInstance({ processId: 'letter' });
+  await deployed('letter', model('post', 'written'));
+  expect(await millrace('migrate', ['letter'], { from: 1, mapping: ['telex=post', 'answered=answered'] })).toMatch(/^ok/);
+  const check = (): Promise<string> =>
+    millrace('deploy-resource', [folderOf('letter', { 'a.bpmn': model('post', 'written') })], { check: true });
+  await expect.poll(check, POLL).toMatch(/^failed: 1 running instance of letter v2 .* job type telex.*message wired/s);
+  await complete('telex');
+  await expect.poll(check, POLL).toMatch(/^failed: (?!.*telex).*message wired/s);
+});
+
+test('migrate names a join that would wait for a branch that has never begun', async () => {
+  const model = (...tasks: readonly string[]): string => {
+    const gateways = ['fork', 'meet'].map((id) => tag('bpmn:parallelGateway', { id }));
+    const branches = tasks.flatMap((task) => [serviceTask(task), path('fork', task, 'meet')]);
+    const begin = [tag('bpmn:startEvent', { id: 'start' }), serviceTask('plan-trip'), path('start', 'plan-trip', 'fork')];
+    return file([...begin, ...gateways, ...branches]).replace('id="process"', 'id="trip"');
+  };
+  const dryRun = (): Promise<string> => millrace('migrate', ['trip'], { from: 1, dryRun: true });
+  await deployed('trip', model('hotel', 'train'));
+  await client.createInstance({ processId: 'trip' });
+  await deployed('trip', model('hotel', 'train', 'taxi'));
+  expect(await dryRun()).toMatch(/^ok: 1 running/);
+  await complete('plan-trip');
+  await expect.poll(dryRun, POLL).toMatch(/^failed: .*at 'hotel' and 'train', such as \d+, would wait for ever at the join 'meet'/s);
+  await complete('hotel');
+  await expect.poll(() => millrace('migrate', ['trip'], { from: 1 }), POLL).toMatch(/^failed: .*at 'train', .*Nothing was changed/s);
+  expect(await millrace('migrate', ['trip'], { from: 1, allowStranded: true })).toMatch(/^ok: .*1 instance migrated/s);
+});

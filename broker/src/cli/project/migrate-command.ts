@@ -12,9 +12,11 @@ import { print, printResult } from '../output.ts';
 import { checkProcess } from '../questions/known-processes.ts';
 import { count } from '../questions/text.ts';
 import { activeElements, countRunning, modelOf, untilHistoryIsCurrent, versionsOf } from './deployed-versions.ts';
+import { strandingJoins } from './stranding-joins.ts';
 
 /** Most refused instances that are printed. */
 const REFUSED_SHOWN = 20;
+const STRANDED_CURE = 'Migrate them when they have moved on, or add --allow-stranded and start missing branches with a modification';
 const CATCHING: ReadonlySet<string> = new Set(['START_EVENT', 'BOUNDARY_EVENT', 'INTERMEDIATE_CATCH_EVENT', 'RECEIVE_TASK']);
 
 /** What each id of the source becomes. */
@@ -27,7 +29,11 @@ async function migrate(call: CommandCall): Promise<boolean> {
   const [source, target] = [await modelOf(client, from), await modelOf(client, to)];
   const mapping = mappingOf(source, target, options.list('mapping'));
   const { instances, isMore } = await countRunning(client, from);
-  const obstacles = await obstaclesOf(source, target, mapping, await activeElements(client, from));
+  const stranding = options.isSet('allowStranded') ? [] : await strandingJoins(client, from, { source, target, mapping });
+  const obstacles = [
+    ...(await obstaclesOf(source, target, mapping, await activeElements(client, from))),
+    ...stranding.map((sentence) => `${sentence}. ${STRANDED_CURE}`),
+  ];
   const which = `${count(instances, 'running instance', isMore)} of ${source.id} v${from.version}`;
   const isStopped = obstacles.length > 0;
   if (isStopped || instances === 0 || options.isSet('dryRun')) {
@@ -143,6 +149,7 @@ export const migrateCommand: ClientCommand = {
     ['--from <version>', 'the version that they run on'],
     ['--to <version>', "a version, or 'latest', which is the default"],
     ['--mapping <pairs...>', 'source=target, for elements whose id has changed'],
+    ['--allow-stranded', 'migrate although instances will wait at a join for a branch that they have not begun'],
     ['--dry-run', 'count the instances, name the elements that lack a counterpart, and change nothing'],
   ],
   run: migrate,

@@ -1,0 +1,69 @@
+/** Finds the parallel joins at which migrated instances would wait for a branch that they have never begun. */
+import type { Client, ProcessDefinition } from '@millrace/client';
+import type { ExecutableElement, ExecutableProcess, SequenceFlow } from '../../core/model/executable.ts';
+
+const PAGE_SIZE = 1_000;
+/** Most scopes whose active elements are kept in memory. */
+const SCOPES_MAX = 1_000_000;
+
+/** Two versions, and what each id of the source becomes. */
+interface Migration {
+  readonly source: ExecutableProcess;
+  readonly target: ExecutableProcess;
+  readonly mapping: ReadonlyMap<string, string>;
+}
+
+/** Returns one sentence for each such join. */
+export async function strandingJoins(
+  client: Client,
+  { processDefinitionKey }: ProcessDefinition,
+  migration: Migration,
+): Promise<readonly string[]> {
+  const joins = joinsOf(migration.target);
+  if (joins.length === 0) return [];
+  const scopes = new Map<string, { readonly instance: string; readonly ids: Set<string> }>();
+  for await (const one of client.elementInstances.search({ filter: { processDefinitionKey, state: 'ACTIVE' }, pageSize: PAGE_SIZE })) {
+    const { processInstanceKey: instance, elementId } = one;
+    const key = `${instance} ${migration.source.elements.get(elementId)?.scope?.id}`;
+    scopes.set(key, { instance, ids: (scopes.get(key)?.ids ?? new Set<string>()).add(elementId) });
+    if (scopes.size > SCOPES_MAX) return [`More than ${SCOPES_MAX} scopes are active, which is too many to check their joins`];
+  }
+  const distinct = [...new Map([...scopes.values()].map((scope) => [[...scope.ids].sort().join(' '), scope])).values()];
+  return joins.flatMap((join) => {
+    const stranded = distinct.find(({ ids }) => waitsForEver(join, [...ids], migration));
+    if (stranded === undefined) return [];
+    const who = `Instances at '${[...stranded.ids].sort().join("' and '")}', such as ${stranded.instance},`;
+    return `${who} would wait for ever at the join '${join.id}', because one of its branches never begins for them`;
+  });
+}
+
+/** `ids`: the active elements of one scope in the source. */
+function waitsForEver(join: ExecutableElement, ids: readonly string[], { source, target, mapping }: Migration): boolean {
+  const before = ids.flatMap((id) => source.elements.get(id) ?? []);
+  const after = ids.flatMap((id) => target.elements.get(mapping.get(id) ?? '') ?? []);
+  // An element without a counterpart is an obstacle of its own.
+  if (after.length < before.length) return false;
+  let paths = comingFlows(join, after).length;
+  for (const old of joinsOf(source)) {
+    const coming = comingFlows(old, before).length;
+    // While some paths are on their way to a join, the others have arrived.
+    const arrived = coming === 0 ? 0 : old.incoming.length - coming;
+    // The broker refuses this instance.
+    if (arrived > 0 && !mapping.has(old.id)) return false;
+    if (mapping.get(old.id) === join.id) paths += arrived;
+  }
+  return paths > 0 && paths < join.incoming.length;
+}
+
+function joinsOf({ elements }: ExecutableProcess): readonly ExecutableElement[] {
+  return [...elements.values()].filter(({ type, incoming }) => type === 'PARALLEL_GATEWAY' && incoming.length > 1);
+}
+
+/** The flows into a join that paths can reach without passing it. Every condition is taken for possible. */
+function comingFlows(join: ExecutableElement, positions: readonly ExecutableElement[]): readonly SequenceFlow[] {
+  const reached = new Set(positions);
+  for (const { outgoing, boundaryEvents, trigger } of reached)
+    for (const next of [...outgoing.map(({ target }) => target), ...boundaryEvents, trigger?.kind === 'link' ? trigger.target : undefined])
+      if (next !== undefined && next !== join) reached.add(next);
+  return join.incoming.filter(({ source }) => reached.has(source));
+}
