@@ -88,7 +88,8 @@ function changing(change: (p: Processing, draft: ScheduleDraft, asked: ScheduleV
 /** Who may only operate does not get the variables of others. */
 function answer(p: Processing, key: number, result: Answer): undefined {
   const value = p.state.schedules.table.get(key)?.value;
-  const view = value && { view: viewOf(p.state, value, p.command.intent === 'GET' || p.command.intent === 'SET') };
+  const { intent, value: asked } = p.command as RecordOf<'SCHEDULE'>;
+  const view = value && { view: viewOf(p.state, value, asked.scopes, intent === 'GET' || intent === 'SET') };
   p.answer(p.compose('SCHEDULE', 'ANSWERED', key, { answer: scheduleAnswer.complete({ ...result, ...view }) }));
 }
 

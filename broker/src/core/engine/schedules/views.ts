@@ -23,23 +23,30 @@ export function isAllowed(scopes: ScheduleScopes, tenantId: string, processId?: 
   );
 }
 
-export function viewOf(state: State, value: ScheduleValue, withVariables: boolean): ScheduleView {
+export function viewOf(state: State, value: ScheduleValue, scopes: ScheduleScopes, withVariables: boolean): ScheduleView {
   const { scheduleId, tenantId, progress } = value;
   const { isPaused, nextMs, skipped, waiting } = progress;
   const settings = withVariables ? value.settings : { ...value.settings, variables: '' };
-  return { scheduleId, tenantId, settings, isPaused, nextMs, skipped, waiting: waiting.length, lastRun: lastRunOf(state, value) };
+  return { scheduleId, tenantId, settings, isPaused, nextMs, skipped, waiting: waiting.length, lastRun: lastRunOf(state, value, scopes) };
 }
 
-function lastRunOf({ incidents, partition }: State, { progress: { lastRun, runKey } }: ScheduleValue): ScheduleView['lastRun'] {
+function lastRunOf(
+  { incidents, partition }: State,
+  { progress: { lastRun, runKey } }: ScheduleValue,
+  scopes: ScheduleScopes,
+): ScheduleView['lastRun'] {
   if (runKey < 0) return lastRun;
-  const error = partition.isBanned(runKey) ? 'it is banned after an error of the engine' : incidents.firstIn(runKey)?.value.errorMessage;
+  const incident = incidents.firstIn(runKey)?.value;
+  const isHidden = incident !== undefined && !isAllowed(scopes, incident.tenantId, incident.bpmnProcessId);
+  const message = isHidden ? 'the incident is in a called process that the rules of --access hide' : incident?.errorMessage;
+  const error = partition.isBanned(runKey) ? 'it is banned after an error of the engine' : message;
   return error === undefined ? lastRun : { ...lastRun, state: 'INCIDENT', error: error.slice(0, ERROR_LENGTH_MAX) };
 }
 
 export const scheduleListCommands: Processors<'SCHEDULE_LIST'> = {
   LIST(p, { value: asked }) {
     const found = firstMatches(p.state, asked, asked.pageSize + 1);
-    const views = found.slice(0, asked.pageSize).map((value) => viewOf(p.state, value, false));
+    const views = found.slice(0, asked.pageSize).map((value) => viewOf(p.state, value, asked.scopes, false));
     const startTimers = asked.after === '' && !asked.isFailing && p.state.ownsDefinitions ? startTimersOf(p, asked) : [];
     p.answer(
       p.compose('SCHEDULE_LIST', 'LISTED', -1, { pageSize: asked.pageSize, views, hasMore: found.length > views.length, startTimers }),
@@ -61,7 +68,7 @@ function firstMatches(state: State, asked: Asked, count: number): readonly Sched
     const name = nameOfSchedule(value);
     if (name <= asked.after || (lastName !== undefined && name > lastName)) continue;
     if (!isWanted(asked, value.tenantId, value.settings.processId)) continue;
-    if (asked.isFailing && !['INCIDENT', 'NOT_STARTED'].includes(lastRunOf(state, value).state)) continue;
+    if (asked.isFailing && !['INCIDENT', 'NOT_STARTED'].includes(lastRunOf(state, value, asked.scopes).state)) continue;
     if (found.push({ name, value }) < 2 * count) continue;
     found = first();
     lastName = found.at(-1)?.name;

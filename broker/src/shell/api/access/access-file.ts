@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { jobProcessId, jobTypeProblem } from '../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AccessRule } from '../../gateway/service/authorization/caller.ts';
 import type { RateRule } from '../../gateway/service/authorization/command-rates.ts';
@@ -252,6 +253,14 @@ function splitRules(all: readonly AccessRule[]): Pick<AccessSettings, 'rules' | 
   return { rules: having(false), taskRules: taskRules.length === 0 ? undefined : taskRules };
 }
 
+/** `job.TYPE` may have the type as it is written, or escaped as in its process id. Several ids in one item stay, and are refused. */
+function processIdsOf(given: string): readonly string[] {
+  const type = /^job\.(.*)$/s.exec(given)?.[1] ?? '';
+  if (!/[^\w.-]/.test(type) || /,|\sjob\./.test(type) || jobTypeProblem(type) !== undefined) return [given];
+  // A model can have such an id, too.
+  return /\s/.test(type) ? [jobProcessId(type)] : [given, jobProcessId(type)];
+}
+
 function readRule(value: unknown, what: string): AccessRule {
   const rule = members(value, what, ['who', 'may', 'processes', 'tenants']);
   const list = (key: string): readonly string[] => {
@@ -267,7 +276,7 @@ function readRule(value: unknown, what: string): AccessRule {
     if (known === undefined) throw new Error(`${what} allows '${name}', which is unknown: use ${PERMISSIONS.join(', ')}`);
     return known;
   });
-  const processes = limitOf('processes');
+  const processes = limitOf('processes')?.flatMap(processIdsOf);
   const tenants = limitOf('tenants');
   for (const [limit, given, unlimited] of [
     ['processes', processes, OF_ALL_PROCESSES],

@@ -105,11 +105,13 @@ export function jobOptionsOf(options: WireOptions | undefined): JobOptions {
 
 function prepare(request: EnqueueJobRequest, context: GatewayContext): AnyCommand | Refusal {
   const { type, id, requestPart } = request;
+  const typeProblem = jobTypeProblem(type);
+  if (typeProblem !== undefined) return refuse(status.INVALID_ARGUMENT, typeProblem);
   // Jobs with an id go to many partitions, so each has a row of its own.
   const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${requestPart}`;
   const bpmnProcessId = jobProcessId(type);
   const enqueued = optionsOf(request, bpmnProcessId);
-  const problem = jobTypeProblem(type) ?? jobOptionsProblem(enqueued) ?? idProblem(request);
+  const problem = jobOptionsProblem(enqueued) ?? idProblem(request);
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
   if (isProblem(variables)) return variables;

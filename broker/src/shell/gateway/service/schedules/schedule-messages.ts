@@ -22,6 +22,8 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
   const [overlap, missed] = [OVERLAPS[(given.overlap || 1) - 1], MISSED_RULES[(given.missed || 1) - 1]];
   if (overlap === undefined || missed === undefined)
     return refuse(status.INVALID_ARGUMENT, "Expected known values in 'overlap' and 'missed', but one is of a newer contract");
+  const wrongTarget = targetProblem(given);
+  if (wrongTarget !== undefined) return refuse(status.INVALID_ARGUMENT, wrongTarget);
   const { jobType, timeZone } = given;
   const settings = {
     processId: jobType === '' ? given.processId : jobProcessId(jobType),
@@ -35,7 +37,7 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
     missed,
     jitterMs: durationMs(given.jitterMs),
   };
-  const problem = targetProblem(given) ?? settingsProblem(settings);
+  const problem = settingsProblem(settings);
   return problem === undefined ? settings : refuse(status.INVALID_ARGUMENT, problem);
 }
 
