@@ -256,6 +256,7 @@ function observed(opened: OpenedPartition, demands: Demands): OpenedPartition {
       status: () => partition.status(),
       refreshStatus: () => partition.refreshStatus(),
       stateHash: () => partition.stateHash(),
+      ...(partition.referencedObjects && { referencedObjects: partition.referencedObjects.bind(partition) }),
       onJobsCanceled: (listener) => partition.onJobsCanceled?.(listener) ?? (() => undefined),
       openJobDemand: (subscription) => observedDemand(subscription, partition.openJobDemand(subscription), demands),
     },

@@ -1,5 +1,5 @@
 /** Deletes the stored objects to which nothing refers any more. */
-import { type Client, checkNames, type Duration, MillraceError, parseDuration, type SearchResult, stringifyJson } from '@millrace/client';
+import { type Client, checkNames, type Duration, MillraceError, parseDuration, type SearchResult } from '@millrace/client';
 import { MEMBER } from './envelope.ts';
 import { askStore } from './errors.ts';
 import type { SweepableStore } from './stores.ts';
@@ -14,10 +14,12 @@ const WITH_ENVELOPE = { $like: `*${MEMBER}*` };
 
 /** Options of `sweep`. */
 export interface SweepOptions {
-  /** Younger objects are kept in any case. At least one hour. Choose more than the age of the oldest backup that you would restore. */
+  /** Younger objects are kept in any case. At least one hour. The age counts from the write, not from the last reference. */
   readonly olderThan: Duration;
   /** Only count. Default: false. */
   readonly dryRun?: boolean | undefined;
+  /** Sweeps a store although the cluster refers to none of its objects, which suggests that it is another cluster's. Default: false. */
+  readonly allowUnrelated?: boolean | undefined;
 }
 
 /** Numbers of objects. */
@@ -32,18 +34,20 @@ export interface SweepResult {
 }
 
 /**
- * Deletes old objects unless a variable, a message or a journal entry in the history, or a schedule, refers to them. The client must
- * be allowed to read all of these, and the store must serve only its cluster or fleet. Rejects before it deletes anything if the
- * history is off, behind, incomplete or without any instance.
+ * Deletes old objects unless running work, a schedule, or a variable, message or journal entry in the history refers to them. The store
+ * must serve only one cluster or fleet. Rejects before it deletes anything if the client may not read everything, if a partition or
+ * cluster is missing, if the history is off, behind or without any instance, or if nothing refers to any object of the store.
  */
 export async function sweep(client: Client, store: SweepableStore, options: SweepOptions): Promise<SweepResult> {
-  checkNames('options of sweep', options, { olderThan: true, dryRun: true });
-  // Such a client returns the variables of schedules without their references.
-  if (client.codec !== undefined) throw new TypeError('Expected a client without a codec, which leaves envelopes as they are');
+  checkNames('options of sweep', options, { olderThan: true, dryRun: true, allowUnrelated: true });
   const ageMs = parseDuration(options.olderThan);
   if (!(ageMs >= AGE_MS_MIN)) throw new RangeError(`Expected an age of at least 1h, but got ${options.olderThan}`);
   const untilMs = Date.now() - ageMs;
   const ids = await referencedIds(client);
+  if (options.allowUnrelated !== true && (await askStore('object', () => isUnrelated(store, ids, untilMs))))
+    throw refusal(
+      "it refers to no object of this store, which may be another cluster's. If it is this one's, use --allow-unrelated (allowUnrelated)",
+    );
   const result = { deleted: 0, deletedBytes: 0, referenced: 0, young: 0 };
   await askStore('object', async () => {
     for await (const { id, bytes, writtenAtMs } of store.list()) {
@@ -59,35 +63,53 @@ export async function sweep(client: Client, store: SweepableStore, options: Swee
   return result;
 }
 
+/** Whether objects would be deleted without any sign that the store is this cluster's. Ids are random, so one known id is such a sign. */
+async function isUnrelated(store: SweepableStore, ids: ReadonlySet<string>, untilMs: number): Promise<boolean> {
+  let hasOld = false;
+  for await (const { id, writtenAtMs } of store.list()) {
+    if (ids.has(id)) return false;
+    hasOld ||= writtenAtMs <= untilMs;
+  }
+  return hasOld;
+}
+
+async function addNeededIds(client: Client, ids: Set<string>): Promise<void> {
+  try {
+    for await (const id of client.referencedObjects()) ids.add(id);
+  } catch (error) {
+    if (MillraceError.is(error) && (error.code === 'NOT_FOUND' || error.code === 'UNIMPLEMENTED'))
+      throw refusal('it does not say which objects running work needs: upgrade its brokers');
+    throw error;
+  }
+}
+
 async function referencedIds(client: Client): Promise<ReadonlySet<string>> {
   const ids = new Set<string>();
   const scan = (text: string | null | undefined): void => {
     // A part of a string would keep the whole text in memory.
     for (const [, id = ''] of text?.matchAll(/"([0-9a-f]{32})"/g) ?? []) ids.add(Buffer.from(id, 'hex').toString('hex'));
   };
+  await addNeededIds(client, ids);
   const { value: instances } = await client.instances.search({ pageSize: 1 }).pages().next();
   if (!instances?.items.length) throw refusal('it has no instance, so this may be another cluster');
-  // Values flow from schedules and messages to instances, so one that moves meanwhile is met later.
-  const { schedules, gaps } = await client.schedules.list({ tenantId: '' });
-  if (gaps.length > 0) throw refusal(`schedules are missing: ${gaps.join('; ')}`);
-  // A list has no variables.
-  for (const { id, tenantId } of schedules) scan(stringifyJson((await client.schedules.get({ id, tenantId })).variables));
   for await (const { variables } of all(client.messages.search({ filter: { variables: WITH_ENVELOPE }, pageSize: MESSAGES_PER_PAGE })))
     scan(variables);
   for await (const { value } of all(client.journalEntries.search({ filter: { value: WITH_ENVELOPE } }))) scan(value);
   for await (const { value, isTruncated, variableKey } of all(client.variables.search({ filter: { value: WITH_ENVELOPE } })))
     scan(isTruncated === true ? (await client.variables.get(variableKey)).value : value);
+  // Partitions are read one after the other, so the first pass can miss a value that moves between them.
+  await addNeededIds(client, ids);
   return ids;
 }
 
 async function* all<T>(search: SearchResult<T>): AsyncGenerator<T> {
   for await (const { items, behindMs = 0, missingClusters = [] } of search.pages()) {
     if (missingClusters.length > 0) throw refusal(`cluster ${missingClusters[0]?.clusterId} is missing`);
-    if (behindMs > BEHIND_MS_MAX) throw refusal(`it is ${Math.round(behindMs / 1_000)} s behind`);
+    if (behindMs > BEHIND_MS_MAX) throw refusal(`its history is ${Math.round(behindMs / 1_000)} s behind`);
     yield* items;
   }
 }
 
 function refusal(problem: string): MillraceError {
-  return new MillraceError('FAILED_PRECONDITION', `Expected a history with all references, but ${problem}. Nothing was deleted`);
+  return new MillraceError('FAILED_PRECONDITION', `Expected a cluster that shows all references, but ${problem}. Nothing was deleted`);
 }

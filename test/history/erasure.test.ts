@@ -140,7 +140,7 @@ test('paths, lists, overwritten values, and decisions without an instance', SLOW
   const missed = await erase('customer.id=42');
   expect(missed).toMatch(/^1 Erased nothing: all that matches is left out.*the value at order.customer.id. .*still has the value/s);
   expect(missed).not.toContain('No file');
-  expect(await erase('order.customer.id=42')).toMatch(/^0 Erased 1 instance.*history has bytes of it\./s);
+  expect(await erase('order.customer.id=42')).toMatch(/^0 Erased 1 instance.*history has bytes of what was erased\.\nSearched/s);
 
   await client.deploy({ name: 'discount.dmn', content: readFileSync(new URL('../models/discount.dmn', import.meta.url)) });
   for (const total of [987_654_321, 9_876_543_210]) await client.evaluateDecision({ decisionId: 'discount', variables: { total } });

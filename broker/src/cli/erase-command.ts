@@ -1,28 +1,32 @@
 /** `millrace erase`: removes the data of one customer, and says what still has copies. */
-import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import type { Duration, Erasure, ErasureRequest } from '@millrace/client';
-import { loadAddOn } from './add-on.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { isConfirmed } from './confirmation.ts';
+import { KeyCheck, type KeyVerdict } from './erase/key-check.ts';
+import { type KeyFolder, openKeyFolder } from './erase/key-folder.ts';
 import { UsageError } from './exit.ts';
 import { isTerminal, print, printError, printResult, printTable } from './output.ts';
-import { pathArgument } from './path-argument.ts';
 import { count } from './questions/text.ts';
 
 /** Most keys and ids in one line. */
 const NAMES_SHOWN = 10;
 
-/** What this command uses of `@millrace/codec`. */
-interface KeyStore {
-  delete(subject: string): Promise<number>;
-}
-
 async function erase(call: CommandCall): Promise<boolean> {
   const { client, options, json } = call;
   const request = requestOf(call);
   const isDryRun = options.isSet('dryRun');
-  const keys = await keyStoreOf(options.text('keys'));
+  const folder = options.text('keys');
+  if (folder === undefined && options.isSet('forceKeys')) throw new UsageError('--force-keys needs --keys FOLDER');
+  const keys = folder === undefined ? undefined : await openKeyFolder(folder);
+  const verdict = keys && (await judgeKeys(call, keys, request));
+  if (typeof verdict === 'object') {
+    printError(`Refused to delete keys: ${verdict.problem}. Nothing was changed.`);
+    printError(
+      "Check the variable, the tenant and the folder, or erase without --keys. If the keys are this customer's alone, add --force-keys.",
+    );
+    return false;
+  }
   if (!isDryRun && !json && !options.isSet('yes') && isTerminal() && process.stdin.isTTY) {
     printMatches(await client.erase({ ...request, isDryRun: true }), 'To erase');
     if (!(await isConfirmed(`Erase this${keys === undefined ? '' : ", and the customer's keys,"} for good?`, json))) {
@@ -32,11 +36,11 @@ async function erase(call: CommandCall): Promise<boolean> {
   }
   const erasure = await client.erase({ ...request, isDryRun });
   // Only now has the broker accepted the caller and the value.
-  const deletedKeys = isDryRun ? undefined : await keys?.delete(String(request.value));
+  const deletedKeys = isDryRun ? undefined : await (verdict === 'skip' ? 0 : keys?.delete(String(request.value)));
   if (json) printResult({ ...erasure, deletedKeys }, true);
   else {
-    printReport(erasure, isDryRun);
-    print(isDryRun && keys !== undefined ? "Would delete the customer's keys." : aboutKeys(deletedKeys));
+    printReport(erasure, isDryRun, searchedText(erasure, request, client.tenantId));
+    print(isDryRun && verdict === 'delete' ? "Would delete the customer's keys." : aboutKeys(verdict === 'skip' ? 0 : deletedKeys));
   }
   // The caller has probably meant what was left out.
   const isMiss = isEmpty(erasure) && hasLeftOut(erasure);
@@ -47,23 +51,27 @@ function isEmpty({ instances, messages, schedules, evaluationCount }: Erasure): 
   return instances.length + messages.length + schedules.length + evaluationCount === 0;
 }
 
-function hasLeftOut({ sharedInstanceKeys, sameIdCount, otherPaths }: Erasure): boolean {
-  return sharedInstanceKeys.length + sameIdCount + otherPaths.length > 0;
+function hasLeftOut({ sharedInstanceKeys, sameIdCount, otherPaths, similarValuePaths = [] }: Erasure): boolean {
+  return sharedInstanceKeys.length + sameIdCount + otherPaths.length + similarValuePaths.length > 0;
 }
 
-async function keyStoreOf(given: string | undefined): Promise<KeyStore | undefined> {
-  if (given === undefined) return undefined;
-  const folder = pathArgument(given);
-  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
-    throw new UsageError(`--keys '${folder}' is not a folder: name the one that the codec's folderKeys uses`);
-  return (await loadAddOn<{ folderKeys(path: string): KeyStore }>('@millrace/codec')).folderKeys(folder);
+async function judgeKeys({ client, options }: CommandCall, keys: KeyFolder, request: ErasureRequest): Promise<KeyVerdict> {
+  if (options.isSet('forceKeys')) return 'delete';
+  return new KeyCheck(client, keys, request).judge(await client.erase({ ...request, isDryRun: true }));
+}
+
+function searchedText({ seesAllTenants }: Erasure, { variable }: ErasureRequest, tenantId: string | undefined): string {
+  const tenants = tenantId ? `the tenant ${tenantId}` : 'the tenants that you may change';
+  // An earlier broker does not send the field, and searches less.
+  const places = seesAllTenants === undefined ? 'messages and schedules' : 'messages, schedules, steps, logs and errors';
+  return `Searched for ${variable} in the variables, ${places} of ${tenants}.`;
 }
 
 function aboutKeys(deleted: number | undefined): string {
   if (deleted === undefined) return 'If a codec has sealed the values, --keys FOLDER makes them unreadable in all copies at once.';
   if (deleted === 0)
     return 'The folder has no key of this customer: it was deleted before, or nothing was sealed with this folder and value.';
-  return `Deleted ${count(deleted, 'key')}: the sealed values cannot be read in any copy.`;
+  return `Deleted ${count(deleted, 'key')}: what was sealed for this customer cannot be read in any copy.`;
 }
 
 function requestOf({ options }: CommandCall): ErasureRequest {
@@ -76,6 +84,8 @@ function requestOf({ options }: CommandCall): ErasureRequest {
     value: unquoted(pair.slice(at + 1)),
     includesIds: options.isSet('includeIds'),
     includesShared: options.isSet('includeShared'),
+    // An earlier broker refuses the field.
+    includesMentions: options.isSet('includeMentions') || undefined,
     timeout: options.text('timeout') as Duration | undefined,
     actor: userInfo().username,
   };
@@ -92,28 +102,33 @@ function unquoted(value: string): string {
   }
 }
 
-function printReport(erasure: Erasure, isDryRun: boolean): void {
+function printReport(erasure: Erasure, isDryRun: boolean, searched: string): void {
   const { uncovered, copies } = erasure;
   printMatches(erasure, isDryRun ? 'Would erase' : 'Erased');
   for (const sentence of uncovered) printError(`Not complete: ${sentence}`);
   if (isDryRun) print('Nothing was changed.');
   else if (uncovered.length > 0) printError('Repeat the command when that is resolved.');
   else printWhatIsGone(erasure);
+  print(searched);
+  print('Not searched: other names, free text, sealed and offloaded values, and steps beyond their first 1,000 characters.');
   print(isDryRun ? 'These would keep copies:' : 'These still have copies:');
   printTable(['WHERE', 'UNTIL'], copyRows(copies), { isCompact: true });
 }
 
 function printWhatIsGone(erasure: Erasure): void {
   const noFile = erasure.copies.hasPostgres ? "No file of the history's tables" : "No file of any broker's history";
-  if (!hasLeftOut(erasure)) return print(`${noFile} has bytes of it.`);
   if (!isEmpty(erasure)) print(`${noFile} has bytes of what was erased.`);
-  print('The history still has the value in what was left out.');
+  if (hasLeftOut(erasure)) print('The history still has the value in what was left out.');
+  else if (isEmpty(erasure)) {
+    print('That does not prove that the customer has no data here: check the name, the value and the tenant.');
+    print(`${noFile} has bytes of what earlier erasures removed.`);
+  }
 }
 
 function printMatches(erasure: Erasure, verb: string): void {
   const { instances, messages, schedules, evaluationCount } = erasure;
   const cause = hasLeftOut(erasure) ? 'all that matches is left out' : 'no instance, message or schedule matches';
-  if (isEmpty(erasure)) print(`${verb} nothing: ${cause}.`);
+  if (isEmpty(erasure)) print(erasure.uncovered.length > 0 ? `${verb} nothing.` : `${verb} nothing: ${cause}.`);
   else {
     print(
       `${verb} ${count(instances.length, 'instance')}, ${count(messages.length, 'message')} and ${count(schedules.length, 'schedule')}:`,
@@ -132,10 +147,12 @@ function printMatches(erasure: Erasure, verb: string): void {
   printLeftOut(erasure);
 }
 
-function printLeftOut({ sharedInstanceKeys: shared, sameIdCount, otherPaths }: Erasure): void {
+function printLeftOut({ sharedInstanceKeys: shared, sameIdCount, otherPaths, similarValuePaths = [] }: Erasure): void {
   if (shared.length > 0) {
     const keys = `${shared.slice(0, NAMES_SHOWN).join(', ')}${shared.length > NAMES_SHOWN ? ', ...' : ''}`;
-    printError(`Left out: ${count(shared.length, 'root instance')} in whose calls or scopes the variable has other values, too: ${keys}`);
+    printError(
+      `Left out: ${count(shared.length, 'root instance')} in whose calls or scopes the variable has or may get other values, too: ${keys}`,
+    );
     printError('--include-shared erases them whole, with the data of the others.');
   }
   if (sameIdCount > 0)
@@ -144,6 +161,8 @@ function printLeftOut({ sharedInstanceKeys: shared, sameIdCount, otherPaths }: E
     );
   if (otherPaths.length > 0)
     printError(`Left out: others have the value at ${otherPaths.slice(0, NAMES_SHOWN).join(', ')}. Give such a path to --variable.`);
+  if (similarValuePaths.length > 0)
+    printError(`Left out: a value that differs only in case or white space is at ${similarValuePaths.slice(0, NAMES_SHOWN).join(', ')}.`);
 }
 
 function timeIn(ms: number): string {
@@ -161,6 +180,7 @@ function copyRows({ logKeptMs, hasPostgres, hasArchive, archiveKeptMs, exporters
     ['state store', `${timeIn(logKeptMs)} on each broker that runs`],
     ...(hasArchive ? [['archive', archiveEnd]] : []),
     ...exporters.map((name) => [`exporter ${name}`, 'you delete them at its target']),
+    ['outbox rows', 'a relay sends them, which brings the customer back, or you delete them; if you use the outbox'],
     ['offloaded values', "'millrace sweep' deletes their objects, if you use the codec"],
   ];
 }
@@ -172,8 +192,10 @@ export const eraseCommand: ClientCommand = {
     ['--variable <pair...>', 'name=value or a path such as customer.id=17, which identifies the customer; 17 and "17" match each other'],
     ['--dry-run', 'only show what matches'],
     ['--keys <folder>', "also delete the customer's keys from this key store of the codec; needs the package @millrace/codec"],
+    ['--force-keys', "delete the keys without proof that they are this customer's alone"],
     ['--include-ids', 'also instances whose business id is the value, messages whose correlation key is, and decisions with such an input'],
-    ['--include-shared', 'also instances in whose calls or scopes the variable has other values, too'],
+    ['--include-shared', 'also instances, messages and schedules that serve other customers, too'],
+    ['--include-mentions', 'also instances that have the value only in a step, a log line or an error'],
     ['--timeout <duration>', 'longest wait until all brokers have rewritten their history; default 10m'],
     ['--yes', 'do not ask at a terminal'],
   ],

@@ -32,19 +32,24 @@ export const sweepCommand: ClientCommand = {
   options: [
     ['--older-than <duration>', 'keep younger objects in any case; required, at least 1h'],
     ['--dry-run', 'only count'],
+    ['--allow-unrelated', 'sweep although the cluster refers to no object of the store'],
   ],
   async run({ client, positional: [location = ''], options, json }) {
     const [olderThan, dryRun] = [options.text('olderThan'), options.isSet('dryRun')];
     if (olderThan === undefined) throw new UsageError('missing: --older-than <duration>, such as 30d');
     const codec = await loadAddOn<CodecPackage>('@millrace/codec');
     const store = isUrl(location) ? await openS3(location) : codec.folderStore(location);
-    const result = await codec.sweep(client, store, { olderThan, dryRun }).catch((error: unknown) => {
+    // The package is installed on its own, and an earlier one refuses an unknown option.
+    const allowed = options.isSet('allowUnrelated') && { allowUnrelated: true };
+    const result = await codec.sweep(client, store, { olderThan, dryRun, ...allowed }).catch((error: unknown) => {
       throw error instanceof RangeError ? new UsageError(`--older-than: ${error.message}`) : error;
     });
     if (json) printResult(result, true);
     else {
       print(`${dryRun ? 'Would delete' : 'Deleted'} ${count(result.deleted, 'object')} with ${count(result.deletedBytes, 'byte')}.`);
-      print(`Kept ${result.referenced} that the history or a schedule refers to, and ${result.young} younger than ${olderThan}.`);
+      print(
+        `Kept ${result.referenced} that running work, the history or a schedule refers to, and ${result.young} younger than ${olderThan}.`,
+      );
     }
     return true;
   },

@@ -22,3 +22,18 @@ export function withEnvelopeLabels(json: string, label: (envelope: EnvelopeSumma
     return `<${label({ form: subject === '' ? plain : sealed, subject, bytes: Number(size ?? 0) })}>`;
   });
 }
+
+/** A sealed value. `envelope`: its JSON text, if that is whole and has the content in it. */
+export interface Seal {
+  readonly subject: string;
+  readonly envelope: string | undefined;
+}
+
+/** Returns the sealed values in a JSON text, or in its beginning. */
+export function sealsIn(json: string): readonly Seal[] {
+  return [...json.matchAll(ENVELOPE)].flatMap(([text, fields = '', end]) => {
+    const subject = SUBJECT.exec(fields)?.[1];
+    const isInline = end !== undefined && /"data"\s*:/.test(fields);
+    return subject === undefined ? [] : { subject: JSON.parse(subject) as string, envelope: isInline ? text : undefined };
+  });
+}

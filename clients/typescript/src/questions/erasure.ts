@@ -17,8 +17,10 @@ export interface ErasureRequest {
   readonly tenantId?: string | undefined;
   /** Also instances whose business id is the value, messages whose correlation key is, and decisions with such an input. */
   readonly includesIds?: boolean | undefined;
-  /** Also the instances of `sharedInstanceKeys`. */
+  /** Also the instances of `sharedInstanceKeys`, and the messages and schedules that name others, too. */
   readonly includesShared?: boolean | undefined;
+  /** Also instances that have the value only in a step's result, or behind the variable's name in a log line or an error. */
+  readonly includesMentions?: boolean | undefined;
   /** Changes nothing, and returns what matches. */
   readonly isDryRun?: boolean | undefined;
   /** Longest wait until all brokers have rewritten their files. Default: 10m. */
@@ -38,15 +40,19 @@ export interface Erasure {
   readonly messages: readonly { readonly messageKey: Key; readonly name: string; readonly isBuffered: boolean }[];
   /** Their ids. */
   readonly schedules: readonly string[];
-  /** Root instances that stay, because they or their called instances have other values in the variable, too. */
+  /** Root instances that stay, because they or their called instances serve other customers, too, or may yet do so. */
   readonly sharedInstanceKeys: readonly ProcessInstanceKey[];
   /** Evaluations of decisions without an instance. */
   readonly evaluationCount: number;
   /** What stays, and what `includesIds` would add. */
   readonly sameIdCount: number;
-  /** Longer paths at which others have the value, such as `order.customerId`. They stay. */
+  /** Longer or differently spelled paths at which others have the value, such as `order.customerId`. They stay. */
   readonly otherPaths: readonly string[];
-  /** A sentence for each history that may still have the data. Empty: the erasure is complete. */
+  /** Paths whose value differs only in case, or in the white space around it. They stay. Absent with earlier brokers. */
+  readonly similarValuePaths?: readonly string[] | undefined;
+  /** Whether the access rules let the caller read all tenants. Absent with earlier brokers. */
+  readonly seesAllTenants?: boolean | undefined;
+  /** A sentence for each history that may still have the data, and for the shared messages, shared schedules and mentions that stay. */
   readonly uncovered: readonly string[];
   /** What keeps copies, and for how long. `logKeptMs` covers the state store, too. `archiveKeptMs`: null if it is not known. */
   readonly copies: {
@@ -66,6 +72,7 @@ const FIELDS: NamesOf<ErasureRequest> = {
   tenantId: true,
   includesIds: true,
   includesShared: true,
+  includesMentions: true,
   isDryRun: true,
   timeout: true,
   actor: true,
@@ -108,6 +115,8 @@ function joined(earlier: Erasure, { sharedInstanceKeys, sameIdCount, otherPaths,
     evaluationCount: Math.max(earlier.evaluationCount, step.evaluationCount),
     sameIdCount,
     otherPaths,
+    similarValuePaths: step.similarValuePaths,
+    seesAllTenants: step.seesAllTenants,
     uncovered,
     copies,
   };

@@ -10,12 +10,13 @@ import {
 } from '../../../gen/proto/millrace/fleet/v1/queries.ts';
 import { toJson } from '../../downstream/read-model/remote-queries.ts';
 import { deleteProcessInstance } from '../../gateway/service/commands/delete-history.ts';
-import { erasureDenial } from '../../gateway/service/erasure/erase.ts';
+import { erasureDenial } from '../../gateway/service/erasure/erasure-denial.ts';
 import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { operations } from '../../gateway/service/operations.ts';
 import { answerProxy } from '../../gateway/service/proxied/questions.ts';
 import { recordsForProxy, writeBatchStep } from '../../gateway/service/proxied/repairs.ts';
 import { NO_HISTORY } from '../../gateway/service/queries.ts';
+import { partialViewDenial } from '../../gateway/service/referenced-objects.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
 import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
@@ -61,8 +62,13 @@ export function addFleetQueries(server: ServiceHost, context: GatewayContext): v
       return isProblem<Refusal>(positions) ? positions : { positions: [...positions] };
     }),
     inspectErasure: unaryHandler(
-      async ({ awaited }, requester) => erasureDenial(requester) ?? (await context.repairs.inspectErasure(awaited, requester)),
+      async ({ awaited, searchedTenant }, requester) =>
+        erasureDenial(requester, searchedTenant) ?? (await context.repairs.inspectErasure(awaited, requester)),
     ),
+    findReferencedObjects: unaryHandler(async ({ after }, requester) => {
+      const ids = partialViewDenial(requester) ?? (await context.repairs.referencedObjects(after, requester));
+      return isProblem<Refusal>(ids) ? ids : { ids: [...ids] };
+    }),
     readInstanceRecords: (call) =>
       void sendJson(call, (signal) => recordsForProxy(call.request.processInstanceKey, context, { caller: callerOf(call) }, signal)),
   });

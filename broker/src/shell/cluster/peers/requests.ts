@@ -31,6 +31,7 @@ export interface Exchanges {
   identity: Exchange<Provenance, Provenance & { readonly isLeading: boolean }>;
   votingSince: Exchange<OfPartition, { readonly index: number }>;
   nextJobs: Exchange<OfPartition & { readonly tenantId: string; readonly type: string }, { readonly runs?: readonly JobRun[] | undefined }>;
+  referencedObjects: Exchange<OfPartition & { readonly after: string }, readonly string[]>;
   openReplica: Exchange<OfPartition, Empty>;
   pollGroups: Exchange<Empty, Empty>;
 }
@@ -104,6 +105,9 @@ export const REQUESTS = {
 
   /** To the leader of partition 1: claims the refresh of a session, or posts its result. */
   postRefresh: { level: 3 },
+
+  /** To a leader: see `Partition.referencedObjects`. */
+  referencedObjects: { level: 4 },
 
   /** A query of the read model of one partition. */
   query: { level: 0 },

@@ -154,6 +154,11 @@ export class PartitionProxies {
     this.#options.requests?.answer('nextJobs', async (_from, { partitionId, tenantId, type }) => ({
       runs: await this.#served.get(partitionId)?.partition.nextJobs?.(tenantId, type),
     }));
+    this.#options.requests?.answer(
+      'referencedObjects',
+      async (_from, { partitionId, after }) =>
+        (await this.#served.get(partitionId)?.partition.referencedObjects?.(after)) ?? this.#notHere(partitionId),
+    );
     peers.onRequest('records', async (_from, payload, { signal }) => {
       const request = decodeReadRequest(payload);
       const served = this.#served.get(request.partitionId);

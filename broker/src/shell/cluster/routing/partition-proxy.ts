@@ -8,6 +8,7 @@ import { partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../core/protocol/record.ts';
 import type { Answer, Partition, SubmitOptions } from '../../partition/replica/partition.ts';
+import { STATE_SEARCH_MS_MAX } from '../../partition/replica/state/referenced-objects.ts';
 import type { CommandReceiver } from './command-receiver.ts';
 import { CommandSender, type ProxyParts } from './command-sender.ts';
 import { HeldJobs } from './held-jobs.ts';
@@ -80,6 +81,15 @@ export class PartitionProxy implements Partition {
     if (leader === undefined) return undefined;
     const answer = await requests?.ask(leader, 'nextJobs', { partitionId: this.id, tenantId, type }, NEXT_JOBS_TIMEOUT_MS);
     return isProblem(answer) ? undefined : answer?.runs;
+  };
+
+  /** A leader of an older build answers with a problem. */
+  referencedObjects: NonNullable<Partition['referencedObjects']> = async (after) => {
+    if (this.#local?.status().role === 'leader' && this.#local.referencedObjects) return this.#local.referencedObjects(after);
+    const { leaders, requests } = this.#parts;
+    const leader = leaders.leaderOf(this.id);
+    if (leader === undefined || requests === undefined) return { problem: 'it has no leader at present' };
+    return requests.ask(leader, 'referencedObjects', { partitionId: this.id, after }, STATE_SEARCH_MS_MAX);
   };
 
   onJobsCanceled: NonNullable<Partition['onJobsCanceled']> = (listener) => this.demands.onCanceled(listener);

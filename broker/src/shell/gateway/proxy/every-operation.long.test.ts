@@ -190,8 +190,9 @@ async function compareRest(_line: string, route: (typeof routes)[number]): Promi
   };
   const answer = await call(fleet.proxy.restAddress);
   const direct = await call((served.routing === 'home' && !route.path.includes('{processInstanceKey}') ? home : cluster).restAddress);
-  // One cluster of a fleet would erase only a part.
-  if (route.id === 'erase') return expect([answer.status, direct.status], answer.text).toEqual([200, 409]);
+  // One cluster of a fleet would erase or list only a part.
+  if (route.id === 'erase' || route.id === 'listReferencedObjects')
+    return expect([answer.status, direct.status], answer.text).toEqual([200, 409]);
   expect(answer.status, `the proxy says ${answer.text}, the cluster ${direct.text}`).toBe(direct.status);
   expect(answer.status, answer.text).toBeLessThan(500);
   // Only the keys of definitions differ.

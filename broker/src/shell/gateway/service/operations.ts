@@ -312,6 +312,7 @@ const rows = {
   deleteHistory: { permission: ['forward'], routing: 'key', fleet: 'none', askedBy: 'fleet' },
   eraseHistory: { permission: ['forward'], routing: 'key', fleet: 'none', askedBy: 'fleet', endsWork: true },
   inspectErasure: { permission: ['forward'], routing: 'cluster', fleet: 'none', askedBy: 'fleet' },
+  findReferencedObjects: { permission: ['forward'], routing: 'all', fleet: 'none', askedBy: 'fleet' },
   readInstanceRecords: { permission: ['forward'], routing: 'key', fleet: 'none', askedBy: 'fleet' },
 
   // Queries
@@ -319,6 +320,7 @@ const rows = {
   statistics: QUERY,
   questions: QUERY,
   changes: QUERY,
+  listReferencedObjects: QUERY,
   searchBatchOperations: QUERY,
   getBatchOperation: QUERY,
   searchBatchOperationItems: QUERY,

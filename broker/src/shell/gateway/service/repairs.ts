@@ -23,6 +23,7 @@ import { latestPosition } from './latest-position.ts';
 import { type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
 import { type FollowCall, follow } from './records/follow.ts';
 import { type InstanceRecords, recordsOfInstance } from './records/instance-records.ts';
+import { objectsOfCluster } from './referenced-objects.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import { type Requester, submitCommand, type WrittenCommand } from './submit.ts';
 
@@ -45,7 +46,10 @@ export interface Repairs {
   deleteHistory(request: DeleteHistoryRequest, requester: Requester): Promise<WrittenCommand | Refusal>;
   /** Resolves with the position of the last event of each partition that has written one. */
   eraseHistory(step: ErasureStep, requester: Requester): Promise<readonly PositionToken[] | Refusal>;
-  inspectErasure(awaited: readonly PositionToken[], requester: Requester): Promise<ErasureView | Refusal>;
+  /** `searchedTenant`: see `InspectErasureRequest`. */
+  inspectErasure(awaited: readonly PositionToken[], requester: Requester, searchedTenant?: string): Promise<ErasureView | Refusal>;
+  /** Returns the lowest ids above `after` of the codec's objects that the state refers to. */
+  referencedObjects(after: string, requester: Requester): Promise<readonly string[] | Refusal>;
   recordsOf(instance: Item<'processInstances'>, requester: Requester, signal: AbortSignal): Promise<InstanceRecords | Refusal>;
   /** Sends records until the requested end. Resolves with a refusal if it stops earlier, unless the reader has gone. */
   follow(call: FollowCall, requester: Requester): Promise<Refusal | undefined>;
@@ -94,7 +98,8 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
     },
     deleteHistory: (request, requester) => submitCommand(deleteHistory, request, context(), { actor: actorName(requester) }),
     eraseHistory: (step, requester) => writeErasure(step, context(), actorName(requester)),
-    inspectErasure: (awaited) => inspectErasure(awaited, context()),
+    inspectErasure: (awaited, requester) => inspectErasure(awaited, context(), requester),
+    referencedObjects: (after) => objectsOfCluster(after, context()),
     recordsOf: (instance, _requester, signal) => recordsOfInstance(instance, context(), signal),
     follow: (call) => follow(call, context()),
   };

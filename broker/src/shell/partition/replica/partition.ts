@@ -3,6 +3,7 @@
  * records.
  */
 
+import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord, RecordOf } from '../../../core/protocol/record.ts';
 import type { LimitUse } from '../../../core/protocol/values/job-limit.ts';
 import type { PinStatus } from './pin.ts';
@@ -59,6 +60,8 @@ export interface Partition {
    * tests and operators: it reads every row.
    */
   stateHash(): Promise<{ readonly position: number; readonly hash: string }>;
+  /** The lowest ids above `after` of the codec's objects that the leader's state refers to. It reads every row. */
+  referencedObjects?(after: string): Promise<readonly string[] | Problem>;
 }
 
 /** How to treat a command. */

@@ -36,6 +36,7 @@ import { replicaStatus } from './replica-status.ts';
 import { SnapshotReceiver } from './snapshot/snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot/snapshot-transfer.ts';
 import type { ReplicaParts } from './state/log-and-state.ts';
+import { referencedObjects } from './state/referenced-objects.ts';
 import { ReplicaContents } from './state/replica-contents.ts';
 import { stateDigest } from './state/state-digest.ts';
 
@@ -136,6 +137,11 @@ export class Replica implements Partition, CommittedLog {
       position: this.#loop?.recordedPosition ?? this.#processedPosition,
       hash: await stateDigest(this.state, this.#contents.machine.pages.pagedOutDigest()),
     }));
+
+  referencedObjects: NonNullable<Partition['referencedObjects']> = (after) =>
+    this.#contents.betweenEntries(async () =>
+      this.#loop === undefined ? { problem: 'its leader is changing' } : referencedObjects(this.state, this.#contents.machine.pages, after),
+    );
 
   get isFull(): boolean {
     return this.#loop?.isFull ?? false;

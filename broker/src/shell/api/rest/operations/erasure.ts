@@ -1,7 +1,9 @@
 /** Erases the instances, messages and schedules of one customer, step by step. */
 import { PURGE_START_MS_MAX } from '../../../../core/engine/state/erasures.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { eraseStep, erasureDenial, type Findings, findErasable, isRunning } from '../../../gateway/service/erasure/erase.ts';
+import { eraseStep, type Findings, findErasable } from '../../../gateway/service/erasure/erase.ts';
+import { erasureDenial } from '../../../gateway/service/erasure/erasure-denial.ts';
+import { isRunning } from '../../../gateway/service/erasure/history-search.ts';
 import { subjectOf } from '../../../gateway/service/erasure/subject.ts';
 import { refuse } from '../../../gateway/service/refusal.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';
@@ -19,6 +21,7 @@ const stepBody = object({
   tenantId: optional(text),
   includesIds: optional(flag),
   includesShared: optional(flag),
+  includesMentions: optional(flag),
   isDryRun: optional(flag),
 });
 
@@ -33,6 +36,8 @@ const stepAnswer = object({
   evaluationCount: integer,
   sameIdCount: integer,
   otherPaths: list(text),
+  similarValuePaths: list(text),
+  seesAllTenants: flag,
   uncovered: list(text),
   copies: object({ logKeptMs: integer, hasPostgres: flag, hasArchive: flag, archiveKeptMs: nullable(integer), exporters: list(text) }),
 });
@@ -47,6 +52,7 @@ function findingsOf({
   sharedKeys,
   sameIdCount,
   otherPaths,
+  similarValuePaths,
   uncovered,
   view,
 }: Findings): object {
@@ -63,6 +69,8 @@ function findingsOf({
     evaluationCount: evaluations.length,
     sameIdCount,
     otherPaths,
+    similarValuePaths,
+    seesAllTenants: view.seesAllTenants,
     uncovered,
     copies: {
       logKeptMs: LOG_KEPT_MS,
@@ -84,9 +92,10 @@ export const erasureOperations: readonly Operation[] = [
     body: stepBody.schema,
     answer: stepAnswer.schema,
     run: async (request, bytes, { gateway, otherClusters }) => {
-      const { variable, value, tenantId, includesIds = false, includesShared = false, isDryRun = false } = readBody(stepBody, bytes);
+      const { variable, value, tenantId, ...flags } = readBody(stepBody, bytes);
+      const { includesIds = false, includesShared = false, includesMentions = false, isDryRun = false } = flags;
       const subject = accepted(subjectOf(variable, value));
-      const wanted = { subject, tenantId: tenantId || undefined, includesIds, includesShared, isDryRun };
+      const wanted = { subject, tenantId: tenantId || undefined, includesIds, includesShared, includesMentions, isDryRun };
       if (((await otherClusters?.())?.size ?? 0) > 0)
         throw refusedRequest(
           refuse(status.FAILED_PRECONDITION, 'other clusters of the fleet may have the data, too: send this to a proxy'),

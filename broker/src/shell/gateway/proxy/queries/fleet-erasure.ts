@@ -2,6 +2,7 @@
 import { clusterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
+import { seesAllTenants } from '../../service/erasure/erasure-denial.ts';
 import type { Refusal } from '../../service/refusal.ts';
 import type { Repairs } from '../../service/repairs.ts';
 import { callCluster, changeEveryCluster } from '../cluster-calls.ts';
@@ -23,9 +24,9 @@ export function fleetErasure(clusters: Clusters): Pick<Repairs, 'eraseHistory' |
       });
       return isProblem<Refusal>(answers) ? answers : answers.flatMap(({ positions }) => positions);
     },
-    async inspectErasure(awaited, { caller }) {
+    async inspectErasure(awaited, { caller }, searchedTenant) {
       const views = await changeEveryCluster(clusters, async (cluster) => {
-        const view = await callCluster(cluster, RepairsService.inspectErasure, { awaited: [...awaited] }, caller);
+        const view = await callCluster(cluster, RepairsService.inspectErasure, { awaited: [...awaited], searchedTenant }, caller);
         const named = (sentences: readonly string[]): string[] => sentences.map((sentence) => naming(cluster, sentence));
         return isProblem<Refusal>(view) ? view : { ...view, pending: named(view.pending), problems: named(view.problems) };
       });
@@ -36,6 +37,7 @@ export function fleetErasure(clusters: Clusters): Pick<Repairs, 'eraseHistory' |
         pending: views.flatMap(({ pending }) => pending),
         problems: views.flatMap(({ problems }) => problems),
         hasPostgres: views.some(({ hasPostgres }) => hasPostgres),
+        seesAllTenants: seesAllTenants({ caller }) && views.every((view) => view.seesAllTenants),
         archiveKeptMs: BigInt(kept.includes(-1) ? -1 : Math.max(...kept)),
         exporters: [...new Set(views.flatMap(({ exporters }) => exporters))],
       };

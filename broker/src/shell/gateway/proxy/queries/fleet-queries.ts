@@ -20,6 +20,7 @@ import { ClusterAnswers } from './cluster-answers.ts';
 import { changeParts, startParts } from './fleet-batches.ts';
 import { fleetErasure } from './fleet-erasure.ts';
 import { FleetFollow } from './fleet-follow.ts';
+import { objectsOfFleet } from './fleet-objects.ts';
 import { callForJson } from './pieces.ts';
 
 /** Longest wait for the records of an instance, ms. The cluster reads up to 500,000 to find them. */
@@ -46,6 +47,7 @@ export function fleetQueries(clusters: Clusters, context: FollowContext): { read
       return isProblem<Refusal>(written) ? written : { partitionNumber: written.partitionId, position: Number(written.position) };
     },
     ...fleetErasure(clusters),
+    referencedObjects: (after, requester) => objectsOfFleet(after, clusters, requester),
     async recordsOf(instance, { caller }, signal) {
       const processInstanceKey = BigInt(instance.processInstanceKey);
       const cluster = await ofKey(processInstanceKey);

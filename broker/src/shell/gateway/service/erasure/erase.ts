@@ -4,7 +4,6 @@
  */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { PositionToken, QuestionOptions, QuestionProblem } from '../../../downstream/read-model/questions.ts';
 import { startBatch } from '../batch-operations/start-batch.ts';
 import type { ServiceContext } from '../gateway-context.ts';
@@ -13,17 +12,22 @@ import { NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { removeSchedule } from '../schedules/schedule-commands.ts';
 import { type Requester, submitCommand } from '../submit.ts';
+import { erasureDenial } from './erasure-denial.ts';
 import { findMatches, type Matches, type Wanted } from './find-matches.ts';
 import { findSchedules, type ScheduleName } from './find-schedules.ts';
+import { isRunning } from './history-search.ts';
 import type { ErasureView } from './inspect-erasure.ts';
+import { NearMatches, type NearReport } from './near-matches.ts';
 
 /** Longest wait until a history that lags has all that the partitions have processed, ms. */
 const CATCH_UP_MS_MAX = 60_000;
+/** Most keys or ids in one sentence. */
+const NAMES_SHOWN = 10;
 
 /** What matches before a step. */
-export interface Findings extends Matches {
+export interface Findings extends Matches, NearReport {
   readonly schedules: readonly ScheduleName[];
-  /** A sentence for each cluster behind a proxy that is foreign or lost. */
+  /** A sentence for each cluster behind a proxy that is foreign or lost, and for each kind of match that stays. */
   readonly uncovered: readonly string[];
   readonly view: ErasureView;
 }
@@ -37,14 +41,6 @@ export interface ErasureProgress {
   readonly positions: readonly PositionToken[];
 }
 
-/** Says why a caller may not erase; undefined if they may. */
-export function erasureDenial({ caller }: Requester): Refusal | undefined {
-  const { refusal, limits, tenantIds } = caller?.grant(operations.erase) ?? {};
-  // It would seem complete, and leave the messages and the other processes.
-  if (refusal !== undefined || limits === undefined || tenantIds !== undefined) return refusal;
-  return refuse(status.PERMISSION_DENIED, 'an erasure is not about one process, and the rules of --access allow only some');
-}
-
 /** Searches a history that has everything up to now. */
 export async function findErasable(
   wanted: Wanted,
@@ -54,27 +50,47 @@ export async function findErasable(
 ): Promise<Findings | Refusal> {
   const readModel = context.readModel?.();
   if (readModel === undefined) return NO_HISTORY;
-  const view = erasureDenial(requester) ?? (await context.repairs.inspectErasure([], requester));
+  const { tenantId: searched = '' } = wanted;
+  const view = erasureDenial(requester, searched) ?? (await context.repairs.inspectErasure([], requester, searched));
   if (isProblem<Refusal>(view)) return view;
   const missing = new Set<string>();
   const onMissing: QuestionOptions['onMissing'] = (clusters) => {
     for (const { reason } of clusters) missing.add(reason);
   };
   const scope = scopeOf(operations.erase, requester.caller);
-  const matches = await findMatches(readModel, wanted, { ...scope, after: view.processed, timeoutMs: CATCH_UP_MS_MAX, signal, onMissing });
+  const near = new NearMatches(wanted.subject);
+  const matches = await findMatches(readModel, wanted, near, {
+    ...scope,
+    after: view.processed,
+    timeoutMs: CATCH_UP_MS_MAX,
+    signal,
+    onMissing,
+  });
   if (isProblem<QuestionProblem>(matches)) return refusalOfQuery(matches);
-  const uncovered = [...missing];
-  const schedules = await findSchedules(wanted, uncovered, context, requester);
-  if (isProblem<Refusal>(schedules)) return schedules;
+  const found = await findSchedules(wanted, near, [...missing], context, requester);
+  if (isProblem<Refusal>(found)) return found;
+  const { schedules, sharedIds } = found;
+  // Programs take an empty list for a complete erasure.
+  const uncovered = [
+    ...missing,
+    ...leftOut('schedules that also serve others', sharedIds, 'Take the value out of their variables, or use --include-shared'),
+    ...leftOut('messages that also name others', matches.sharedMessageKeys, '--include-shared erases them whole'),
+    ...leftOut('instances that have the value in a step, log line or error', matches.mentionKeys, '--include-mentions erases them'),
+  ];
   const tenants = new Set(
     [...matches.instances, ...matches.messages, ...matches.evaluations, ...schedules].map(({ tenantId }) => tenantId),
   );
-  if (tenants.size <= 1) return { ...matches, schedules, uncovered, view };
+  if (tenants.size <= 1) return { ...matches, ...near.report(), schedules, uncovered, view };
   const names = [...tenants].sort().join(', ');
   return refuse(
     status.INVALID_ARGUMENT,
     `the value occurs in the tenants ${names}, where it may mean different customers: name one tenant`,
   );
+}
+
+function leftOut(what: string, names: readonly string[], cure: string): readonly string[] {
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
+  return names.length === 0 ? [] : [`${what} are left out: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}. ${cure}`];
 }
 
 /** Removes schedules and messages. Then it cancels the instances, or deletes them if none runs, or ends the erasure if none is left. */
@@ -109,10 +125,6 @@ export async function eraseStep(found: Findings, context: ServiceContext, reques
   }));
   const batch = await startBatch({ type, plan: {} }, items, context, requester);
   return isProblem<Refusal>(batch) ? batch : { isDone, ...batch };
-}
-
-export function isRunning({ state }: Item<'processInstances'>): boolean {
-  return state === 'ACTIVE' || state === 'SUSPENDED';
 }
 
 /** A cancellation and a deletion both take the called instances with them. */

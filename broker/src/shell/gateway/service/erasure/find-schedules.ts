@@ -8,7 +8,8 @@ import { listSchedules } from '../schedules/list-schedules.ts';
 import { getSchedule } from '../schedules/schedule-commands.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import type { Wanted } from './find-matches.ts';
-import { hasSubject } from './subject.ts';
+import type { NearMatches } from './near-matches.ts';
+import { hasSubject, namesOthers } from './subject.ts';
 
 /** Schedules that are read at the same time. The list has no variables, so each one is asked for. */
 const PAGE_SIZE = 100;
@@ -17,12 +18,19 @@ export type ScheduleName = Pick<Schedule, 'id' | 'tenantId'>;
 
 /** `knownGaps`: what the caller is told anyway, such as a lost cluster. Any other gap in the list is a refusal. */
 export async function findSchedules(
-  { subject, tenantId = '' }: Wanted,
+  { subject, tenantId = '', includesShared }: Wanted,
+  near: NearMatches,
   knownGaps: readonly string[],
   context: ServiceContext,
   requester: Requester,
-): Promise<readonly ScheduleName[] | Refusal> {
-  const found: ScheduleName[] = [];
+): Promise<{ readonly schedules: readonly ScheduleName[]; readonly sharedIds: readonly string[] } | Refusal> {
+  const schedules: ScheduleName[] = [];
+  const sharedIds: string[] = [];
+  const judge = (name: ScheduleName, variables = ''): void => {
+    if (hasSubject(variables, subject) !== true) near.note(variables);
+    else if (includesShared || !namesOthers(subject, variables)) schedules.push(name);
+    else sharedIds.push(name.id);
+  };
   let pageToken = '';
   do {
     const page = await context.query(listSchedules, ListSchedulesRequest.create({ tenantId, pageSize: PAGE_SIZE, pageToken }), requester);
@@ -34,11 +42,10 @@ export async function findSchedules(
       names.map(async (name) => ({ name, got: await submitCommand(getSchedule, name, context, requester) })),
     );
     for (const { name, got } of answers) {
-      if (!isProblem<Refusal>(got)) {
-        if (hasSubject(got.schedule?.settings?.variables ?? '', subject) === true) found.push(name);
-      } else if (got.code !== status.NOT_FOUND) return got;
+      if (!isProblem<Refusal>(got)) judge(name, got.schedule?.settings?.variables);
+      else if (got.code !== status.NOT_FOUND) return got;
     }
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
-  return found;
+  return { schedules, sharedIds };
 }

@@ -8,6 +8,8 @@ import type { BrokerView, ExporterView, GatewayContext } from '../gateway-contex
 import { latestPosition } from '../latest-position.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+import { seesAllTenants } from './erasure-denial.ts';
 
 export type ErasureView = InspectErasureResponse;
 
@@ -16,7 +18,11 @@ type Awaited = ReadonlyMap<number, number>;
 
 type Progress = Pick<ErasureView, 'pending' | 'problems'>;
 
-export async function inspectErasure(positions: readonly PositionToken[], context: GatewayContext): Promise<ErasureView | Refusal> {
+export async function inspectErasure(
+  positions: readonly PositionToken[],
+  context: GatewayContext,
+  requester: Requester,
+): Promise<ErasureView | Refusal> {
   if (context.readModel?.() === undefined) return NO_HISTORY;
   const { all } = context.router;
   const awaited: Awaited = new Map(
@@ -38,6 +44,7 @@ export async function inspectErasure(positions: readonly PositionToken[], contex
     pending: progress.flatMap(({ pending }) => pending),
     problems: progress.flatMap(({ problems }) => problems),
     hasPostgres,
+    seesAllTenants: seesAllTenants(requester),
     archiveKeptMs: BigInt(archive.length === 0 ? 0 : Math.max(...archive.map(({ keptMs = -1 }) => keptMs))),
     exporters: [...new Set(exporters.map(({ name }) => name))].filter((name) => name !== READ_MODEL),
   };

@@ -1,6 +1,6 @@
 /** Whose data an erasure is about: a variable and its value. */
 import { status } from '../../../../core/protocol/status.ts';
-import { idsIn } from '../../../downstream/read-model/json-ids.ts';
+import { fingerprintOf, idsIn, type JsonId } from '../../../downstream/read-model/json-ids.ts';
 import { comparedForms } from '../../../downstream/read-model/json-value.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 
@@ -52,13 +52,43 @@ export function hasSubject(variables: string, subject: Subject): boolean | undef
   return ids.length === 0 ? undefined : ids.includes(subject.text);
 }
 
+/** The ids in the value of a variable, or without `variable` in a JSON object of variables, with their whole paths. */
+export function idsOf(json: string, variable?: string): readonly JsonId[] {
+  return Array.from(idsIn(json), ({ path, text }) => ({ path: variable === undefined ? path : `.${variable}${path}`, text }));
+}
+
+/** The paths at which the subject's value is one of several, as in a list. */
+export function listPaths(subject: Subject, ids: readonly JsonId[]): readonly string[] {
+  const paths = new Set(ids.filter(({ text }) => text === subject.text).map(({ path }) => path));
+  return [...new Set(ids.filter(({ path, text }) => text !== subject.text && paths.has(path)).map(({ path }) => path))];
+}
+
+/** Whether a text as for {@link idsOf} has another value at the subject's path, or the value among others in a list like `customerIds`. */
+export function namesOthers(subject: Subject, json: string, variable?: string): boolean {
+  const ids = idsOf(json, variable);
+  if (ids.some(({ path, text }) => path === `.${subject.name}` && text !== subject.text)) return true;
+  return listPaths(subject, ids).some((path) => isAlike(subject, path));
+}
+
+/** Whether a path ends in the subject's name, in any spelling: `customer_id`, `order.customerID` and `customers.id` for `customerId`. */
+export function isAlike({ name }: Subject, path: string): boolean {
+  const stemsOf = (dotted: string): readonly string[] => dotted.split('.').map((part) => part.toLowerCase().replace(/[\s_-]|s$/g, ''));
+  const [wanted, stems] = [stemsOf(name).join(''), stemsOf(path).slice(-DEPTH_MAX - 1)];
+  return path.endsWith(`.${name}`) || stems.some((_, from) => stems.slice(from).join('') === wanted);
+}
+
+/** What the history keeps of the subject's value when that variable is overwritten. */
+export function formerValue({ name, text }: Subject, variable: string): string {
+  return fingerprintOf({ path: name.slice(variable.length), text });
+}
+
 /** Returns a text as a part of a `$like` pattern. */
 export function literal(text: string): string {
   return text.replace(/[*?\\]/g, '\\$&');
 }
 
 /** The `$like` pattern of JSON texts that may have the subject's value. */
-export function valuePattern({ text }: Subject): string {
+export function valuePattern({ text }: Pick<Subject, 'text'>): string {
   return `*${literal(JSON.stringify(text).slice(1, -1))}*`;
 }
 

@@ -1,0 +1,68 @@
+/** Searches a cluster for the values that the codec has sealed, in all tenants that the caller may read. */
+import { type Client, type SearchResult, stringifyJson, type Variable } from '@millrace/client';
+import { ENVELOPE_MEMBER } from '../../core/feel/envelope.ts';
+import type { JsonId } from '../../shell/downstream/read-model/json-ids.ts';
+import { idsOf } from '../../shell/gateway/service/erasure/subject.ts';
+import { type Seal, sealsIn } from '../../summaries/envelopes.ts';
+
+/** Messages come whole, and a page has a limit of bytes. */
+const MESSAGES_PER_PAGE = 4;
+
+/** A variable, step, message or schedule with sealed values. */
+export interface Holder {
+  readonly kind: 'instance' | 'message' | 'schedule';
+  /** The key of the instance or message, or the id of the schedule. */
+  readonly id: string;
+  readonly tenantId: string;
+  readonly seals: readonly Seal[];
+  readonly isStep: boolean;
+  /** Reads the plain ids of the whole instance, message or schedule. */
+  ids(): Promise<readonly JsonId[]>;
+}
+
+/** Yields what has values of one subject, or of any. Rejects if a cluster or a partition is missing. */
+export async function* holdersOf(client: Client, subject?: string): AsyncGenerator<Holder> {
+  for await (const { json, ...place } of candidates(client, subject)) {
+    const seals = sealsIn(json).filter((seal) => subject === undefined || seal.subject === subject);
+    if (seals.length > 0)
+      yield { ...place, seals, ids: async () => (place.kind === 'instance' ? idsOfInstance(client, place.id) : idsOf(json)) };
+  }
+}
+
+async function* candidates(client: Client, subject: string | undefined): AsyncGenerator<Omit<Holder, 'seals' | 'ids'> & { json: string }> {
+  // The SDKs escape other characters in different ways.
+  const like = { $like: `*${ENVELOPE_MEMBER}*"subject"*"${subject?.replace(/[^\w-]+/g, '*') ?? '*'}"*` };
+  for await (const one of whole(client.variables.search({ filter: { value: like }, sort: [{ field: 'variableKey', order: 'DESC' }] })))
+    yield { kind: 'instance', id: one.processInstanceKey, tenantId: one.tenantId, isStep: false, json: await uncut(client, one) };
+  for await (const { processInstanceKey: id, kind, value } of whole(client.journalEntries.search({ filter: { value: like } })))
+    yield { kind: 'instance', id, tenantId: (await client.instances.get(id)).tenantId, isStep: kind === 'STEP', json: value ?? '' };
+  for await (const one of whole(client.messages.search({ filter: { variables: like }, pageSize: MESSAGES_PER_PAGE })))
+    yield { kind: 'message', id: one.messageKey, tenantId: one.tenantId, isStep: false, json: one.variables };
+  const { schedules, gaps } = await client.schedules.list({ tenantId: '' });
+  if (gaps.length > 0) throw new PartialView(gaps.join('; '));
+  for (const { id, tenantId } of schedules) {
+    const { variables } = await client.schedules.get({ id, tenantId });
+    yield { kind: 'schedule', id, tenantId, isStep: false, json: stringifyJson(variables) ?? '' };
+  }
+}
+
+/** Says what a search could not cover. */
+export class PartialView extends Error {}
+
+async function* whole<T>(search: SearchResult<T>): AsyncGenerator<T> {
+  for await (const { items, missingClusters = [] } of search.pages()) {
+    if (missingClusters.length > 0) throw new PartialView(`cluster ${missingClusters[0]?.clusterId} is missing`);
+    yield* items;
+  }
+}
+
+async function uncut(client: Client, { value, isTruncated, variableKey }: Variable): Promise<string> {
+  return isTruncated === true ? (await client.variables.get(variableKey)).value : value;
+}
+
+async function idsOfInstance(client: Client, key: string): Promise<readonly JsonId[]> {
+  const ids: (readonly JsonId[])[] = [];
+  for await (const one of whole(client.variables.search({ filter: { processInstanceKey: key } })))
+    ids.push(idsOf(await uncut(client, one), one.name));
+  return ids.flat().filter(({ path }) => !path.includes(ENVELOPE_MEMBER));
+}

@@ -1,0 +1,77 @@
+/** Finds the subject outside of variables: in the values of steps, and behind its name in log lines, progress and errors. */
+import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
+import { type HistorySearch, ofInstances, tooMany } from './history-search.ts';
+import { idsOf, isAlike, literal, type Subject, valuePattern } from './subject.ts';
+
+/** Between a name and its value: `":"` in JSON, `=` or a space in prose. */
+const SEPARATOR = String.raw`[\s"'\\:=#]{1,8}`;
+const ID_CHARACTER = String.raw`[\p{L}\p{N}_-]`;
+
+/** The texts of an instance, by collection and field. */
+const TEXTS = [
+  ['jobLogs', 'message'],
+  ['jobProgress', 'message'],
+  ['jobs', 'errorMessage'],
+  ['incidents', 'errorMessage'],
+  ['journalEntries', 'failureMessage'],
+] as const;
+
+/** Returns the keys of the instances that mention the subject. */
+export async function findMentions(history: HistorySearch, subject: Subject): Promise<readonly string[]> {
+  const keys = new Set<string>();
+  const add = (key: string): void => {
+    if (keys.add(key).size > BATCH_ITEMS_MAX) throw tooMany('instances');
+  };
+  await history.each('journalEntries', [{ ...history.ofTenant, value: { $like: valuePattern(subject) } }], (entry) => {
+    if (idsInStep(subject, entry.value).includes(subject.text)) add(entry.processInstanceKey);
+  });
+  const mention = new RegExp(nameSource(subject) + valueSource(subject), 'u');
+  const like = { $like: `${namePattern(subject)}${literal(subject.text)}*` };
+  for (const [collection, field] of TEXTS)
+    await history.each(collection, [{ ...history.ofTenant, [field]: like }], (item) => {
+      if (mention.test(String((item as Readonly<Record<string, unknown>>)[field]))) add(item.processInstanceKey);
+    });
+  return [...keys];
+}
+
+/** Returns those of some instances whose steps or log lines have another value under the subject's name. */
+export async function mentioningOthers(
+  history: HistorySearch,
+  subject: Subject,
+  instanceKeys: readonly string[],
+): Promise<readonly string[]> {
+  const keys = new Set<string>();
+  await history.each('journalEntries', ofInstances(instanceKeys, {}), ({ value, processInstanceKey }) => {
+    if (idsInStep(subject, value).some((id) => id !== subject.text)) keys.add(processInstanceKey);
+  });
+  const other = new RegExp(`${nameSource(subject)}(?!${valueSource(subject)})${ID_CHARACTER}`, 'u');
+  await history.each('jobLogs', ofInstances(instanceKeys, { message: { $like: namePattern(subject) } }), (line) => {
+    if (other.test(line.message)) keys.add(line.processInstanceKey);
+  });
+  return [...keys];
+}
+
+function idsInStep(subject: Subject, value: string | null): readonly string[] {
+  return idsOf(value ?? '').flatMap(({ path, text }) => (isAlike(subject, path) ? text : []));
+}
+
+function namePattern({ name }: Subject): string {
+  return `*${name.split('.').map(literal).join('*')}*`;
+}
+
+/** A text need not be JSON, so only the last two names of a path count, with other members between them. */
+function nameSource({ name }: Subject): string {
+  const names = name
+    .split('.')
+    .slice(-2)
+    .map((part) => `(?<!${ID_CHARACTER})${escaped(part)}`);
+  return names.join('[^}]{1,200}') + SEPARATOR;
+}
+
+function valueSource({ text }: Subject): string {
+  return `${escaped(text)}(?!${ID_CHARACTER})`;
+}
+
+function escaped(text: string): string {
+  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+}

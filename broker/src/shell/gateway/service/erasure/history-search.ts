@@ -1,0 +1,76 @@
+/** The searches of one step of an erasure. Each is whole, or throws. */
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
+import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
+import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import { allItems } from '../../../downstream/read-model/whole-searches.ts';
+import { inPieces } from '../batch-operations/items.ts';
+
+/** Ends a search that the history has not answered. */
+export class Unanswered extends Error {
+  readonly problem: QuestionProblem;
+
+  constructor(problem: QuestionProblem) {
+    super(problem.problem);
+    this.problem = problem;
+  }
+}
+
+export class HistorySearch {
+  /** The part of a filter that keeps it to the tenant of the erasure. */
+  readonly ofTenant: { readonly tenantId?: string };
+  readonly #readModel: ReadModel;
+  readonly #options: QuestionOptions;
+
+  constructor(readModel: ReadModel, tenantId: string | undefined, options: QuestionOptions) {
+    this.ofTenant = tenantId === undefined ? {} : { tenantId };
+    this.#readModel = readModel;
+    this.#options = options;
+  }
+
+  /** Returns the wanted items of all filters. */
+  async all<C extends CollectionName>(
+    collection: C,
+    filters: readonly Filter<C>[],
+    isWanted: (item: Item<C>) => boolean = () => true,
+  ): Promise<readonly Item<C>[]> {
+    let found: readonly Item<C>[] = [];
+    for (const filter of filters) {
+      const some = await allItems(this.#readModel, collection, { filter, fullValues: true, isWanted }, BATCH_ITEMS_MAX + 1, this.#options);
+      if (isProblem<QuestionProblem>(some)) throw new Unanswered(some);
+      found = found.concat(some);
+      if (found.length > BATCH_ITEMS_MAX)
+        throw tooMany(collection === 'processInstances' ? 'instances' : 'variables, messages or other items');
+    }
+    return found;
+  }
+
+  /** Visits the items of all filters, and keeps none. */
+  async each<C extends CollectionName>(collection: C, filters: readonly Filter<C>[], visit: (item: Item<C>) => void): Promise<void> {
+    await this.all(collection, filters, (item) => {
+      visit(item);
+      return false;
+    });
+  }
+}
+
+export function keysOf(items: readonly { readonly processInstanceKey: string }[]): readonly string[] {
+  return [...new Set(items.map(({ processInstanceKey }) => processInstanceKey))];
+}
+
+/** Filters for what belongs to some instances and also fits `more`. */
+export function ofInstances<const F extends object>(
+  keys: readonly string[],
+  more: F,
+): readonly (F & { readonly processInstanceKey: { readonly $in: readonly string[] } })[] {
+  return inPieces(keys).map(($in) => ({ ...more, processInstanceKey: { $in } }));
+}
+
+export function isRunning({ state }: Item<'processInstances'>): boolean {
+  return state === 'ACTIVE' || state === 'SUSPENDED';
+}
+
+export function tooMany(what: string): Unanswered {
+  const problem = `the value leads to more than ${BATCH_ITEMS_MAX} ${what}: if it is one customer's, first delete some with a batch operation`;
+  return new Unanswered({ kind: 'invalid', problem });
+}

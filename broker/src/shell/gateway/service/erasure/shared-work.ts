@@ -1,0 +1,56 @@
+/** Decides which of the matching instances serve, or may yet serve, other customers. In doubt they do. */
+import { isJobDefinition } from '../../../../core/protocol/job-definition.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import { PATH_DIGITS } from '../../../downstream/read-model/json-ids.ts';
+import { mentioningOthers } from './find-mentions.ts';
+import { type HistorySearch, isRunning, keysOf, ofInstances } from './history-search.ts';
+import { formerValue, idsOf, isAlike, listPaths, namesOthers, type Subject, valuePattern, variableNames } from './subject.ts';
+
+type Instance = Item<'processInstances'>;
+
+/** Takes whole families, and returns at least one member of each shared one. */
+export async function sharedAmong(history: HistorySearch, subject: Subject, instances: readonly Instance[]): Promise<readonly Instance[]> {
+  const keys = keysOf(instances);
+  const { shared, formerOwners } = await judgeFormerValues(history, subject, keys);
+  // A root that has the value in its own scope is the customer's. Any other has only come across the customer.
+  const owners = new Set([...formerOwners, ...keysOf(instances.filter(({ businessId }) => businessId === subject.text))]);
+  const jobs = new Set(keysOf(instances.filter((one) => isJobDefinition({ versionTag: one.processDefinitionVersionTag }))));
+  const listing = new Set<string>();
+  const relevant = { $or: [{ name: { $in: variableNames(subject) } }, { value: { $like: valuePattern(subject) } }] };
+  await history.each('variables', ofInstances(keys, relevant), ({ name, value, scopeKey, processInstanceKey }) => {
+    if (namesOthers(subject, value, name)) shared.add(processInstanceKey);
+    const ids = idsOf(value, name);
+    const lists = new Set(listPaths(subject, ids));
+    if (lists.size > 0) listing.add(processInstanceKey);
+    const single = ids.filter(({ path, text }) => text === subject.text && !lists.has(path));
+    // The mappings of a model rename values.
+    if (single.some(({ path }) => !jobs.has(processInstanceKey) || isAlike(subject, path))) owners.add(scopeKey);
+  });
+  const passing = instances.filter(({ rootProcessInstanceKey }) => !owners.has(rootProcessInstanceKey));
+  for (const key of keysOf(passing.filter((one) => isRunning(one) || listing.has(one.processInstanceKey)))) shared.add(key);
+  for (const key of await mentioningOthers(history, subject, keysOf(passing))) shared.add(key);
+  return instances.filter(({ processInstanceKey }) => shared.has(processInstanceKey));
+}
+
+/** `shared`: the instances that have had another value at the path. `formerOwners`: the scopes that have had the subject's. */
+async function judgeFormerValues(
+  history: HistorySearch,
+  subject: Subject,
+  keys: readonly string[],
+): Promise<{ readonly shared: Set<string>; readonly formerOwners: ReadonlySet<string> }> {
+  const [shared, formerOwners] = [new Set<string>(), new Set<string>()];
+  for (const name of variableNames(subject)) {
+    const own = formerValue(subject, name);
+    const path = own.slice(0, PATH_DIGITS);
+    // The fingerprints can only be filtered, not read. Spaces separate them.
+    const having = (pattern: string): Promise<readonly Item<'variables'>[]> =>
+      history.all('variables', ofInstances(keys, { name, $or: [pattern, `* ${pattern}`].map(($like) => ({ formerValues: { $like } })) }));
+    const overwritten = await having(`${path}*`);
+    if (overwritten.length === 0) continue;
+    const scopes = new Set((await having(`${own}*`)).map(({ scopeKey }) => scopeKey));
+    for (const scope of scopes) formerOwners.add(scope);
+    const withOthers = [...overwritten.filter(({ scopeKey }) => !scopes.has(scopeKey)), ...(await having(`${path}* ${path}*`))];
+    for (const key of keysOf(withOthers)) shared.add(key);
+  }
+  return { shared, formerOwners };
+}
