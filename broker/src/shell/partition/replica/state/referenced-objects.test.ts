@@ -7,7 +7,7 @@ const reference = (n: number): string => `{"millrace:codec": {"object": "${idOf(
 const state = { tables: new Map() } as unknown as State;
 
 function pagedOut(row: () => object) {
-  const close = vi.fn(async () => undefined);
+  const close = vi.fn<() => Promise<void>>(async () => undefined);
   const pages = async function* () {
     yield [{ table: 1, key: 1, row: row() }];
   };
