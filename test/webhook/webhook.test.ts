@@ -113,9 +113,9 @@ test('what a later try can cure is 408 or 5xx', async () => {
 });
 
 test('each refusal reaches onError, and keeps its status if that throws', async () => {
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   const onError = (error: unknown): never => {
-    heard.push(error);
+    received.push(error);
     throw error;
   };
   const statuses = [
@@ -124,7 +124,7 @@ test('each refusal reaches onError, and keeps its status if that throws', async 
     await post({ message, onError, bodyBytesMax: 1 }, {}),
   ];
   expect(statuses).toEqual([400, 401, 413]);
-  expect(heard).toMatchObject(statuses.map((status) => ({ name: 'WebhookRefusal', status })));
+  expect(received).toMatchObject(statuses.map((status) => ({ name: 'WebhookRefusal', status })));
 });
 
 test('GitHub may send a large push, Slack gets an empty 200, and a form keeps repeated fields', async () => {

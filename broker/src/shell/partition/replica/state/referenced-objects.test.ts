@@ -1,3 +1,4 @@
+/** The search for references in rows that are not in memory, and its pages. */
 import { expect, test, vi } from 'vitest';
 import type { State } from '../../../../core/engine/state/state.ts';
 import { OBJECT_IDS_MAX, referencedObjects } from './referenced-objects.ts';
