@@ -10,7 +10,7 @@ import type { Redactor } from './redactor.ts';
 import { type HttpRequest, requestOf } from './request.ts';
 import { readingsOf } from './response.ts';
 import { JobSecrets, readSecrets } from './secrets.ts';
-import { authenticationOf, bodyOf, textFormatOf } from './settings.ts';
+import { authenticationOf, bodyOf, templateWarnings, textFormatOf } from './settings.ts';
 
 /** The job type of Camunda's REST connector. */
 export const httpJobType = 'io.camunda:http-json:1';
@@ -41,7 +41,9 @@ const CALL_MS_MAX = 10 * 60_000;
  * @example
  * worker().task(httpJobType, httpTask({ allowedHosts: ['api.example.com'] })).run();
  */
-export function httpTask(options: HttpTaskOptions): (job: Job, context: Pick<JobContext, 'signal'>) => Promise<Outcome> {
+export function httpTask(
+  options: HttpTaskOptions,
+): (job: Job, context: Pick<JobContext, 'signal'> & Partial<Pick<JobContext, 'log'>>) => Promise<Outcome> {
   const { responseBytesMax = RESPONSE_BYTES_DEFAULT } = options;
   if (!Number.isInteger(responseBytesMax) || responseBytesMax < 1)
     throw new RangeError(`Expected responseBytesMax to be a whole number of at least 1, but got ${responseBytesMax}`);
@@ -61,6 +63,7 @@ export function httpTask(options: HttpTaskOptions): (job: Job, context: Pick<Job
     try {
       const use = { isRead: ending.readsBody, asText: textFormatOf(job.variables) };
       const { request, response } = await call(job, secrets, rules, authenticator);
+      for (const warning of templateWarnings(job, request.method, response.status)) context.log?.warn(warning);
       answer = { ...readingsOf(response, use, redactor), request: `${request.method} ${request.shownUrl}` };
     } catch (error) {
       // The job is lost or the worker stops. That is no failure for the error expression to decide on.

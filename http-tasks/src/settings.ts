@@ -70,10 +70,24 @@ export function bodyOf(job: Job, method: string): unknown {
   if (method === 'GET' || method === 'HEAD' || (body ?? null) === null) return undefined;
   if (method !== 'DELETE') return body;
   if (sendBodyWithDelete !== null) return isTrue(sendBodyWithDelete) ? body : undefined;
+  // The broker's mark of a task that has an input mapping for it.
+  if (job.headers['millrace:mapsBody'] !== undefined) return body;
   if (isFromTemplate(job)) return undefined;
   if (authentication === undefined && authenticationConfiguration === undefined) return body;
   throw invalid(
     "'sendBodyWithDelete' to say whether DELETE sends the variable 'body'",
     'it is not set: map true or false to it. Camunda sends no body with DELETE',
   );
+}
+
+/** Says where a default of Camunda's templates has decided a call in a way that the task may not expect. */
+export function templateWarnings(job: Job, method: string, status: number): readonly string[] {
+  if (!isFromTemplate(job)) return [];
+  const { body = null, sendBodyWithDelete = null, followRedirects = null } = job.variables;
+  const warnings: string[] = [];
+  if (method === 'DELETE' && body !== null && sendBodyWithDelete === null && bodyOf(job, method) === undefined)
+    warnings.push("DELETE was sent without the variable 'body', as in Camunda: map true or false to 'sendBodyWithDelete'");
+  if (followRedirects === null && [301, 302, 303, 307, 308].includes(status))
+    warnings.push("a redirect was not followed, as in Camunda: map true or false to 'followRedirects'");
+  return warnings;
 }

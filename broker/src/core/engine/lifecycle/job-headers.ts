@@ -1,5 +1,7 @@
 /** The headers in which the broker tells a worker about its job: docs/reference/worker-protocol.md. */
 
+import { HTTP_JOB_TYPE } from '../../model/bpmn/secret-references.ts';
+import type { Mapping } from '../../model/executable.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import type { Entry } from '../state/journals.ts';
@@ -40,6 +42,13 @@ export function withoutOwnHeaders(headers: Headers): Headers {
   for (const name in headers)
     if (OWN_HEADERS.includes(name)) return Object.fromEntries(Object.entries(headers).filter(([one]) => !OWN_HEADERS.includes(one)));
   return headers;
+}
+
+/** Marks the job of an HTTP task that maps `body` itself. Its worker cannot tell that from a variable of the process. */
+export function withBodyMark(headers: Headers, type: string, inputs: readonly Mapping[]): Headers {
+  return type === HTTP_JOB_TYPE && inputs.some(({ target }) => target[0] === 'body')
+    ? { ...headers, 'millrace:mapsBody': 'true' }
+    : headers;
 }
 
 /** About the length of headers as JSON text. */

@@ -13,7 +13,7 @@ import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { bindingText, boundVersion } from './bound-version.ts';
 import { type ElementContext, type Failure, failure } from './element-context.ts';
-import { withoutOwnHeaders } from './job-headers.ts';
+import { withBodyMark, withoutOwnHeaders } from './job-headers.ts';
 import { withdrawEntries } from './journal.ts';
 
 /**
@@ -55,8 +55,9 @@ export function planJob(context: ElementContext, definition: JobDefinition): Job
   if (isProblem(retries)) return retries;
   const priority = definition.priority === undefined ? 0 : integerOf(context.p, definition.priority, scope);
   if (isProblem(priority)) return priority;
-  const headers = headersWithLinks(context, definition, scope);
-  if (isProblem(headers)) return headers;
+  const linked = headersWithLinks(context, definition, scope);
+  if (isProblem(linked)) return linked;
+  const headers = withBodyMark(linked, type, context.element.inputs);
   return { type, retries: Math.max(-RETRIES_MAX, Math.min(retries, RETRIES_MAX)), priority, headers, backoff: definition.backoff };
 }
 

@@ -8,7 +8,7 @@ import type { Mapping } from '../executable.ts';
 import { attribute, extension, type XmlElement } from '../xml/xml-element.ts';
 import type { ReadContext } from './read-context.ts';
 
-const HTTP_JOB_TYPE = 'io.camunda:http-json:1';
+export const HTTP_JOB_TYPE = 'io.camunda:http-json:1';
 const PREFIX = ['camunda', '.', 'secrets', '.'];
 
 /** The input mapping of an element, with placeholders for its secrets if it is an HTTP task. */
