@@ -1,6 +1,6 @@
 /** Turns nested steps into the flat graph of BPMN: elements, joining gateways and sequence flows. */
 import { handlersOf, refuseFaultyCompensation } from './compensation.ts';
-import { isConnected, refuseEndlessJoins } from './endings.ts';
+import { isConnected } from './endings.ts';
 import { refuseRivals } from './event-steps.ts';
 import { separateRuns } from './overlapping-runs.ts';
 import type { Element, Path, Step } from './steps.ts';
@@ -24,7 +24,6 @@ const NAMESPACES = {
 export function writeDefinitions(process: Element, start: Element, steps: readonly Step[]): { text: string; called: readonly object[] } {
   const file = new Definitions(process.id, [process.id, start.id, ...idsOf(steps)]);
   const content = new Scope(file, true).write(start, steps, 'end');
-  refuseEndlessJoins(steps);
   refuseFaultyCompensation(steps);
   const attributes = { id: process.id, name: process.name, isExecutable: 'true' };
   const id = file.freeId(`${process.id}-definitions`);

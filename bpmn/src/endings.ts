@@ -1,5 +1,6 @@
 /** Finds a parallel join that would wait for ever, because one of its branches can end before it. */
 import type { Path, Step } from './steps.ts';
+import { warn } from './warn.ts';
 
 /** What can become of the token that enters some steps. */
 interface Fates {
@@ -10,12 +11,15 @@ interface Fates {
 
 const ARRIVES: Fates = { arrives: true, endsAt: undefined };
 
-/** Throws RangeError for such a join. */
-export function refuseEndlessJoins(steps: readonly Step[]): void {
-  for (const { gateway, end } of endlessJoins(steps))
-    throw new RangeError(
-      `Expected each branch of '${gateway}' to reach its join, but one can end at '${end}', and the instance would wait for ever. Write end('${end}', { terminate: true }), or let the branch go on`,
-    );
+/** Warns of each such join, or throws RangeError for the first. */
+export function checkJoins(steps: readonly Step[], reaction = 'warn'): void {
+  if (reaction !== 'warn' && reaction !== 'refuse')
+    throw new RangeError(`Expected endlessJoins to be 'warn' or 'refuse', but got ${JSON.stringify(reaction)}`);
+  for (const { gateway, end } of endlessJoins(steps)) {
+    const message = `Expected each branch of '${gateway}' to reach its join, but one can end at '${end}', and the instance would wait for ever. Write end('${end}', { terminate: true }), or let the branch go on`;
+    if (reaction === 'refuse') throw new RangeError(message);
+    warn('millrace-endless-join', message);
+  }
 }
 
 /** `isRescuedAround`: a timer, a message or another path will end the scope anyway. */

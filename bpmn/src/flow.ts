@@ -1,5 +1,7 @@
 /** The typed builder: each method returns a new flow with one more step. */
+
 import * as events from './event-steps.ts';
+import { warnOfUnsharedVariables } from './loop-variables.ts';
 import type {
   CallOptions,
   CompensateOptions,
@@ -105,13 +107,15 @@ export class Flow<V, J> implements Built<V, J> {
     return this.#activity({ element: make.element('subProcess', id, options), body: stepsOf(body, id) });
   }
 
-  /** Runs the body for each item of a list. What a pass writes stays in that pass, except for `output` and `shared`. */
+  /** Runs the body for each item of a list. The options `output` and `shared` say what leaves a pass. */
   forEach<const C extends Expression<V>, const E extends string, After, Jobs, const Out extends string = never>(
     id: string,
     options: ForEachOptions<C, E, Out>,
     body: Branch<With<V, Record<E, ItemOf<V, C>>>, After, Jobs>,
   ): Activity<With<V, Record<NoInfer<Out>, unknown[]>>, J | Jobs, V> {
-    return this.#activity({ element: make.multiInstance(id, options), body: stepsOf(body, id) });
+    const step = { element: make.multiInstance(id, options), body: stepsOf(body, id) };
+    warnOfUnsharedVariables(id, options, step.body);
+    return this.#activity(step);
   }
 
   /** Runs the body, and again until the FEEL condition `until` holds. */

@@ -18,7 +18,10 @@ export function reading(name: string, text: string, isExact = false): Xml['attri
   const exact = { [`millrace:${name}`]: text };
   const quoted = text.includes('`') ? '=null' : `=\`${text}\``;
   const isPlain = PLAIN.test(text) && !KEYWORDS.includes(text);
-  if ((isPlain || WORDS.test(text)) && !LITERALS.includes(text)) return { [name]: isPlain ? `=${text}` : quoted, ...(isExact && exact) };
+  // Where a number makes sense and no variable has the name, `a-b` is a subtraction.
+  const maySubtract = text.includes('-') && (name === 'source' || name === 'outputElement');
+  if ((isPlain || WORDS.test(text)) && !LITERALS.includes(text))
+    return { [name]: isPlain ? `=${text}` : quoted, ...((isExact || maySubtract) && exact) };
   // Programs also leave out the `=` of an expression. Only the instance knows whether `a.b` is a variable, so this is a guess.
   return { [name]: isSurelyFeel(text) ? `=${text.trim()}` : quoted, ...exact };
 }

@@ -25,6 +25,8 @@ export interface ProcessOptions<V> extends ElementOptions {
    * client, with `createInstance`.
    */
   readonly start?: { readonly message: string } | { readonly cycle: string };
+  /** What to do about a parallel branch that can end while its join waits for it. `refuse` throws RangeError. Default: `warn`. */
+  readonly endlessJoins?: 'warn' | 'refuse';
 }
 
 /** The options of `defineProcess` for a process that a signal starts. */
@@ -148,6 +150,9 @@ export interface ForEachOptions<Collection, Element, Output> extends ElementOpti
   readonly sequential?: boolean;
   /** Collects the variable `element` of each pass in the list `collection`, in the order of the items. */
   readonly output?: { readonly element: string; readonly collection: Output };
-  /** Variables that a pass writes outside of itself, such as a running total of a sequential loop. Default: none. */
+  /**
+   * The only variables that a pass writes outside of itself, such as a running total. Without this option, it updates those that
+   * exist around the loop or that an expression there reads.
+   */
   readonly shared?: readonly string[];
 }

@@ -34,7 +34,8 @@ export function separateRuns(ownerId: string, steps: readonly Step[], unnamed: (
   return [{ element: unnamed('subProcess', `${ownerId}-run`), body: leaving(steps), boundaries }];
 }
 
-function inScope(steps: readonly Step[]): Step[] {
+/** The steps with those of their branches, but not those of sub-processes. */
+export function inScope(steps: readonly Step[]): Step[] {
   return steps.flatMap((step) => {
     const { paths = [], boundaries = [], loop } = step;
     return [step, ...[...paths, ...boundaries, ...(loop ? [loop] : [])].flatMap((branch) => inScope(branch.steps))];

@@ -1,5 +1,6 @@
 /** A process definition made in code, and the types that it gives to workers and clients. */
 import { writeDefinitions } from './definitions.ts';
+import { checkJoins } from './endings.ts';
 import { type Branch, stepsOf } from './flow.ts';
 import { layOut } from './layout.ts';
 import { required } from './names.ts';
@@ -49,8 +50,8 @@ export type RetiredJobTypes<Type extends string> = Readonly<
 
 /**
  * Defines a process. It begins with the start event `start`, and a path without an end event gets one. Throws RangeError
- * for an id that is used twice, a step that no path reaches, a parallel join that would wait for ever, compensation that cannot
- * work, and invalid options. The broker checks FEEL at deployment.
+ * for an id that is used twice, a step that no path reaches, compensation that cannot work, and invalid options.
+ * Warns of a parallel join that can wait for ever. The broker checks FEEL at deployment.
  *
  * @example
  * const order = defineProcess('order', { variables: variables<{ total: number }>() }, (flow) =>
@@ -64,8 +65,10 @@ export function defineProcess<V = None, J = never>(
   body: Branch<NoInfer<V>, unknown, J>,
 ): ProcessDefinition<V, J> {
   if (typeof options === 'function') throw new TypeError(`Expected options before the flow: defineProcess('${id}', {}, (flow) => ...)`);
-  const process = element('process', id, options, ['variables', 'start']);
-  const { text, called } = writeDefinitions(process, startEvent(options), stepsOf(body, id));
+  const process = element('process', id, options, ['variables', 'start', 'endlessJoins']);
+  const steps = stepsOf(body, id);
+  const { text, called } = writeDefinitions(process, startEvent(options), steps);
+  checkJoins(steps, options.endlessJoins);
   const toXml = () => layOut(text);
   return {
     id,

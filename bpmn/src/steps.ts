@@ -168,7 +168,8 @@ export function multiInstance(id: string, options: ForEachOptions<string, string
   const names = shared.map((name) => xml('millrace:shared', { name: required(name, `each shared variable of '${id}'`) }));
   const isSequential = options.sequential ? 'true' : undefined;
   const detail = xml('bpmn:multiInstanceLoopCharacteristics', { isSequential }, xml('bpmn:extensionElements', {}, loop));
-  return { ...subProcess, extensions: [xml('millrace:isolatePasses', {}, ...names)], detail };
+  const writeThrough = options.shared === undefined ? xml('millrace:writeThrough') : undefined;
+  return { ...subProcess, extensions: [xml('millrace:isolatePasses', {}, ...names), writeThrough], detail };
 }
 
 export function messageEvent(

@@ -9,6 +9,7 @@ import { play } from './random/play.ts';
 
 // layout.test.ts plays programs with the layout.
 vi.mock('../../bpmn/src/layout.ts', () => ({ layOut: (xml: string) => Promise.resolve(xml) }));
+vi.mock('../../bpmn/src/warn.ts');
 
 const count = Number(process.env['SEEDS'] ?? 300);
 const from = Number(process.env['FROM'] ?? newSeed());

@@ -51,9 +51,12 @@ export class Generator {
   #forks = 0;
   /** Containers and gateways that may still be added. */
   #left: number;
+  /** Whether a forEach may lack `shared`. */
+  readonly #writesThrough: boolean;
 
   /** `hasEvents`: with signals, compensation and event sub-processes. */
-  constructor(random: Random, names: readonly string[], hasEvents: boolean) {
+  constructor(random: Random, names: readonly string[], hasEvents: boolean, writesThrough = false) {
+    this.#writesThrough = writesThrough;
     this.#hasEvents = hasEvents;
     this.#random = random;
     this.#names = names;
@@ -292,6 +295,7 @@ export class Generator {
       element,
       sequential: chance(this.#random, 0.4),
       ...(chance(this.#random, 0.7) && { output }),
+      ...(!this.#writesThrough && { shared: [] }),
       ...(chance(this.#random, 0.2) && shared !== element && shared !== 'loopCounter' && { shared: [shared] }),
     };
   }

@@ -1,11 +1,13 @@
 /** Runs a program as ordinary async code. It shares nothing with the builder and the engine. */
 import { type Block, type Event, type ForEach, goesOn, type Handler, type Statement, type Variables, type Work } from './program.ts';
-import { COLLECTIONS, CONDITIONS, EXPRESSIONS } from './vocabulary.ts';
+import { COLLECTIONS, CONDITIONS, EXPRESSIONS, OUTPUT_VARIABLES } from './vocabulary.ts';
 
 /** The variables of a process or of a pass. */
 class Scope {
   readonly own: Map<string, unknown>;
   readonly assigned = new Set<string>();
+  /** Called for each write that the scope keeps. */
+  onAssigned: ((name: string, value: unknown) => void) | undefined;
   readonly #outer: Scope | undefined;
   readonly #shared: readonly string[];
 
@@ -23,6 +25,7 @@ class Scope {
     if (this.#shared.includes(name)) return this.#outer?.assign(name, value);
     this.own.set(name, value);
     this.assigned.add(name);
+    this.onAssigned?.(name, value);
   }
 
   assignAll(variables: Variables): void {
@@ -294,9 +297,18 @@ export class Interpreter {
 
   async #forEach(id: string, { collection, element, sequential, output, shared }: ForEach, body: Block, context: Context): Promise<void> {
     const items = evaluate(collection, context.scope.all()) as unknown[];
+    const local = ['loopCounter', element, output?.collection, output?.element, OUTPUT_VARIABLES.get(output?.element)];
+    const before = new Scope([], context.scope);
+    const writeThrough = (name: string, value: unknown) => {
+      const around = before.all();
+      if (local.includes(name) || !around.has(name)) return;
+      if (!sequential) before.own.set(name, around.get(name));
+      context.scope.assign(name, value);
+    };
     const pass = async (item: unknown, index: number) => {
       const own = new Map<string, unknown>([['loopCounter', index + 1]]).set(element, item);
-      const scope = new Scope(own, context.scope, shared);
+      const scope = new Scope(own, shared ? context.scope : before, shared);
+      if (!shared) scope.onAssigned = writeThrough;
       await this.#group(body, { ...context, scope, deeds: [], path: `${context.path}${id}#${index + 1}/` });
       return output && evaluate(output.element, scope.all());
     };

@@ -16,6 +16,8 @@ const COMPLETIONS_MAX = 300;
 
 /** Lower seeds make programs without signals, compensation and event sub-processes. */
 const EVENTS_FROM_SEED = 2_000;
+/** Odd seeds from here on make loops without `shared`. All their variables exist from the start, so all are written through. */
+const WRITE_THROUGH_FROM_SEED = 3_000;
 
 export interface Played {
   readonly verdict: 'agrees' | 'refused' | 'too long' | 'ambiguous' | 'fault';
@@ -27,9 +29,10 @@ export interface Played {
 export async function play(seed: number, tamper = (xml: string) => xml): Promise<Played> {
   const random = createSeededRandom(seed);
   const names = namesOf(random);
-  const generator = new Generator(random, names, seed >= EVENTS_FROM_SEED);
+  const writesThrough = seed >= WRITE_THROUGH_FROM_SEED && seed % 2 === 1;
+  const generator = new Generator(random, names, seed >= EVENTS_FROM_SEED, writesThrough);
   const program = generator.program();
-  const variables = startOf(random, names);
+  const variables = { ...(writesThrough && Object.fromEntries(names.map((name) => [name, 0]))), ...startOf(random, names) };
   const signal = seed >= EVENTS_FROM_SEED && chance(random, 0.2) ? 'go' : undefined;
   const log = [`start ${JSON.stringify(variables)}`];
   try {

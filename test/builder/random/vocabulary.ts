@@ -48,6 +48,12 @@ export const EXPRESSIONS: ReadonlyMap<string, (read: Read) => unknown> = new Map
   ['`a`', (read) => read('a')],
 ]);
 
+/** The variable of each expression that is only a variable or a path. */
+export const OUTPUT_VARIABLES: ReadonlyMap<string | undefined, string> = new Map([
+  ...['=a', ' a', '`a`', 'a.b', 'a.list', 'a.key'].map((text) => [text, 'a'] as const),
+  ['=`order-id`', 'order-id'],
+]);
+
 export const COLLECTIONS: ReadonlyMap<string, (read: Read) => unknown> = new Map<string, (read: Read) => unknown>([
   ['=[a, 1, 1]', (read) => [read('a'), 1, 1]],
   ['=[]', () => []],

@@ -123,8 +123,17 @@ export interface MultiInstance {
   readonly outputCollection: string;
   readonly outputElement: Expression | undefined;
   readonly completionCondition: Expression | undefined;
-  /** With `millrace:isolatePasses`: the only variables that a pass writes outside of itself. */
+  /** With `millrace:isolatePasses`: the variables of which a pass has no copy of its own. */
   readonly shared?: ReadonlySet<string> | undefined;
+  readonly writeThrough?: WriteThrough | undefined;
+}
+
+/** `millrace:writeThrough`: what an isolated pass writes to a variable from around its loop is written there, too. */
+export interface WriteThrough {
+  /** The names that belong to the pass in any case: its item, its counter and its output. */
+  readonly local: ReadonlySet<string>;
+  /** The names that expressions read, for each pass around the loop and for the process. They count even without a value. */
+  readonly readAround: readonly ReadonlySet<string>[];
 }
 
 /** What an event catches or throws. */

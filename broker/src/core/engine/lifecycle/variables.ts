@@ -13,7 +13,7 @@ import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { VariableRow } from '../state/variables.ts';
 import { contextOf, type ElementContext, type Failure, failure } from './element-context.ts';
-import { isHidden, isIsolatedBody, sharedByPass } from './isolation.ts';
+import { isHidden, isIsolatedBody, preservesValues, sharedByPass, valueToPreserve, writesThrough } from './isolation.ts';
 
 /** The fields of a VARIABLE record about its process instance. */
 type Owner = Pick<ElementInstanceRow, 'processInstanceKey' | 'processDefinitionKey' | 'bpmnProcessId' | 'tenantId'>;
@@ -68,7 +68,7 @@ export function setLocal(p: Processing, owner: Owner, scopeKey: number, document
 /**
  * Merges a JSON object upwards from a scope. Each name goes to the nearest scope that has it with
  * another value, or to the root. A scope that holds an equal value is passed, as in Zeebe 8.6,
- * because processes rely on it. An isolated pass takes all names that it does not share.
+ * because processes rely on it. An isolated pass takes all names that it does not share, and passes on those that it writes through.
  */
 export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, document: string): void {
   let left = documentMembers(document);
@@ -77,9 +77,9 @@ export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, do
   while (scope !== undefined && left.length > 0) {
     rootKey = scope.key;
     const shared = sharedByPass(p, scope);
-    if (shared !== undefined) left = keepInPass(p, owner, scope.key, left, shared);
+    if (shared !== undefined) left = keepInPass(p, owner, scope, left, shared);
     // Most scopes have no variables of their own.
-    else if (p.state.variables.of(scope.key).size > 0) left = updateOwned(p, owner, scope, left);
+    else if (p.state.variables.of(scope.key).size > 0 && !preservesValues(p, scope)) left = updateOwned(p, owner, scope, left);
     scope = p.state.elements.get(scope.flowScopeKey);
   }
   for (const { name, value } of left) setVariable(p, owner, rootKey, name, value);
@@ -89,12 +89,19 @@ export function mergeVariables(p: Processing, owner: Owner, scopeKey: number, do
 function keepInPass(
   p: Processing,
   owner: Owner,
-  passKey: number,
+  pass: ElementInstanceRow,
   variables: readonly Member[],
   shared: ReadonlySet<string>,
 ): readonly Member[] {
-  for (const { name, value } of variables) if (!shared.has(name)) setVariable(p, owner, passKey, name, value);
-  return variables.filter(({ name }) => shared.has(name));
+  const leaving = new Set(variables.filter(({ name }) => shared.has(name) || writesThrough(p, pass, name)));
+  for (const variable of variables) {
+    const { name, value } = variable;
+    if (shared.has(name)) continue;
+    setVariable(p, owner, pass.key, name, value);
+    const before = leaving.has(variable) ? valueToPreserve(p, pass, name) : undefined;
+    if (before !== undefined) write(p, owner, pass.flowScopeKey, name, before);
+  }
+  return [...leaving];
 }
 
 /** Writes the variables that a scope has with another value. Returns those that still need a scope. */

@@ -15,6 +15,7 @@ import {
   textAttribute,
 } from './read-context.ts';
 import { RETRIES_DEFAULT } from './tasks.ts';
+import { writeThroughOf } from './write-through.ts';
 
 /** `zeebe:input` or `zeebe:output`, in file order. */
 export function mappingsOf(node: BpmnNode, name: 'input' | 'output', context: ReadContext): readonly Mapping[] {
@@ -58,5 +59,6 @@ export function loopOf(node: BpmnNode, context: ReadContext): MultiInstance | un
     outputElement: optionalExpressionOf(characteristics, 'outputElement', context),
     completionCondition: optionalTextExpression(bpmnChild(loop, 'completionCondition'), context),
     shared: sharedNamesOf(node.xml, context),
+    writeThrough: writeThroughOf(node.xml, characteristics, context),
   };
 }

@@ -10,11 +10,20 @@ import { ACTIVITIES } from './vocabulary.ts';
 const MILLRACE = 'urn:millrace:bpmn:1';
 
 /** Below this feature level the extension is not read, so that all builds of a cluster run a model alike. */
-export const EXTENSION_LEVEL = 3;
+const EXTENSION_LEVEL = 3;
+
+/** The feature level from which `millrace:writeThrough` is read. */
+export const WRITE_THROUGH_LEVEL = 4;
 
 /** Whether the extension is read. */
 export interface ExtensionContext {
   readonly readsExtension: boolean;
+  readonly readsWriteThrough?: boolean;
+}
+
+/** What is read of a file at a feature level. */
+export function extensionContextOf(root: XmlElement, level: number): ExtensionContext {
+  return { readsExtension: level >= EXTENSION_LEVEL && usesExtension(root), readsWriteThrough: level >= WRITE_THROUGH_LEVEL };
 }
 
 const isLoop = (element: XmlElement): boolean => bpmnChild(element, 'multiInstanceLoopCharacteristics') !== undefined;
@@ -22,6 +31,7 @@ const isLoop = (element: XmlElement): boolean => bpmnChild(element, 'multiInstan
 /** The elements of the extension, and where each has an effect. */
 const PLACES = {
   isolatePasses: (owner: XmlElement) => owner.name === 'subProcess' && isLoop(owner),
+  writeThrough: (owner: XmlElement) => owner.name === 'subProcess' && isLoop(owner),
   returnChanges: (owner: XmlElement) => owner.name === 'callActivity',
   propagateResult: (owner: XmlElement) => owner.name === 'boundaryEvent' || (ACTIVITIES.has(owner.name) && !isLoop(owner)),
   propagateErrors: (owner: XmlElement) => owner.name === 'subProcess' && flag(owner, 'triggeredByEvent', false),
@@ -89,16 +99,20 @@ function usesAt(element: XmlElement): readonly { readonly name: string; readonly
 }
 
 /** Whether the extension has an effect anywhere in a file, or would have one from its level on. */
-export function usesExtension(element: XmlElement): boolean {
+function usesExtension(element: XmlElement): boolean {
   return usesAt(element).some(({ hasEffect }) => hasEffect) || element.children.some(usesExtension);
 }
 
 /** Warns about each part of the extension at an element that does nothing. */
-export function ownWarnings(element: XmlElement, { readsExtension }: ExtensionContext): readonly ModelProblem[] {
+export function ownWarnings(element: XmlElement, context: ExtensionContext): readonly ModelProblem[] {
   return usesAt(element).flatMap(({ name, hasEffect }) => {
     if (!hasEffect) return about(element, `millrace:${name} is not known at this place, and does nothing`);
+    const isWriteThrough = name === 'writeThrough';
+    // Passes that are not isolated write outward anyway.
+    const works = isWriteThrough ? context.readsWriteThrough || !ownExtension(element, 'isolatePasses', context) : context.readsExtension;
+    const level = isWriteThrough ? WRITE_THROUGH_LEVEL : EXTENSION_LEVEL;
     const cure = `upgrade all brokers and gateways, then run 'millrace admin finalize'`;
-    const text = `millrace:${name} does nothing below feature level ${EXTENSION_LEVEL}, so the process may not do what its code says: ${cure}`;
-    return readsExtension ? [] : about(element, text);
+    const text = `millrace:${name} does nothing below feature level ${level}, so the process may not do what its code says: ${cure}`;
+    return works ? [] : about(element, text);
   });
 }
