@@ -32,7 +32,7 @@ import { CALL_OPTION_NAMES } from './request-fields.ts';
 import { mayRetry } from './retry.ts';
 import { describeIssues } from './standard-schema.ts';
 import type { Transport } from './transport.ts';
-import { decodeVariables, encodeVariables } from './variables.ts';
+import { decodeVariables, encodeVariablesLeniently } from './variables.ts';
 
 const ENQUEUE = { ...JobsService.enqueueJob, requestSerialize: (message: EnqueueJobRequest) => encodeMessage(EnqueueJobRequest, message) };
 const ENQUEUE_MANY = {
@@ -189,7 +189,7 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
     throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
   return {
     type,
-    variables: encodeVariables(variables),
+    variables: encodeVariablesLeniently(variables),
     tenantId: own.tenantId ?? defaults.tenantId ?? tenantId,
     requestId: '',
     requestPart: 0,

@@ -169,7 +169,7 @@ export type {
 export type { TlsOptions } from './tls.ts';
 export type { FinalizeUpgradeRequest, MemberBuild } from './upgrade.ts';
 export type { UserTaskCommands } from './user-task-commands.ts';
-export { checkVariables, encodeVariables, type Variables } from './variables.ts';
+export { checkVariables, encodeVariables, encodeVariablesLeniently, type Variables } from './variables.ts';
 export type {
   ConnectedWorker,
   JobBacklog,

@@ -15,7 +15,7 @@ import { type KeyInput, keyToWire } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import { type Written, writtenFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { encodeVariables, type Variables } from './variables.ts';
+import { encodeVariablesLeniently, type Variables } from './variables.ts';
 import { write } from './write.ts';
 
 /** Variables for a scope. */
@@ -142,7 +142,7 @@ export function createInstanceCommands(transport: Transport): InstanceCommands {
     },
     async setVariables({ elementInstanceKey, variables, local, operationReference }, options) {
       const scope = { elementInstanceKey: keyToWire(elementInstanceKey), local: local ?? false };
-      const message = { ...scope, variables: encodeVariables(variables), operationReference };
+      const message = { ...scope, variables: encodeVariablesLeniently(variables), operationReference };
       const { key, positions } = await write(transport, GatewayService.setVariables, message, { idempotent: true }, options);
       return { key: key.toString(), positions };
     },
@@ -162,7 +162,7 @@ export function createInstanceCommands(transport: Transport): InstanceCommands {
     async activateAdHocElements({ adHocSubProcessInstanceKey, elements, cancelRemainingInstances }, options) {
       const message = {
         adHocSubProcessInstanceKey: keyToWire(adHocSubProcessInstanceKey),
-        elements: elements.map(({ elementId, variables }) => ({ elementId, variables: encodeVariables(variables) })),
+        elements: elements.map(({ elementId, variables }) => ({ elementId, variables: encodeVariablesLeniently(variables) })),
         cancelRemainingInstances: cancelRemainingInstances ?? false,
       };
       return writtenFromWire(await transport.unary(CommandsService.activateAdHocElements, message, { idempotent: false }, options));

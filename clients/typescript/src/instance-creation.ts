@@ -11,7 +11,7 @@ import { type PositionToken, tokensFromWire, type Written } from './position-tok
 import type { Schema } from './standard-schema.ts';
 import { decodeReason } from './status-details.ts';
 import type { Transport } from './transport.ts';
-import { decodeVariables, encodeVariables, type Variables, validateVariables } from './variables.ts';
+import { decodeVariables, encodeVariablesLeniently, type Variables, validateVariables } from './variables.ts';
 import { write } from './write.ts';
 
 /**
@@ -202,7 +202,7 @@ function createToWire(request: CreateInstanceRequest, tenantId: string): WireCre
     processDefinitionKey: request.processDefinitionKey === undefined ? 0n : keyToWire(request.processDefinitionKey),
     bpmnProcessId: request.processId ?? '',
     version: request.version ?? LATEST_VERSION,
-    variables: encodeVariables(request.variables),
+    variables: encodeVariablesLeniently(request.variables),
     startInstructions: (request.startInstructions ?? []).map(({ elementId }) => ({ elementId })),
     tenantId: request.tenantId ?? tenantId,
     operationReference: request.operationReference,

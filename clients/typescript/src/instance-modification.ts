@@ -2,7 +2,7 @@
 import type { ModifyProcessInstanceRequest as WireModify } from '@millrace/proto/gateway';
 import { type KeyInput, keyToWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
-import { encodeVariables } from './variables.ts';
+import { encodeVariablesLeniently } from './variables.ts';
 
 /** Variables that a modification sets. */
 export interface ModifyVariables {
@@ -92,6 +92,6 @@ function elementToWire(element: { readonly elementInstanceKey: KeyInput<'element
 function variablesToWire(instructions: readonly ModifyVariables[] | undefined) {
   return (instructions ?? []).map((instruction) => {
     checkNames('fields of variables', instruction, VARIABLES_FIELDS);
-    return { variables: encodeVariables(instruction.variables), scopeId: instruction.scopeId ?? '' };
+    return { variables: encodeVariablesLeniently(instruction.variables), scopeId: instruction.scopeId ?? '' };
   });
 }

@@ -12,7 +12,7 @@ import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
 import { type Written, writtenFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { encodeVariables } from './variables.ts';
+import { encodeVariablesLeniently } from './variables.ts';
 import { write } from './write.ts';
 
 /** New attributes of a user task. An absent attribute stays, an empty one is cleared. */
@@ -219,7 +219,7 @@ export function createJobCommands(transport: Transport): JobCommands {
       const result = request.result === undefined ? undefined : resultToWire(request.result);
       const message = {
         jobKey: keyToWire(request.jobKey),
-        variables: encodeVariables(request.variables),
+        variables: encodeVariablesLeniently(request.variables),
         result,
         jobLeaseToken: request.leaseToken,
       };
@@ -232,7 +232,7 @@ export function createJobCommands(transport: Transport): JobCommands {
         errorMessage: request.message ?? '',
         retryBackOff: BigInt(parseDuration(request.backoff ?? 0)),
         jobLeaseToken: request.leaseToken,
-        variables: encodeVariables(request.variables),
+        variables: encodeVariablesLeniently(request.variables),
       };
       return write(transport, GatewayService.failJob, message, idempotent, options);
     },
@@ -242,7 +242,7 @@ export function createJobCommands(transport: Transport): JobCommands {
         errorCode: request.code,
         jobLeaseToken: request.leaseToken,
         errorMessage: request.message ?? '',
-        variables: encodeVariables(request.variables),
+        variables: encodeVariablesLeniently(request.variables),
       };
       return write(transport, GatewayService.throwError, message, idempotent, options);
     },
@@ -265,7 +265,7 @@ export function createJobCommands(transport: Transport): JobCommands {
       return writtenFromWire(await transport.unary(CommandsService.updateJob, message, idempotent, options));
     },
     async saveCheckpoint({ jobKey, leaseToken, variables }, options) {
-      const message = { jobKey: keyToWire(jobKey), leaseToken, variables: encodeVariables(variables) };
+      const message = { jobKey: keyToWire(jobKey), leaseToken, variables: encodeVariablesLeniently(variables) };
       return write(transport, AttemptsService.saveCheckpoint, message, idempotent, options);
     },
     async handOverJob({ jobKey, leaseToken }, options) {
@@ -316,7 +316,7 @@ export function resultToWire(result: JobResult): WireResult {
     type: 'adHocSubProcess',
     activateElements: (result.activateElements ?? []).map(({ elementId, variables }) => ({
       elementId,
-      variables: encodeVariables(variables),
+      variables: encodeVariablesLeniently(variables),
     })),
     isCompletionConditionFulfilled: result.completionConditionFulfilled,
     isCancelRemainingInstances: result.cancelRemainingInstances,

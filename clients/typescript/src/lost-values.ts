@@ -1,4 +1,5 @@
 /** Finds the values that JSON.stringify would empty or alter without an error. */
+import { parseJson, stringifyJson } from './json.ts';
 
 /** A value that JSON cannot hold. */
 export interface LostValue {
@@ -9,14 +10,16 @@ export interface LostValue {
 }
 
 const PROMISE = 'a promise: await it';
+const ERROR = 'an Error, which would lose its message: use { message: error.message }';
+const INVALID_DATE = 'an invalid Date: use a valid one, or null';
 const BYTES = 'convert it to a Base64 string, or to an array with Array.from()';
 /** By the tag of Object.prototype.toString, which also works for objects of another realm, as under Jest. */
 const CURES: ReadonlyMap<string, string> = new Map([
   ['Map', 'a Map: use Object.fromEntries(map)'],
   ['Set', 'a Set: use [...set]'],
   ['RegExp', 'a RegExp: use its source'],
-  ['Error', 'an Error, which would lose its message: use { message: error.message }'],
-  ['DOMException', 'an Error, which would lose its message: use { message: error.message }'],
+  ['Error', ERROR],
+  ['DOMException', ERROR],
   ['ArrayBuffer', `an ArrayBuffer: ${BYTES}`],
   ['Response', 'a Response: read its body, as with await response.json()'],
 ]);
@@ -32,7 +35,7 @@ export function lostValue(value: unknown, key: string | number = ''): LostValue 
     if (typeof toJSON !== 'function') return lostInObject(value);
     // Bytes cannot hold anything else, and a large Buffer should not be copied once more.
     if (ArrayBuffer.isView(value)) return undefined;
-    if (tagOf(value) === 'Date') return Number.isNaN(Number(value)) ? here('an invalid Date: use a valid one, or null') : undefined;
+    if (tagOf(value) === 'Date') return Number.isNaN(Number(value)) ? here(INVALID_DATE) : undefined;
     const written: unknown = toJSON.call(value, String(key));
     return typeof written === 'object' && written !== null ? lostInObject(written) : lostValue(written);
   }
@@ -74,6 +77,26 @@ function problemOfInstance(value: object): string | undefined {
   if (!isEmpty) return undefined;
   if (Symbol.iterator in value) return `an iterable${tag === 'Object' ? '' : ` (${tag})`}: use Array.from() or Object.fromEntries()`;
   return tag === 'Object' ? undefined : `an object (${tag}) that would be written as {}: use a plain object with its data`;
+}
+
+/** What {@link withStandIns} writes for a lost value; undefined if nothing can stand for it. */
+export function standInOf({ problem }: LostValue): string | undefined {
+  if (problem === INVALID_DATE) return 'an invalid Date, which is sent as null';
+  return problem === ERROR ? 'an Error, which is sent as its members and its message' : undefined;
+}
+
+/** A copy with plain objects for errors, and null for invalid dates. Other lost values stay. The value must have no cycle. */
+export function withStandIns(given: unknown, key = ''): unknown {
+  if (typeof given !== 'object' || given === null || ArrayBuffer.isView(given)) return given;
+  const { toJSON } = given as { readonly toJSON?: unknown };
+  const value: unknown = typeof toJSON === 'function' ? toJSON.call(given, key) : given;
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item, index) => withStandIns(item, String(index)));
+  const lost = lostInObject(value);
+  if (lost === undefined || standInOf(lost) === undefined) return value;
+  // A library chooses the members of its errors, so they are taken as JSON writes them.
+  if (lost.path === '') return parseJson(stringifyJson({ ...value, message: (value as Error).message }) ?? '{}');
+  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, withStandIns(member, name)]));
 }
 
 function tagOf(value: object): string {

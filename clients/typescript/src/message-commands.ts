@@ -6,7 +6,7 @@ import { type Key, type KeyInput, keyFromWire, keyToWire, type ProcessDefinition
 import type { CallOptions } from './options.ts';
 import { type Written, writtenFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { encodeVariables } from './variables.ts';
+import { encodeVariablesLeniently } from './variables.ts';
 import { write } from './write.ts';
 
 /** A message for process instances. */
@@ -127,7 +127,7 @@ export function createMessageCommands(transport: Transport): MessageCommands {
         correlationKey: request.correlationKey ?? '',
         timeToLive: BigInt(parseDuration(request.timeToLive ?? 0)),
         messageId: request.messageId ?? '',
-        variables: encodeVariables(request.variables),
+        variables: encodeVariablesLeniently(request.variables),
         tenantId: request.tenantId ?? transport.tenantId,
       };
       if (request.requestId !== undefined) {
@@ -148,7 +148,7 @@ export function createMessageCommands(transport: Transport): MessageCommands {
       const message = {
         name: request.name,
         correlationKey: request.correlationKey ?? '',
-        variables: encodeVariables(request.variables),
+        variables: encodeVariablesLeniently(request.variables),
         tenantId: request.tenantId ?? transport.tenantId,
         requestId: request.requestId ?? '',
       };
@@ -162,7 +162,7 @@ export function createMessageCommands(transport: Transport): MessageCommands {
       };
     },
     async broadcastSignal({ signalName, variables, tenantId }, options) {
-      const message = { signalName, variables: encodeVariables(variables), tenantId: tenantId ?? transport.tenantId };
+      const message = { signalName, variables: encodeVariablesLeniently(variables), tenantId: tenantId ?? transport.tenantId };
       const answer = await write(transport, GatewayService.broadcastSignal, message, { idempotent: false }, options);
       return { signalKey: keyFromWire(answer.key), tenantId: answer.tenantId, positions: answer.positions };
     },
@@ -170,7 +170,7 @@ export function createMessageCommands(transport: Transport): MessageCommands {
       const evaluation = {
         tenantId: tenantId ?? transport.tenantId,
         processDefinitionKey: processDefinitionKey === undefined ? undefined : keyToWire(processDefinitionKey),
-        variables: encodeVariables(variables),
+        variables: encodeVariablesLeniently(variables),
       };
       const answer =
         requestId === undefined

@@ -6,7 +6,7 @@ import { resultToWire } from './job-commands.ts';
 import type { JobOutcome } from './job-stream-types.ts';
 import { keyToWire } from './keys.ts';
 import { type NamesOf, unknownField } from './known-names.ts';
-import { encodeVariables } from './variables.ts';
+import { encodeVariablesLeniently } from './variables.ts';
 
 type OutcomeOf<K extends JobOutcome['kind']> = Extract<JobOutcome, { readonly kind: K }>;
 const FIELDS: { readonly [K in JobOutcome['kind']]: NamesOf<OutcomeOf<K>> } = {
@@ -28,7 +28,7 @@ export function outcomeToWire(outcome: JobOutcome): Outcome {
   switch (outcome.kind) {
     case 'complete': {
       const result = outcome.result === undefined ? undefined : resultToWire(outcome.result);
-      return { jobKey, leaseToken, complete: { variables: encodeVariables(outcome.variables), result } };
+      return { jobKey, leaseToken, complete: { variables: encodeVariablesLeniently(outcome.variables), result } };
     }
     case 'fail': {
       const backoffMs = BigInt(parseDuration(outcome.backoff ?? 0));
@@ -36,14 +36,14 @@ export function outcomeToWire(outcome: JobOutcome): Outcome {
       return {
         jobKey,
         leaseToken,
-        fail: { retries, backoffMs, message: message ?? '', stackTrace, variables: encodeVariables(outcome.variables) },
+        fail: { retries, backoffMs, message: message ?? '', stackTrace, variables: encodeVariablesLeniently(outcome.variables) },
       };
     }
     case 'error':
       return {
         jobKey,
         leaseToken,
-        throwError: { code: outcome.code, message: outcome.message ?? '', variables: encodeVariables(outcome.variables) },
+        throwError: { code: outcome.code, message: outcome.message ?? '', variables: encodeVariablesLeniently(outcome.variables) },
       };
     case 'giveBack':
       return { jobKey, leaseToken, giveBack: {} };

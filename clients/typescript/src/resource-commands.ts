@@ -7,7 +7,7 @@ import { type Key, type KeyInput, keyFromWire, keyToWire, type ProcessDefinition
 import type { CallOptions } from './options.ts';
 import type { Written } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { decodeValue, encodeVariables } from './variables.ts';
+import { decodeValue, encodeVariablesLeniently } from './variables.ts';
 import { write } from './write.ts';
 
 /**
@@ -175,7 +175,7 @@ export function createResourceCommands(transport: Transport): ResourceCommands {
       const message = {
         decisionKey: decisionKey === undefined ? 0n : keyToWire(decisionKey),
         decisionId: decisionId ?? '',
-        variables: encodeVariables(variables),
+        variables: encodeVariablesLeniently(variables),
         tenantId: tenantId ?? transport.tenantId,
       };
       const answer = await write(transport, GatewayService.evaluateDecision, message, { idempotent: true }, options);

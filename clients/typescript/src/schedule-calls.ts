@@ -9,7 +9,7 @@ import type { CallOptions } from './options.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
 import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
 import type { Method, Transport } from './transport.ts';
-import { decodeVariables, encodeVariables } from './variables.ts';
+import { decodeVariables, encodeVariablesLeniently } from './variables.ts';
 
 const { SchedulesService: service } = wire;
 
@@ -44,7 +44,7 @@ export function scheduleCalls(transport: Transport): Schedules {
     async set(given, options) {
       const name = nameOf(given, SETTINGS_FIELDS, typeof given?.job === 'object' ? given.job.defaults?.tenantId : undefined);
       const settings = settingsToWire(given);
-      if (given.job !== undefined) await checkInput(given.job, encodeVariables({ ...given.variables, scheduledAt: new Date(0) }));
+      if (given.job !== undefined) await checkInput(given.job, encodeVariablesLeniently({ ...given.variables, scheduledAt: new Date(0) }));
       return changeOf(await call(service.setSchedule, { ...name, settings }, options));
     },
     get: async (schedule, options) => scheduleOf((await call(service.getSchedule, nameOf(schedule), options)).schedule),
@@ -95,7 +95,7 @@ function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
     cron,
     timeZone,
     everyMs: msOf(given.every) ?? 0n,
-    variables: encodeVariables(given.variables),
+    variables: encodeVariablesLeniently(given.variables),
     overlap: numberOf('overlap', OVERLAPS, given.overlap) as wire.ScheduleOverlap,
     missed: numberOf('missed', MISSED, given.missed) as wire.ScheduleMissed,
     jitterMs: msOf(given.jitter) ?? 0n,

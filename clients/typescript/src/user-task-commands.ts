@@ -8,7 +8,7 @@ import { type KeyInput, keyToWire } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import { type Written, writtenFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { encodeVariables } from './variables.ts';
+import { encodeVariablesLeniently } from './variables.ts';
 
 interface OfUserTask {
   readonly userTaskKey: KeyInput<'userTask'>;
@@ -64,7 +64,7 @@ const idempotent = { idempotent: true };
 export function createUserTaskCommands(transport: Transport): UserTaskCommands {
   return {
     async completeUserTask({ userTaskKey, action, variables }, options) {
-      const message = { userTaskKey: keyToWire(userTaskKey), variables: encodeVariables(variables), action: action ?? '' };
+      const message = { userTaskKey: keyToWire(userTaskKey), variables: encodeVariablesLeniently(variables), action: action ?? '' };
       return writtenFromWire(await transport.unary(CommandsService.completeUserTask, message, idempotent, options));
     },
     async assignUserTask({ userTaskKey, action, assignee, allowOverride }, options) {

@@ -1,8 +1,8 @@
 /** Variables are written as they are, or refused with the path of the value that JSON cannot hold. */
 import { Readable } from 'node:stream';
 import { runInNewContext } from 'node:vm';
-import { expect, test } from 'vitest';
-import { encodeVariables } from './variables.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { encodeVariables, encodeVariablesLeniently } from './variables.ts';
 
 class Order {
   readonly content: unknown;
@@ -63,4 +63,21 @@ test.each<[unknown, string]>([
   [runInNewContext('({ a: [{}] })'), '{"a":[{}]}'],
 ])('%o is written as JSON.stringify does it', (value, text) => {
   expect(encodeVariables({ value })).toBe(`{"value":${text}}`);
+});
+
+test('commands send errors with their message and invalid dates as null, and warn once of each', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const busy = Object.assign(new Error('busy'), { status: 429, headers: new Headers() });
+  expect(encodeVariablesLeniently({ id: 2n ** 60n, mails: await Promise.allSettled([Promise.reject(busy)]) })).toBe(
+    '{"id":1152921504606846976,"mails":[{"status":"rejected","reason":{"status":429,"headers":{},"message":"busy"}}]}',
+  );
+  for (const at of [new Date('soon'), new Date(Number.NaN)])
+    expect(encodeVariablesLeniently({ order: new Order(at) })).toBe('{"order":{"content":null}}');
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    expect.stringContaining("'mails[0].reason' is an Error"),
+    expect.stringContaining("'order.content' is an invalid Date"),
+  ]);
+  expect(() => encodeVariablesLeniently({ busy, tags: new Set() })).toThrow("'tags' is a Set");
+  expect(() => encodeVariablesLeniently(busy)).toThrow('they are an Error');
 });

@@ -1,7 +1,7 @@
 /** Converts variables between the objects of programs and the JSON text on the wire. */
 import { invalidArgument, MillraceError, messageOf } from './errors.ts';
 import { parseJson, stringifyJson } from './json.ts';
-import { lostValue } from './lost-values.ts';
+import { type LostValue, lostValue, standInOf, withStandIns } from './lost-values.ts';
 import { describeIssues, type Schema } from './standard-schema.ts';
 
 /** Variables of a process, by name. Integers beyond 2^53 are bigint. */
@@ -16,16 +16,28 @@ export type Variables = Record<string, unknown>;
  * encodeVariables({ id: 12345678901234567890n }); // '{"id":12345678901234567890}'
  */
 export function encodeVariables(variables: object | undefined): string {
+  return encode(variables, false);
+}
+
+/**
+ * Writes variables as the commands of a client do: like {@link encodeVariables}, but an `Error` becomes its members and its
+ * message, and an invalid `Date` null. The first of each causes the process warning millrace-value-replaced.
+ */
+export function encodeVariablesLeniently(variables: object | undefined): string {
+  return encode(variables, true);
+}
+
+function encode(variables: object | undefined, isLenient: boolean): string {
   if (variables === undefined) return '';
   if (typeof variables !== 'object' || variables === null || Array.isArray(variables)) throw notAnObject(variables);
   if (variables instanceof Map || variables instanceof Set) throw notAnObject(variables);
-  const text = textOf(variables);
+  const text = textOf(variables, isLenient);
   if (!text?.startsWith('{')) throw notAnObject(variables);
   return text;
 }
 
 /**
- * Throws the MillraceError INVALID_ARGUMENT that a command would reject with if JSON cannot hold the variables. Its message has the
+ * Throws MillraceError INVALID_ARGUMENT if JSON cannot hold the variables as they are. Its message has the
  * path of the value, such as a `Map` or a promise.
  */
 export function checkVariables(variables: object): void {
@@ -59,15 +71,38 @@ export function decodeValue(text: string): unknown {
   return text === '' ? null : valueOf(text);
 }
 
-function textOf(variables: object): string | undefined {
+function textOf(variables: object, isLenient: boolean): string | undefined {
   try {
     const text = stringifyJson(variables);
     const lost = lostValue(variables);
     if (lost === undefined) return text;
-    throw new TypeError(`${lost.path === '' ? 'they are' : `'${lost.path.replace(/^\./, '')}' is`} ${lost.problem}`);
+    const standIn = isLenient && lost.path !== '' ? standInOf(lost) : undefined;
+    if (standIn === undefined) throw refusalOf(lost);
+    const replaced = withStandIns(variables);
+    const other = lostValue(replaced);
+    if (other !== undefined) throw refusalOf(other);
+    warnOnce(lost, standIn);
+    return stringifyJson(replaced);
   } catch (error) {
     throw invalidArgument(`Expected variables that can be written as JSON, but ${messageOf(error)}`, error);
   }
+}
+
+function subjectOf({ path }: LostValue): string {
+  return path === '' ? 'they are' : `'${path.replace(/^\./, '')}' is`;
+}
+
+function refusalOf(lost: LostValue): TypeError {
+  return new TypeError(`${subjectOf(lost)} ${lost.problem}`);
+}
+
+const warnedStandIns = new Set<string>();
+
+function warnOnce(lost: LostValue, standIn: string): void {
+  if (warnedStandIns.has(standIn)) return;
+  warnedStandIns.add(standIn);
+  const message = `The variable ${subjectOf(lost)} ${standIn}. Convert it yourself to choose what is stored`;
+  process.emitWarning(message, { code: 'millrace-value-replaced' });
 }
 
 function valueOf(text: string): unknown {
