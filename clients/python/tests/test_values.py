@@ -19,7 +19,7 @@ from pydantic import BaseModel, Field, RootModel, SecretStr, field_serializer
 from millrace import MillraceError
 from millrace._json import dump_variables, load_variables
 from millrace._numbers import _SWEEP_MIN, _digits
-from millrace._program import reader_for
+from millrace._program import _warn_once, reader_for
 
 LONG = "1234567890.123456789012"
 
@@ -176,3 +176,13 @@ for name in {list(modules)}:
     lines = subprocess.check_output([sys.executable, "-c", program], cwd=tmp_path, text=True)
     others = [f"{name} False True False" for name in list(modules)[1:]]
     assert lines.splitlines() == ["plain True True False", *others]
+
+
+def test_the_guess_warns_once_when_it_decides(caplog: pytest.LogCaptureFixture) -> None:
+    _warn_once.cache_clear()
+    for option, text in ((True, LONG), (False, LONG), (None, "1.5")):
+        reader_for(option)(text)
+    assert not caplog.records
+    for _ in range(2):
+        reader_for(None)(LONG)
+    assert ["set exact_numbers" in line for line in caplog.messages] == [True]

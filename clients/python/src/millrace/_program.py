@@ -2,7 +2,7 @@
 
 No value can be both a plain float, which YAML and other libraries demand, and one whose text has
 more digits. A program that names `Decimal` may rely on the second, and would lose digits without
-an error. So it gets them unless it sets `exact_numbers`.
+an error. So it gets them unless it sets `exact_numbers`. This fallback is deprecated.
 """
 
 from __future__ import annotations
@@ -10,6 +10,8 @@ from __future__ import annotations
 import dataclasses
 import decimal
 import fractions
+import functools
+import logging
 import site
 import sys
 import sysconfig
@@ -31,8 +33,22 @@ _VALUES = frozenset(map(id, (decimal, decimal.Decimal, fractions, fractions.Frac
 def reader_for(exact_numbers: bool | None, functions: Iterable[object] = ()) -> ReadNumber:
     """Return the reader for this option. The packages of `functions` belong to the program."""
     if exact_numbers is None:
-        return number_reader(_Program(functions).names_decimals)
+        return number_reader(_Program(functions).decide)
     return number_reader(lambda: exact_numbers)
+
+
+@functools.cache
+def _warn_once(is_exact: bool) -> None:
+    # Not `warnings.warn`: where warnings are errors, it would fail the job.
+    logging.getLogger("millrace").warning(
+        "A number has more digits than a float holds. It arrives %s Decimal or Fraction. "
+        "This guess is deprecated: set exact_numbers on the Client or Worker, "
+        "True for all digits or False for a plain float",
+        "with all of them, because the program names"
+        if is_exact
+        else "rounded, because the program does not name",
+        extra={"code": "exact-numbers-guessed"},
+    )
 
 
 class _Program:
@@ -42,6 +58,11 @@ class _Program:
         self._packages = {"__main__", _caller(), *map(_package_of, functions)}
         self._modules_seen = 0
         self._names_decimals = False
+
+    def decide(self) -> bool:
+        is_exact = self.names_decimals()
+        _warn_once(is_exact)
+        return is_exact
 
     def names_decimals(self) -> bool:
         # It is looked at again after each import.

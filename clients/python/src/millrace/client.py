@@ -137,7 +137,8 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             exact_numbers: how numbers with more digits than a float holds arrive. False: as a plain
                 `float`. True: as a subclass whose text has all digits, so that
                 `Decimal(str(number))` is exact. Default: True if the program's own modules name
-                `Decimal` or `Fraction`. Either is sent with all its digits if it is unchanged.
+                `Decimal` or `Fraction`. That guess is deprecated, and logs one warning when it
+                decides. Either kind is sent with all its digits if it is unchanged.
             codec: seals variables and stores large ones; see `millrace.codec`.
 
         """
