@@ -6,8 +6,9 @@ import type { JobContext } from './context.ts';
 import { GatewayError } from './gateway.ts';
 import type { Interceptor } from './interceptor.ts';
 import { retry } from './interceptors/retry.ts';
+import { timeOut } from './interceptors/time-out.ts';
 import type { Job } from './job.ts';
-import { silentLogger } from './log.ts';
+import { type Logger, silentLogger } from './log.ts';
 import { outcome } from './outcome.ts';
 import { batchJobs, fromPoll, holdJobs } from './rx/index.ts';
 import type { TaskOptions } from './task.ts';
@@ -152,4 +153,42 @@ test('the result of a handler that outlives its lease unaware ends the job that 
 test.each([-1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, '5' as never])('maxLostLeases %s is refused', (maxLostLeases) => {
   expect(() => worker({ maxLostLeases })).toThrow(/Expected maxLostLeases to be/);
   expect(() => worker().task('work', { maxLostLeases }, () => {})).toThrow(/Expected maxLostLeases of the task 'work'/);
+});
+
+test.each<[string, boolean, (signal: AbortSignal, work: Promise<unknown>) => Promise<unknown>]>([
+  ['was done with its signal before', true, (_signal, work) => work],
+  ['reads aborted', false, (signal, work) => work.then(() => signal.aborted)],
+  ['reads the reason', false, (signal, work) => work.then((): unknown => signal.reason)],
+  ['catches throwIfAborted', false, (signal, work) => work.then(() => signal.throwIfAborted()).catch(() => {})],
+  ['listens', false, (signal) => new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))],
+  ['has derived a signal', false, (signal, work) => Promise.all([Promise.resolve(AbortSignal.any([signal])), work])],
+])('the late result of a handler that %s is kept: %s', async (_name, isKept, use) => {
+  for (const options of [{}, { timeout: '1m' }] as const) {
+    const codes: unknown[] = [];
+    const log: Logger = { ...silentLogger, warn: (_message, fields) => void codes.push(fields?.['code']) };
+    const { timing, gateway, declare } = setUpWorker({}, { lease: '2s', log });
+    const running = declare()
+      .task('work', { renew: false, ...options }, async (_job, { signal }) => {
+        await pause(timing, 1, signal);
+        await use(signal, pause(timing, 2_300));
+      })
+      .run();
+    gateway.add('work');
+    await timing.advance(3_000);
+    await closed(running.drain(), timing);
+    expect(gateway.commands.some(({ command }) => command.kind === 'complete')).toBe(isKept);
+    expect(codes.includes('worker-result-dropped')).toBe(!isKept);
+  }
+});
+
+test('a checkpoint keeps the message of an error', async () => {
+  const variables = await secondAttempt({ use: [retry()] }, {}, (_, ctx) => ctx.progress({ last: new Error('busy') }));
+  expect(variables).toEqual({ last: { message: 'busy' } });
+});
+
+test('runHandler ends a handler that hangs when a virtual clock has reached its time-out', async () => {
+  const timing = createVirtualTiming();
+  const end = runHandler(() => new Promise<void>(() => {}), {}, { timing, use: [timeOut({ limit: '1s', timing })] });
+  await timing.advance(1_000);
+  expect(await end).toMatchObject({ kind: 'fail' });
 });

@@ -21,7 +21,7 @@ export interface AttemptScope {
   readonly timing: Timing;
   /** Why no attempt decides any more; undefined while one does. */
   readonly lost: LeaseLost | undefined;
-  /** Code of the user has read `ctx.signal`. */
+  /** Code of the user can have learnt that `ctx.signal` has aborted. */
   readonly isWatched: boolean;
   /** The worker stops, so no further step begins. */
   readonly isDraining: boolean;
@@ -39,6 +39,8 @@ export interface AttemptScope {
   openJournal(): Journal;
   /** Absent where no broker takes the progress. */
   report?(progress: ProgressReport): void;
+  /** Called when a result is dropped because the lease has ended. */
+  onResultDropped?(): void;
   /** Sets {@link lost} if the lease is over. */
   checkLease(): void;
   /** The job as it was delivered, or a copy of `from`, with the checkpoints so far. */
@@ -105,5 +107,13 @@ export function logAbandoned(log: Logger, { type, key }: Pick<Job, 'type' | 'key
     type,
     jobKey: key,
     reason,
+  });
+}
+
+export function logResultDropped(log: Logger, { type, key }: Pick<Job, 'type' | 'key'>): void {
+  log.warn('result dropped: the lease has ended, and ctx.signal may have cut the work short. Give the task a longer lease or maxLifetime', {
+    code: 'worker-result-dropped',
+    type,
+    jobKey: key,
   });
 }

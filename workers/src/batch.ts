@@ -3,15 +3,17 @@
  * outcome, so a batch never holds more jobs than the worker may.
  */
 import type { NamesOf } from '@millrace/client';
-import { unlessAbandoned } from './attempt.ts';
+import { isFinished, logResultDropped, unlessAbandoned } from './attempt.ts';
 import { clockOf } from './attempt-clock.ts';
 import type { JobContext } from './context.ts';
 import { type Duration, durationMs } from './duration.ts';
+import { LeaseLost } from './errors.ts';
 import type { Handler } from './handler.ts';
 import { peekSignal } from './handler-context.ts';
 import type { Job, Variables } from './job.ts';
 import { codecs, redacted } from './job-codec.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from './outcome.ts';
+import { SignalWatch } from './signal-watch.ts';
 import { refusingSteps } from './steps/handler-run.ts';
 import { type TaskOptions, taskOptionNames } from './task.ts';
 import type { Cancel, Timing } from './timing.ts';
@@ -142,18 +144,20 @@ async function work(batch: readonly Waiting[], handler: BatchHandler<never>, tim
   if (!first) return;
   for (const { ctx } of batch) clockOf(ctx)?.resume();
   const { signal, forget } = allAborted(batch.map(({ ctx }) => peekSignal(ctx)));
-  let isWatched = false;
+  const watch = new SignalWatch();
   const context: BatchContext = {
     ...noSteps,
     get signal() {
-      isWatched = true;
-      return signal;
+      return watch.signalFor(signal);
     },
     log: first.ctx.log,
   };
   const ending = outcomesOf(batch, handler, context).then((outcomeOf) => {
     // Only a handler that was told to stop may have left work undone.
-    const isTold = isWatched && signal.aborted;
+    const isTold = watch.isNoticed;
+    const reason: unknown = peekSignal(first.ctx).reason;
+    const isLate = LeaseLost.is(reason) && reason.why === 'ended';
+    if (isTold && isLate && isFinished(outcomeOf(first.job.key))) logResultDropped(first.ctx.log, first.job);
     // The message for one job may have a sealed value of another.
     const sendable = (end: Outcome): Outcome => batch.reduce((rest, { job }) => redacted(rest, codecs.get(job)), end);
     for (const { job, resolve } of batch)

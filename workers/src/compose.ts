@@ -98,12 +98,13 @@ function decided(end: Outcome, ctx: JobContext, scope: AttemptScope): Outcome {
   return unlessStopped(clockOf(ctx)?.verdict ?? end, scope);
 }
 
-/** Code that was told to stop decides nothing. Only work that was finished without a look at the signal is kept. */
+/** Code that was told to stop decides nothing. Only work that was finished unaware of the signal is kept. */
 function unlessStopped(end: Outcome, scope: AttemptScope): Outcome {
   if (end.kind === 'fail') scope.checkLease();
   const { lost } = scope;
   if (lost === undefined) return end;
   const isKept = !scope.isWatched && (lost.why === 'ended' || lost.why === 'closing') && isResult(end);
+  if (!isKept && lost.why === 'ended' && isFinished(end)) scope.onResultDropped?.();
   return isKept ? end : outcome.giveBack();
 }
 

@@ -5,6 +5,7 @@ import type { RawJob } from './gateway.ts';
 import { type JobReporter, withCopies } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import { type Logger, withFields } from './log.ts';
+import { SignalWatch } from './signal-watch.ts';
 import type { Cancel } from './timing.ts';
 
 /** What a context tells of its job. */
@@ -37,8 +38,7 @@ const lazySignal: PropertyDescriptor = {
   configurable: true,
   get(this: LazyContext): AbortSignal {
     const { job, signal } = this[SOURCE];
-    job.lease.isWatched = true;
-    return signal ?? job.lease.signal;
+    return (job.lease.signalWatch ??= new SignalWatch()).signalFor(signal ?? job.lease.signal);
   },
 };
 
@@ -76,7 +76,7 @@ function sourceOf(ctx: JobContext): LazyContext[typeof SOURCE] | undefined {
   return Object.getOwnPropertyDescriptor(ctx, 'signal')?.get === lazySignal.get ? (ctx as Partial<LazyContext>)[SOURCE] : undefined;
 }
 
-/** The signal, for the worker's own use. Reading `ctx.signal` would count as a handler that may obey it, whose late result is dropped. */
+/** The signal, for the worker's own use. Using `ctx.signal` would count as a handler that may obey it, whose late result is dropped. */
 export function peekSignal(ctx: JobContext): AbortSignal {
   const source = sourceOf(ctx);
   return source ? (source.signal ?? source.job.lease.signal) : ctx.signal;

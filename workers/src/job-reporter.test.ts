@@ -157,3 +157,25 @@ test('lines are sent before the job is parked, and a replay does not send them a
   expect([completed, messages()]).toEqual([1, ['begins', 'creates', 'sleeps', 'sleeps again', 'ends']]);
   expect(reports[0]?.atMs).toBe(0);
 });
+
+test.each([
+  ...['token', 'accessToken', 'X-API-Key', 'client_secret', 'PASSWORD', 'basicAuth'].map((name) => [name, 'abc', '[redacted]']),
+  ...['Bearer abc', 'postgres://me:abc@db/shop'].map((value) => ['used', value, '[redacted]']),
+  ...['inputTokens', 'jobKey', 'author', 'shipping'].map((name) => [name, '7', '7']),
+])('the field %s with %s is sent as %s', async (name, value, sent) => {
+  const { run, messages } = reporting();
+  await run((_job, ctx) => ctx.log.info('calling', { [name]: value }));
+  expect(messages()).toEqual([`calling ${name}=${sent}`]);
+});
+
+test.each([
+  [{}, ['worker-log-fields-sent']],
+  [{ sendLogs: true }, []],
+  [{ sendLogs: false }, []],
+])('fields that bypass the logger of a worker with %j cause the warnings %j', async (options, codes) => {
+  const { log, run } = reporting({ options });
+  await run((_job, ctx) => {
+    for (const email of ['a', 'b']) ctx.log.info('writing', { email });
+  });
+  expect(log.warn.mock.calls.map(([, fields]) => fields?.['code'])).toEqual(codes);
+});

@@ -17,6 +17,11 @@ const FLUSH_MS_MAX = 1_000;
 const LINES_MAX = 100;
 /** The broker keeps so many UTF-16 units of a text, and marks one that is longer. */
 const TEXT_LENGTH_MAX = 1_000;
+/** Matches a name in snake case. `tokens` is mostly a count, and a plain `key` an id. */
+const CREDENTIAL_NAME =
+  /token(?!s|_count)|secret|passw(?:or)?d|passphrase|credential|authori[sz]ation|cookie|session_?id|(?:api|access|private|signing|encryption)_?key|(?:^|_)(?:auth|bearer|jwt|pwd|otp|pin|cvv|cvc)$/;
+/** The value of an Authorization header, and a URL with a password. */
+const CREDENTIAL_VALUE = /^(?:Bearer \S+|Basic [\w+/=]{16,})$|^[\w+]+:\/\/[^\s/:@]*:[^\s/@]+@/;
 
 type Line = NonNullable<ReportProgressRequest['lines']>[number];
 export type LogLevel = Line['level'];
@@ -137,14 +142,34 @@ export function withCopies(logger: Logger, onLine: JobReporter['addLine']): Logg
   return { ...logger, info: copying('info', 'INFO'), warn: copying('warn', 'WARN'), error: copying('error', 'ERROR') };
 }
 
+const warnedLoggers = new WeakSet<Logger>();
+
+/** Warns once for each worker. */
+export function warnOfSentFields(log: Logger, type: string): void {
+  if (warnedLoggers.has(log)) return;
+  warnedLoggers.add(log);
+  log.warn("fields of ctx.log are stored in the broker's history without your logger's redaction: set sendLogs to true or false", {
+    code: 'worker-log-fields-sent',
+    type,
+  });
+}
+
 function lineOf(message: string, fields: LogFields | undefined): string {
   let line = textOf(message);
   try {
-    for (const name in fields) if (line.length <= TEXT_LENGTH_MAX && fields[name] !== undefined) line += ` ${name}=${textOf(fields[name])}`;
+    for (const name in fields)
+      if (line.length <= TEXT_LENGTH_MAX && fields[name] !== undefined) line += ` ${name}=${fieldText(name, fields[name])}`;
   } catch {
     // A getter that throws must not fail the job.
   }
   return line;
+}
+
+/** The redaction of the program's logger cannot be seen from here, and the history keeps what it gets. */
+function fieldText(name: string, value: unknown): string {
+  const words = name.replace(/(?<=[a-z])(?=[A-Z])|\W/g, '_').toLowerCase();
+  const text = textOf(value);
+  return (typeof value !== 'boolean' && CREDENTIAL_NAME.test(words)) || CREDENTIAL_VALUE.test(text) ? '[redacted]' : text;
 }
 
 /** The content of an object is left out: a request or a response, as in the error of an HTTP client, has credentials. */

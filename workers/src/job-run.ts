@@ -1,13 +1,13 @@
 /** One delivery of a job while its interceptors and its handler work: what its attempts start from, and what they save. */
-import { checkVariables, type JobCodec, parseJson, stringifyJson } from '@millrace/client';
-import type { AttemptScope } from './attempt.ts';
+import { checkVariables, encodeVariablesLeniently, type JobCodec, parseJson } from '@millrace/client';
+import { type AttemptScope, logResultDropped } from './attempt.ts';
 import type { Cluster } from './cluster.ts';
 import type { ProgressReport } from './context.ts';
 import { type LeaseLost, messageOf } from './errors.ts';
 import type { RawJob } from './gateway.ts';
 import { type Job, readJob } from './job.ts';
 import { copyOfJob } from './job-copy.ts';
-import { JobReporter, type LogLevel } from './job-reporter.ts';
+import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import type { LogFields, Logger } from './log.ts';
 import { type Outcome, outcome, outcomeOfError } from './outcome.ts';
@@ -17,7 +17,7 @@ import { hasJournal, Journal } from './steps/journal.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 interface Subject {
-  readonly task: { readonly fetch: readonly string[]; readonly sendsLogs: boolean };
+  readonly task: { readonly fetch: readonly string[]; readonly sendsLogs: boolean; readonly warnsOfLogFields: boolean };
   readonly cluster: Pick<Cluster, 'id' | 'gateway' | 'channel'>;
   readonly lease: Lease;
   readonly headersJson: string;
@@ -65,7 +65,11 @@ export class JobRun implements AttemptScope {
   }
 
   get isWatched(): boolean {
-    return this.#held.lease.isWatched;
+    return this.#held.lease.signalWatch?.isNoticed === true;
+  }
+
+  onResultDropped(): void {
+    logResultDropped(this.#worker.log, this.#raw);
   }
 
   get isDraining(): boolean {
@@ -108,17 +112,18 @@ export class JobRun implements AttemptScope {
     const { log, stop } = this.#worker;
     const { cluster, lease } = this.#held;
     const { codec } = this;
-    let packed = variables;
+    let text: string;
     try {
-      if (codec) packed = codec.pack(variables) as object;
-      checkVariables(packed);
+      const packed = codec ? (codec.pack(variables) as object) : variables;
+      if (codec) checkVariables(packed);
+      text = encodeVariablesLeniently(packed);
     } catch (error) {
       // It is not thrown: a call from a timer of the handler would end the process.
       this.refusal ??= outcome.fail(`A checkpoint was refused: ${messageOf(error)}`, { retries: 0, cause: error });
       return;
     }
     // The values are those of this moment, in the form in which the broker would deliver them.
-    const saved = parseJson(stringifyJson(packed) ?? '{}') as object;
+    const saved = parseJson(text || '{}') as object;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
     this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec });
     this.#writer.write(saved);
@@ -132,8 +137,10 @@ export class JobRun implements AttemptScope {
   addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
     const { task, headersJson } = this.#held;
     if (!task.sendsLogs || !this.latestRun?.isRunning) return;
-    if (level !== 'INFO' || (this.latestRun.isPastJournal ?? !hasJournal(headersJson)))
-      this.#openReporter()?.addLine(level, message, fields);
+    if (level === 'INFO' && !(this.latestRun.isPastJournal ?? !hasJournal(headersJson))) return;
+    const reporter = this.#openReporter();
+    reporter?.addLine(level, message, fields);
+    if (reporter && fields && task.warnsOfLogFields) warnOfSentFields(this.#worker.log, this.#raw.type);
   }
 
   /** Undefined if the broker would take no report. */

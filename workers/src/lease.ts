@@ -3,6 +3,7 @@ import type { Cluster } from './cluster.ts';
 import { LeaseLost } from './errors.ts';
 import { GatewayError, type RawJob, statusOf } from './gateway.ts';
 import type { TypeMetrics } from './metrics.ts';
+import type { SignalWatch } from './signal-watch.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 /** What a lease works with. */
@@ -48,8 +49,8 @@ export class Lease {
   #lossListeners: Set<(lost: LeaseLost) => void> | undefined;
   /** Names the latest activation of the job in commands; undefined when the broker gives no tokens. */
   token: string | undefined;
-  /** Code of the user has read the signal, so what it returns after an abort may be unfinished. */
-  isWatched = false;
+  /** Undefined until code of the user reads `ctx.signal`. */
+  signalWatch: SignalWatch | undefined;
 
   /** Opens the lease of a job that arrived at `sinceMs`, in milliseconds since 1970. */
   constructor(jobKey: RawJob['key'], terms: LeaseTerms, context: LeaseContext, sinceMs: number) {

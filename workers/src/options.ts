@@ -76,7 +76,10 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    * true.
    */
   readonly logFailures?: boolean;
-  /** Send what handlers write to `ctx.log`, from `info` on, to the broker, where `millrace show` prints it. Default true. */
+  /**
+   * Send what handlers write to `ctx.log`, from `info` on, to the broker, where `millrace show` prints it. Fields named like
+   * credentials are redacted. Default true, with one warning if fields bypass a `log` of your own.
+   */
   readonly sendLogs?: boolean;
   /** Seals and offloads variables and the results of steps: `createCodec` of `@millrace/codec`. Default: that of its client. */
   readonly codec?: VariableCodec | undefined;

@@ -94,6 +94,8 @@ export interface TaskDefaults {
   readonly lease: Duration;
   readonly maxLostLeases: number;
   readonly sendsLogs: boolean;
+  /** The program has a logger of its own, which may hide fields, and has not set `sendLogs`. */
+  readonly warnsOfLogFields: boolean;
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
   readonly codec?: VariableCodec | undefined;
@@ -128,6 +130,8 @@ export interface Task {
   readonly tenants: readonly string[];
   readonly failure: FailurePolicy;
   readonly sendsLogs: boolean;
+  /** The program has a logger of its own, which may hide fields, and has not set `sendLogs`. */
+  readonly warnsOfLogFields: boolean;
   readonly hasCodec: boolean;
   readonly onDuplicate: 'join' | 'restart';
   readonly work: Work;
@@ -177,6 +181,7 @@ export function createTask(
     tenants: options.tenants ?? defaults.tenants,
     failure: options.retry ?? {},
     // The lines of a batch are about several jobs, which may belong to different tenants.
+    warnsOfLogFields: defaults.warnsOfLogFields,
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
     hasCodec: codec !== undefined,
     onDuplicate: options.onDuplicate ?? 'join',

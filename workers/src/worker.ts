@@ -90,6 +90,7 @@ function builder<C extends object>(
     lease: options.lease ?? workerDefaults.lease,
     codec: options.codec ?? [options, ...(options.clusters ?? [])].map((one) => (one.client ?? one.connect)?.codec).find(Boolean),
     sendsLogs: options.sendLogs !== false,
+    warnsOfLogFields: options.sendLogs === undefined && options.log !== undefined,
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,
     tenants: options.tenants ?? tenantsFromEnvironment(options.connect?.env ?? process.env),
     use,

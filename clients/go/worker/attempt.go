@@ -137,16 +137,28 @@ func (h *heldJob) beginAttempt(a *attempt) error {
 func (h *heldJob) endAttempt(a *attempt, result any, err error) (any, error) {
 	a.hasReturned.Store(true)
 	isDone := isResult(err)
+	lost := h.decide(a, isDone)
+	if lost == nil {
+		return result, err
+	}
+	if isDone && lost == ErrLeaseEnded {
+		h.session.log.Warn("result dropped: the lease has ended. Give the task a longer lease or lifetime", "code", "worker-result-dropped", "type", h.task.jobType, "jobKey", h.wire.Key)
+	}
+	return nil, lost
+}
+
+// decide returns why the end of an attempt does not count, or nil.
+func (h *heldJob) decide(a *attempt, isDone bool) error {
 	h.session.mu.Lock()
 	defer h.session.mu.Unlock()
 	if !isDone {
 		h.checkLease(time.Now())
 	}
 	if h.lost != nil && (h.lost == ErrGone || h.lost == ErrParked || !isDone || a.mayKnowItsEnd()) {
-		return nil, h.lost
+		return h.lost
 	}
 	h.isDecided = isDone
-	return result, err
+	return nil
 }
 
 // A handlerEnd is how a handler in a goroutine of its own has ended.

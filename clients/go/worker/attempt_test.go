@@ -228,6 +228,17 @@ func TestFinishedWorkIsKept(t *testing.T) {
 	}
 }
 
+func TestDroppedResultIsLogged(t *testing.T) {
+	onBench(t, func(ctx context.Context, _ *Job) (any, error) {
+		_ = ctx.Done()
+		time.Sleep(endAfter + abandonAfter/2)
+		return nil, nil
+	}, nil, func(b *bench) {
+		b.expect(2*endAfter, "")
+		b.expectText("code=worker-result-dropped type=work jobKey=7", 1)
+	})
+}
+
 func hang(context.Context, *Job) (any, error) {
 	time.Sleep(time.Hour)
 	return nil, errors.New("too late")

@@ -35,12 +35,12 @@ export function timeOut(options: TimeOutOptions): Interceptor {
   const timing = options.timing ?? realTiming;
   return builtIn(
     'time-out',
-    (job, ctx, next) =>
+    (job, ctx, next, scope) =>
       new Promise<Outcome>((resolve) => {
         const outer = peekSignal(ctx);
         const controller = new AbortController();
         const abort = () => controller.abort(outer.reason);
-        let cancelWait: Cancel | undefined;
+        let waits: readonly Cancel[] = [];
         const clock = new AttemptClock(timing, limitMs, ctx, () => {
           const message = `Expected the handler of '${job.type}' to end within ${limitMs} ms, but it did not`;
           // An attempt ends once. After a lost lease, only the wait for its handler is left.
@@ -49,16 +49,18 @@ export function timeOut(options: TimeOutOptions): Interceptor {
             ? outcome.giveBack()
             : outcome.fail(message, options.backoff === undefined ? {} : { backoff: options.backoff });
           clock.verdict = failure;
-          cancelWait = timing.after(STOP_MS_MAX, () => {
+          const abandon = () => {
             end(failure);
             if (!isLost) logAbandoned(ctx.log, job, 'timeout');
-          });
+          };
+          // A test with runHandler may move its virtual clock only up to the limit. The clock of its scope goes on.
+          waits = [...new Set([timing, scope?.timing ?? timing])].map((one) => one.after(STOP_MS_MAX, abandon));
           controller.abort(new TimedOut(message));
         });
         const attempt = openAttempt(ctx, { [clockKey]: clock }, controller.signal);
         const end = (result: Outcome) => {
           clock.stop();
-          cancelWait?.();
+          for (const cancel of waits) cancel();
           outer.removeEventListener('abort', abort);
           if (clock.verdict) attempt.close();
           resolve(clock.verdict ?? result);

@@ -298,9 +298,21 @@ final class Run {
         attempt.finishedWith = thrown;
         return;
       }
+      warnOfDroppedResult(thrown);
       throwStop(attempt, thrown);
     } finally {
       session.lock.unlock();
+    }
+  }
+
+  /** Finished work looks like that of a handler which has seen its interrupt and returned. */
+  private void warnOfDroppedResult(Throwable thrown) {
+    if (job.lost == Lost.LEASE_ENDED && (thrown == null || thrown instanceof BpmnError)) {
+      session
+          .warn("worker-result-dropped")
+          .addKeyValue("type", task.type())
+          .addKeyValue("jobKey", job.wire.getKey())
+          .log("result dropped: the lease has ended. Give the task a longer lease or maxLifetime");
     }
   }
 

@@ -19,7 +19,9 @@ import dev.millrace.Worker;
 import dev.millrace.contract.v1.FollowRequest;
 import dev.millrace.contract.v1.RecordsGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +34,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -335,6 +338,30 @@ class AttemptsTest {
       awaitIncident(job);
       assertFalse(job.progress(Map.of("page", 1)));
       assertEquals(Lost.GONE, job.lost());
+    }
+  }
+
+  @Test
+  void aResultAfterTheLeaseIsDroppedWithAWarning() throws InterruptedException {
+    var lines = new ByteArrayOutputStream();
+    var before = System.err;
+    System.setErr(new PrintStream(lines, true, StandardCharsets.UTF_8));
+    JobHandler stopping =
+        job -> {
+          while (!Thread.currentThread().isInterrupted()) {
+            LockSupport.park();
+          }
+          return Map.of("page", 1);
+        };
+    var lease = Duration.ofSeconds(1);
+    var builder = worker().drainTimeout(Duration.ZERO);
+    builder.handle(type, stopping, task -> task.lease(lease).maxLifetime(lease));
+    try (var worker = builder.start()) {
+      create();
+      until(() -> lines.toString(StandardCharsets.UTF_8).contains("result dropped"));
+      assertEquals(0, settled(worker, "completed"));
+    } finally {
+      System.setErr(before);
     }
   }
 

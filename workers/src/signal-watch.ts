@@ -1,0 +1,90 @@
+/** Finds out whether a handler can have learnt that its signal has aborted. If it cannot, its result is finished work. */
+import { getEventListeners } from 'node:events';
+
+const COPY = Symbol('copy');
+
+interface CopiedSignal extends AbortSignal {
+  readonly [COPY]: SignalCopy;
+}
+
+// Shared by all signals, for the same reason as the getters of a context.
+const notingReads: PropertyDescriptorMap = Object.fromEntries(
+  ['aborted', 'reason', 'throwIfAborted'].map((name) => [
+    name,
+    {
+      configurable: true,
+      get(this: CopiedSignal): unknown {
+        const copy = this[COPY];
+        copy.noteRead();
+        return name === 'throwIfAborted' ? throwIfAborted : Reflect.get(AbortSignal.prototype, name, copy.signal);
+      },
+    },
+  ]),
+);
+
+function throwIfAborted(this: AbortSignal): void {
+  if (this.aborted) throw this.reason;
+}
+
+function keyCountOf(signal: AbortSignal): number {
+  return Reflect.ownKeys(signal).length;
+}
+
+/** `AbortSignal.any` adds no listener, but Node adds a member to each source. Where it leaves no trace, every abort counts as noticed. */
+const showsDependants = ((): boolean => {
+  const { signal } = new AbortController();
+  const before = keyCountOf(signal);
+  // The signals of some test environments lack it.
+  AbortSignal.any?.([signal]);
+  return keyCountOf(signal) > before;
+})();
+
+/** A signal that only code of the user gets, so that the worker's own listeners and reads do not count. */
+class SignalCopy {
+  readonly #source: AbortSignal;
+  readonly #controller = new AbortController();
+  readonly #keyCount: number;
+  #hasFollowed = false;
+  readonly signal: AbortSignal = this.#controller.signal;
+  isNoticed = false;
+
+  constructor(source: AbortSignal) {
+    this.#source = source;
+    Object.defineProperties(Object.defineProperty(this.signal, COPY, { value: this }), notingReads);
+    this.#keyCount = keyCountOf(this.signal);
+    if (source.aborted) this.#follow();
+    else source.addEventListener('abort', () => this.#follow(), { once: true });
+  }
+
+  noteRead(): void {
+    if (!this.#source.aborted) return;
+    this.isNoticed = true;
+    // An earlier listener of the source may have called the reader.
+    this.#follow();
+  }
+
+  #follow(): void {
+    if (this.#hasFollowed) return;
+    this.#hasFollowed = true;
+    const { signal } = this;
+    this.isNoticed ||= !showsDependants || keyCountOf(signal) > this.#keyCount || getEventListeners(signal, 'abort').length > 0;
+    this.#controller.abort(this.#source.reason);
+  }
+}
+
+/** The signals that code of the user has got for one delivery of a job, or for one batch. */
+export class SignalWatch {
+  readonly #copies = new Map<AbortSignal, SignalCopy>();
+
+  /** A signal that aborts with `source`; the same one each time. */
+  signalFor(source: AbortSignal): AbortSignal {
+    let copy = this.#copies.get(source);
+    if (copy === undefined) this.#copies.set(source, (copy = new SignalCopy(source)));
+    return copy.signal;
+  }
+
+  /** Whether one had a listener or a dependent signal when it aborted, or was read afterwards. */
+  get isNoticed(): boolean {
+    return [...this.#copies.values()].some(({ isNoticed }) => isNoticed);
+  }
+}
