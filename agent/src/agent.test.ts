@@ -231,8 +231,8 @@ describe('events and cancellation', () => {
     const model = scriptedModel([hanging(() => {})]);
     const handler = agent({ model });
     const run = await shop.start((job, ctx) => {
-      // A short lease makes the renewal, which finds the job gone, come soon.
-      void ctx.lease.extend('1500ms');
+      // A short lease makes the renewal, which finds the job gone, come soon. The cancellation may overtake the answer.
+      ctx.lease.extend('1500ms').catch(() => undefined);
       return handler(job, ctx);
     });
     await expect.poll(() => model.requests.length, { timeout: 30_000 }).toBe(1);

@@ -1,0 +1,54 @@
+/** Writes the files of a release into a folder, where its programs find this build in place of their own. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { commitId } from '../../../scripts/built-commit.mjs';
+import { root } from '../../../scripts/run.mjs';
+
+/** `tree` must lie in the clone, so that imports of packages find its node_modules. */
+export function checkOut(commit: string, tree: string): void {
+  if (commitId(commit) === undefined)
+    throw new Error(`Expected the release ${commit} in git: fetch the history with 'git fetch --unshallow'`);
+  rmSync(tree, { recursive: true, force: true });
+  mkdirSync(tree, { recursive: true });
+  const archive = join(tree, 'source.tar');
+  execFileSync('git', ['archive', '--output', archive, commit], { cwd: root });
+  // With the times of the commit, Cargo would take the files for those that it has compiled before.
+  execFileSync('tar', ['-xmf', archive, '-C', tree]);
+  rmSync(archive);
+  for (const folder of packagesIn(tree)) for (const name of ['dist', 'bin']) linkToBuild(tree, join(folder, name));
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  for (const file of filesIn(join(tree, 'templates'), /(?<!package\.json)\.tmpl$/))
+    writeFileSync(
+      file.replace(/\.tmpl$/, ''),
+      readFileSync(file, 'utf8').replaceAll('{{name}}', 'shop').replaceAll('{{version}}', version),
+    );
+}
+
+/** Replaces a file or folder of the release with a link to that of this build, if it has one. */
+export function linkToBuild(tree: string, path: string): void {
+  rmSync(join(tree, path), { recursive: true, force: true });
+  if (existsSync(join(root, path))) symlinkSync(join(root, path), join(tree, path));
+}
+
+/** Puts the processes of the templates into a folder, as `millrace init` does. Early releases have no templates. */
+export function copyProcesses(tree: string, folder: string): void {
+  const processes = join(tree, 'templates/shared/processes');
+  if (existsSync(processes)) cpSync(processes, join(tree, folder, 'processes'), { recursive: true });
+}
+
+/** The folders of its npm packages, relative to the tree. */
+export function packagesIn(tree: string): readonly string[] {
+  const { workspaces } = JSON.parse(readFileSync(join(tree, 'package.json'), 'utf8')) as { workspaces: string[] };
+  return workspaces.filter((folder) => existsSync(join(tree, folder, 'src')));
+}
+
+/** The paths of the files below a folder whose name matches. Links are not followed, so no file of this build is among them. */
+export function filesIn(folder: string, pattern: RegExp): readonly string[] {
+  if (!existsSync(folder)) return [];
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return filesIn(path, pattern);
+    return entry.isFile() && pattern.test(entry.name) ? [path] : [];
+  });
+}

@@ -1,0 +1,76 @@
+/** Tests of releases that may fail with this build. A break that no release has shipped yet does not belong here: mend the build. */
+import type { Exemption } from './results.ts';
+
+const WORKER = 'workers/src/worker.test.ts';
+const INTERCEPTORS = 'workers/src/interceptors/interceptors.test.ts';
+
+export const exemptions: readonly Exemption[] = [
+  {
+    until: '323d9dbb',
+    reason: 'It asserts a real time, which a busy machine exceeds.',
+    tests: [
+      `${WORKER} > thousands of job types the start takes time in proportion to their number`,
+      'clients/typescript/src/grpc-transport.test.ts > several gateways asks another gateway when one does not answer',
+    ],
+  },
+  {
+    until: '323d9dbb',
+    reason: 'It ignores the promise of `lease.extend`, which rejects if the cancellation overtakes the answer.',
+    tests: ['agent/src/agent.test.ts > events and cancellation cancelling the instance aborts the model call'],
+  },
+  {
+    until: '4f4a237c',
+    reason: '323d9dbb gives up a handler that was told to stop, and its own version of this test demands the opposite.',
+    tests: [
+      `${WORKER} > leases a handler that never ends is told as a leak`,
+      `${INTERCEPTORS} > dead letter of a job whose lease is ended: 1`,
+      'workers/src/drain.test.ts > at the deadline a handler may still complete its job, raise an error, or choose its retries',
+      'workers/src/drain.test.ts > the report names handlers that go on, and answers the broker never confirmed',
+      'workers/src/rx/rx.test.ts > jobs that wait for their turn are not begun after the worker has closed',
+    ],
+  },
+  {
+    until: '4f4a237c',
+    reason: "323d9dbb gives back the jobs that a closing worker holds, so their end is 'given-back' and not 'unknown'.",
+    tests: ['workers/src/rx/rx.test.ts > a job is settled once also when the worker has closed before'],
+  },
+  {
+    until: 'adbfbacb',
+    reason: 'It lists all attributes of a span, and 3a0ea5a9 has added `error.type`.',
+    tests: [`${INTERCEPTORS} > metrics and traces see begin and end`],
+  },
+  {
+    until: 'e6c3c09e',
+    reason: 'adbfbacb has changed the first backoff from 1 s to 10 s, and the tests of all later releases demand that.',
+    tests: [`${WORKER} > outcomes returned variables complete, thrown errors choose`],
+  },
+  {
+    until: 'e6c3c09e',
+    reason: 'Its fake worker expects the deadline as an argument. From adbfbacb on, the worker applies the same 10 s itself.',
+    tests: [
+      'workers/src/sigterm.test.ts > with 0 jobs left the process exits with 0',
+      'workers/src/sigterm.test.ts > with 2 jobs left the process exits with 1',
+    ],
+  },
+  {
+    until: 'e6c3c09e',
+    reason: 'It pins the wording of a failed assertion, which says more from adbfbacb on.',
+    tests: [
+      'workers/src/testing/broker/test-broker.test.ts > a test broker an assertion that does not hold says where the instance stands',
+    ],
+  },
+  {
+    until: 'e6c3c09e',
+    reason: 'Later releases count an unconfirmed completion as unknown and also list it as left, and their tests demand both.',
+    tests: ['poll {}', 'auto {}', 'auto { jobStream: true }'].map(
+      (source) =>
+        `workers/src/testing/fault-gateway/faults.test.ts > source ${source} unanswered completion: close returns within its deadline`,
+    ),
+  },
+  {
+    until: 'e6c3c09e',
+    reason:
+      'A break since adbfbacb: its stub server writes a response without `fromPartial`, and the encoder needs the new list `warnings`.',
+    tests: ['clients/typescript/src/client.test.ts > client deploys files and contents, and sorts what comes back'],
+  },
+];
