@@ -31,10 +31,16 @@ export function linkToBuild(tree: string, path: string): void {
   if (existsSync(join(root, path))) symlinkSync(join(root, path), join(tree, path));
 }
 
-/** Puts the processes of the templates into a folder, as `millrace init` does. Early releases have no templates. */
-export function copyProcesses(tree: string, folder: string): void {
-  const processes = join(tree, 'templates/shared/processes');
-  if (existsSync(processes)) cpSync(processes, join(tree, folder, 'processes'), { recursive: true });
+/** Gives a folder what a template finds after `millrace init` and its installation: the processes, and the command of this build. */
+export function completeProject(tree: string, folder: string): void {
+  if (!existsSync(join(tree, 'templates'))) return;
+  const shared = join(tree, 'templates/shared/processes');
+  if (existsSync(shared)) cpSync(shared, join(tree, folder, 'processes'), { recursive: true });
+  // Up to 4f4a237c, the templates had the process of an example.
+  else cpSync(join(tree, 'examples/first-worker/order.bpmn'), join(tree, folder, 'processes/order.bpmn'));
+  const commands = join(tree, folder, 'node_modules/.bin');
+  mkdirSync(commands, { recursive: true });
+  symlinkSync(join(root, 'broker/bin/millrace.js'), join(commands, 'millrace'));
 }
 
 /** The folders of its npm packages, relative to the tree. */

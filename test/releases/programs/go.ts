@@ -2,7 +2,7 @@
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../../scripts/run.mjs';
-import { copyProcesses, filesIn } from './checkout.ts';
+import { completeProject, filesIn } from './checkout.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { innerTests, runWithTools } from './tool-chain.ts';
 
@@ -27,7 +27,7 @@ export const runGo: Runner = async (tree, isQuick) => {
   const header = `module release\nrequire $1 v0.0.0\nreplace $1 => "${current}"`;
   writeFileSync(join(tree, 'go.mod'), readFileSync(join(current, 'go.mod'), 'utf8').replace(/^module (.*)$/m, header));
   copyFileSync(join(current, 'go.sum'), join(tree, 'go.sum'));
-  copyProcesses(tree, 'templates/go');
+  completeProject(tree, 'templates/go');
   const packages = FOLDERS.filter((folder) => existsSync(join(tree, folder))).map((folder) => `./${folder}/...`);
   const exit = await runWithTools('go', tree, `go test -json -count=1 -vet=off -short=${isQuick} ${packages.join(' ')}`);
   return [...leftOut, ...withExit(resultsIn(exit.output), 'go test', exit)];

@@ -2,7 +2,7 @@
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { root } from '../../../scripts/run.mjs';
-import { copyProcesses, filesIn } from './checkout.ts';
+import { completeProject, filesIn } from './checkout.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { innerTests, runWithTools } from './tool-chain.ts';
 
@@ -18,7 +18,7 @@ export const runJava: Runner = async (tree) => {
   cpSync(current, old, { recursive: true, filter: (path) => !['target', 'test'].includes(basename(path)) });
   for (const folder of PROGRAMS.map((name) => join(tree, name)).filter(existsSync))
     cpSync(folder, join(old, 'testing/src/test/java'), { recursive: true });
-  copyProcesses(tree, 'clients/java');
+  completeProject(tree, 'clients/java');
   const exit = await runWithTools('java', old, 'build; maven test -Dprotobuf.skip -Dmaven.test.failure.ignore');
   const results = filesIn(old, /^TEST-.*\.xml$/).flatMap((file) =>
     [...readFileSync(file, 'utf8').matchAll(TEST_CASE)].map(([, name, owner, body = '']): TestResult => {

@@ -1,17 +1,29 @@
 /** Runs the Python tests and the template of a release with the package of this build. */
 import { copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { copyProcesses, linkToBuild } from './checkout.ts';
+import { completeProject, linkToBuild } from './checkout.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { runWithTools } from './tool-chain.ts';
 
 /** Each of them starts brokers or other programs of its own. */
-const SLOW_FILES = ['conformance', 'control', 'drain', 'hosts', 'opentelemetry', 'outbox', 'readme', 'restarts', 'step_edges'];
+const SLOW_FILES = [
+  'codec',
+  'conformance',
+  'control',
+  'drain',
+  'health',
+  'hosts',
+  'opentelemetry',
+  'outbox',
+  'readme',
+  'restarts',
+  'step_edges',
+];
 const QUICK = ["-m 'not slow'", ...SLOW_FILES.map((name) => `--deselect tests/test_${name}.py`)].join(' ');
 
 export const runPython: Runner = async (tree, isQuick) => {
   linkToBuild(tree, 'clients/python/src');
-  copyProcesses(tree, 'templates/python');
+  completeProject(tree, 'templates/python');
   const results: TestResult[] = [];
   for (const name of ['clients/python', 'templates/python'].filter((one) => existsSync(join(tree, one)))) {
     const folder = join(tree, name);

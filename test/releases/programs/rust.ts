@@ -2,7 +2,7 @@
 import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../../scripts/run.mjs';
-import { copyProcesses, filesIn } from './checkout.ts';
+import { completeProject, filesIn } from './checkout.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { innerTests, runWithTools } from './tool-chain.ts';
 
@@ -15,7 +15,7 @@ export const runRust: Runner = async (tree) => {
   for (const folder of ['src', 'examples']) rmSync(join(old, folder), { recursive: true });
   for (const [from, to] of Object.entries(PROGRAMS))
     if (existsSync(join(tree, from))) cpSync(join(tree, from), join(old, to), { recursive: true });
-  copyProcesses(tree, 'clients/rust');
+  completeProject(tree, 'clients/rust');
   writeFileSync(join(old, 'Cargo.toml'), manifestFor(current));
   copyFileSync(join(current, 'Cargo.lock'), join(old, 'Cargo.lock'));
   const exit = await runWithTools('rust', old, 'cargo test --all-features --no-fail-fast --color never 2>&1');
