@@ -19,6 +19,34 @@ export const exemptions: readonly Exemption[] = [
     tests: ['agent/src/agent.test.ts > events and cancellation cancelling the instance aborts the model call'],
   },
   {
+    until: '323d9dbb',
+    reason: "It expects the refusal of a duration that is valid now: '1h30m', or '5s' in a header.",
+    tests: [
+      'clients/typescript/src/duration.test.ts > parseDuration refuses 1h30m',
+      'http-tasks/src/http-task.test.ts > a header that is not valid stops the job before the call',
+    ],
+  },
+  {
+    until: '323d9dbb',
+    reason: 'It expects the refusal of a join that may wait for ever. Programs of 4f4a237c define such processes, so they get a warning.',
+    tests: [
+      'test/builder/events.test.ts > refuses a mistake: wait for ever',
+      ...[
+        'an error',
+        'a timer',
+        'a condition',
+        'an inclusive condition',
+        'an event',
+        'a step of a loop',
+        'the only joined branch of an inner gateway',
+        'an error in a sub-process that only catches errors',
+        'an error in a boundary branch',
+        'an error before the terminate end event that would stop the wait',
+        'an error in each of two paths that terminate',
+      ].map((cause) => `test/builder/endings.test.ts > refuses a branch that ends by ${cause}`),
+    ],
+  },
+  {
     until: '4f4a237c',
     reason: '323d9dbb gives up a handler that was told to stop, and its own version of this test demands the opposite.',
     tests: [
