@@ -161,7 +161,7 @@ test.each<[string, boolean, (signal: AbortSignal, work: Promise<unknown>) => Pro
   ['reads the reason', false, (signal, work) => work.then((): unknown => signal.reason)],
   ['catches throwIfAborted', false, (signal, work) => work.then(() => signal.throwIfAborted()).catch(() => {})],
   ['listens', false, (signal) => new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))],
-  ['has derived a signal', false, (signal, work) => Promise.all([Promise.resolve(AbortSignal.any([signal])), work])],
+  ['has derived a signal', false, (signal, work) => Promise.resolve(AbortSignal.any([signal])).then((own) => work.then(() => own.aborted))],
 ])('the late result of a handler that %s is kept: %s', async (_name, isKept, use) => {
   for (const options of [{}, { timeout: '1m' }] as const) {
     const codes: unknown[] = [];

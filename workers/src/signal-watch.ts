@@ -30,13 +30,28 @@ function keyCountOf(signal: AbortSignal): number {
   return Reflect.ownKeys(signal).length;
 }
 
-/** `AbortSignal.any` adds no listener, but Node adds a member to each source. Where it leaves no trace, every abort counts as noticed. */
+/**
+ * `AbortSignal.any` adds no listener, but Node adds a member to each source. Node 24 does so only for a dependent signal with a
+ * listener; one without reads its sources when it is read. Where neither shows, every abort counts as noticed.
+ */
 const showsDependants = ((): boolean => {
-  const { signal } = new AbortController();
-  const before = keyCountOf(signal);
   // The signals of some test environments lack it.
-  AbortSignal.any?.([signal]);
-  return keyCountOf(signal) > before;
+  if (typeof AbortSignal.any !== 'function') return false;
+  const { signal } = new AbortController();
+  let reads = 0;
+  Object.defineProperty(signal, 'aborted', {
+    get(): boolean {
+      reads += 1;
+      return false;
+    },
+  });
+  const before = keyCountOf(signal);
+  const dependant = AbortSignal.any([signal]);
+  if (keyCountOf(signal) > before) return true;
+  const readsBefore = reads;
+  const readsSource = !dependant.aborted && reads > readsBefore;
+  dependant.addEventListener('abort', () => {});
+  return readsSource && keyCountOf(signal) > before;
 })();
 
 /** A signal that only code of the user gets, so that the worker's own listeners and reads do not count. */
