@@ -1,4 +1,5 @@
 /** Calls the management port of a broker or a standby. */
+import { createFetch } from '@millrace/client';
 import { UsageError } from './exit.ts';
 
 /** `address`: the value of `flag`, as `host:port` or a URL. */
@@ -12,7 +13,8 @@ export function managementUrl(path: string, address: string, flag: string): URL 
 
 /** Rejects with the text `unanswered` and the cause if there is no response within `waitMsMax`. */
 export function callManagement(method: 'GET' | 'POST', url: URL, waitMsMax: number, unanswered: string): Promise<Response> {
-  return fetch(url, { method, headers: authorization(process.env), signal: AbortSignal.timeout(waitMsMax) }).catch((error: Error) => {
+  const send = createFetch();
+  return send(url, { method, headers: authorization(process.env), signal: AbortSignal.timeout(waitMsMax) }).catch((error: Error) => {
     const { message } = error.cause instanceof Error ? error.cause : error;
     throw new Error(`${unanswered} (${message})`);
   });

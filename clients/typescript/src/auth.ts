@@ -1,8 +1,10 @@
 /** The ways to authenticate, each as the `authorization` header of a call. */
+
 import type { Authenticator } from './authenticator.ts';
 import { invalidArgument } from './errors.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import { OAuthAuthenticator, type OAuthOptions } from './oauth.ts';
+import type { TlsOptions } from './tls.ts';
 
 /**
  * A way to authenticate. A client certificate (mTLS) is part of `tls` and works with each of them.
@@ -41,7 +43,7 @@ const OPTION_NAMES: { readonly [K in AuthOptions['kind']]: NamesOf<OptionsOf<K>>
  * Creates the authenticator of the options. Throws MillraceError INVALID_ARGUMENT for incomplete
  * ones.
  */
-export function createAuthenticator(auth: AuthOptions, fetch: typeof globalThis.fetch): Authenticator {
+export function createAuthenticator(auth: AuthOptions, fetch: typeof globalThis.fetch, tls?: boolean | TlsOptions): Authenticator {
   if (Object.hasOwn(OPTION_NAMES, auth.kind)) checkNames(`options of auth with kind '${auth.kind}'`, auth, OPTION_NAMES[auth.kind]);
   switch (auth.kind) {
     case 'none':
@@ -51,7 +53,7 @@ export function createAuthenticator(auth: AuthOptions, fetch: typeof globalThis.
     case 'bearer':
       return typeof auth.token === 'string' ? fixed(`Bearer ${auth.token}`) : fromFunction(auth.token);
     case 'oauth':
-      return new OAuthAuthenticator(auth, { fetch, nowMs: Date.now });
+      return new OAuthAuthenticator({ ...auth, ca: auth.ca ?? (typeof tls === 'object' ? tls.ca : undefined) }, { fetch, nowMs: Date.now });
     default:
       throw invalidArgument(
         `Expected auth.kind to be none, basic, bearer or oauth, but got ${JSON.stringify((auth as { kind: unknown }).kind)}`,

@@ -47,6 +47,7 @@ import { scheduleCalls } from './schedule-calls.ts';
 import type { Schedules } from './schedules.ts';
 import { createSuspensionCommands, type SuspensionCommands } from './suspension-commands.ts';
 import { credentialsSource, type TlsOptions } from './tls.ts';
+import { createFetch } from './tls-fetch.ts';
 import type { Transport } from './transport.ts';
 import { createUserTaskCommands, type UserTaskCommands } from './user-task-commands.ts';
 import { SDK_PRODUCT } from './version.ts';
@@ -168,8 +169,7 @@ export function createClient(options: ClientOptions = {}): Client {
   const tls = options.tls ?? env.tls;
   const channel = channelOptions(options, options.keepalive ?? env.keepalive, tls);
   const connectTimeoutMs = parseDuration(options.connectTimeout ?? '3s');
-  const fetch = options.fetch ?? globalThis.fetch;
-  const authenticator = createAuthenticator(options.auth ?? env.auth ?? { kind: 'none' }, fetch);
+  const authenticator = createAuthenticator(options.auth ?? env.auth ?? { kind: 'none' }, options.fetch ?? globalThis.fetch, tls);
   const deadlineMs = parseDuration(options.deadline ?? env.deadline ?? '10s');
   const gateways = addresses.map(parseAddress).map(({ target, secure }) => {
     const encrypted = encryption(secure, options.tls, tls);
@@ -197,7 +197,7 @@ export function createClient(options: ClientOptions = {}): Client {
   const rest: RestSettings = {
     address: new RestAddress(options.restAddress ?? env.restAddress, transport, gateways),
     authenticator,
-    fetch,
+    fetch: options.fetch ?? createFetch(options),
     metadata: new CallMetadata(options.headers, authenticator, deadlineMs),
     retry: retryPolicy(options.retry),
     deadlineMs,

@@ -113,7 +113,7 @@ function tlsFrom(env: Environment, auth: AuthOptions | undefined): boolean | Tls
   return wanted ?? (auth?.kind === 'oauth' ? true : undefined);
 }
 
-function certificatesFrom(env: Environment): TlsOptions | undefined {
+export function certificatesFrom(env: Environment): TlsOptions | undefined {
   const ca = firstSet(env, 'MILLRACE_TLS_CA', 'ZEEBE_CA_CERTIFICATE_PATH', 'CAMUNDA_CUSTOM_ROOT_CERT_PATH', 'CAMUNDA_CA_CERTIFICATE_PATH');
   const cert = firstSet(env, 'MILLRACE_TLS_CERT', 'ZEEBE_CLIENT_SSL_CERT_CHAIN_PATH', 'CAMUNDA_CUSTOM_CERT_CHAIN_PATH');
   const key = firstSet(env, 'MILLRACE_TLS_KEY', 'ZEEBE_CLIENT_SSL_PRIVATE_KEY_PATH', 'CAMUNDA_CUSTOM_PRIVATE_KEY_PATH');

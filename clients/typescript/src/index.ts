@@ -167,6 +167,7 @@ export type {
   SuspensionTarget,
 } from './suspension-commands.ts';
 export type { TlsOptions } from './tls.ts';
+export { createFetch } from './tls-fetch.ts';
 export type { FinalizeUpgradeRequest, MemberBuild } from './upgrade.ts';
 export type { UserTaskCommands } from './user-task-commands.ts';
 export { checkVariables, encodeVariables, encodeVariablesLeniently, type Variables } from './variables.ts';

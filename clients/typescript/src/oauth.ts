@@ -27,7 +27,7 @@ export interface OAuthOptions {
    * form, and by Basic if the endpoint refuses that.
    */
   readonly clientAuth?: 'post' | 'basic' | undefined;
-  /** Authorities to trust for the endpoint besides those of the system: PEM text, bytes, or the path of a file. */
+  /** Authorities to trust for the endpoint besides those of the system: PEM text, bytes, or the path of a file. Default: `tls.ca`. */
   readonly ca?: Uint8Array | string | undefined;
   /** How long before its end a token is replaced; half of its life at most. Default: 30 s. */
   readonly refreshAhead?: Duration | undefined;

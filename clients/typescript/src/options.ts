@@ -110,8 +110,8 @@ export interface ClientOptions {
    */
   readonly env?: Readonly<Record<string, string | undefined>> | undefined;
   /**
-   * The function that fetches tokens and asks the REST API. Default: the global `fetch`. It uses the
-   * authorities of the system, not those of `tls`.
+   * The function that fetches tokens and asks the REST API. Default: the global `fetch` for tokens, and
+   * {@link createFetch} for the REST API. Your own function gets the settings of `tls` only by calling that one.
    */
   readonly fetch?: typeof globalThis.fetch | undefined;
 }

@@ -28,7 +28,7 @@ export interface TlsOptions {
  */
 export type CredentialsSource = () => ChannelCredentials;
 
-interface Certificates {
+export interface Certificates {
   readonly ca: Buffer | null;
   readonly cert: Buffer | null;
   readonly key: Buffer | null;
@@ -45,14 +45,19 @@ export function credentialsSource(tls: boolean | TlsOptions): CredentialsSource 
     const fixed = tls ? credentials.createSsl() : credentials.createInsecure();
     return () => fixed;
   }
+  return fromCertificates(tls, credentialsOf);
+}
+
+/** Returns a source of what `make` builds from the certificates, anew when a file has changed. Throws as {@link credentialsSource} does. */
+export function fromCertificates<T>(tls: TlsOptions, make: (certificates: Certificates) => T): () => T {
   checkNames('options of tls', tls, OPTION_NAMES);
   if ((tls.cert === undefined) !== (tls.key === undefined))
     throw invalidArgument('Expected tls.cert and tls.key together, but got only one of them');
   let certificates: Certificates;
-  let current: ChannelCredentials;
+  let current: T;
   try {
     certificates = readCertificates(tls);
-    current = credentialsOf(certificates);
+    current = make(certificates);
   } catch (error) {
     throw invalidArgument(`Expected usable certificates, but ${messageOf(error)}`, error);
   }
@@ -60,7 +65,7 @@ export function credentialsSource(tls: boolean | TlsOptions): CredentialsSource 
     try {
       const read = readCertificates(tls);
       if (isSame(read, certificates)) return current;
-      current = credentialsOf(read);
+      current = make(read);
       certificates = read;
     } catch {
       // Half of a pair was replaced: the other half follows, and the next connection reads again.

@@ -1,8 +1,10 @@
 /** One HTTP request to a token endpoint, which may have a certificate of a private authority. */
+
 import type { IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { MillraceError, messageOf } from './errors.ts';
 import { pem } from './tls.ts';
+import { isUntrusted } from './tls-fetch.ts';
 
 export interface TokenRequest {
   readonly url: string;
@@ -18,8 +20,6 @@ export interface TokenResponse {
   readonly text: string;
 }
 
-/** Codes of OpenSSL for a certificate whose authority is unknown. */
-const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED|CERT_SIGNATURE/;
 /** Largest answer that is read, in characters. */
 const ANSWER_CHARACTERS_MAX = 1_000_000;
 
@@ -33,19 +33,19 @@ export async function postForm(request: TokenRequest, fetch: typeof globalThis.f
       return { status: response.status, text: await response.text() };
     } catch (error) {
       // Node's fetch takes no authorities. Nothing was sent, because the handshake failed.
-      if (ca === undefined || !UNTRUSTED.test(causeOf(error).code ?? '')) throw error;
+      if (ca === undefined || !isUntrusted(error)) throw error;
       return await postTrusting(request, signal);
     }
   } catch (error) {
-    const { code = '', message } = causeOf(error);
-    const cure = UNTRUSTED.test(code) ? '. Name its certificate authority in auth.ca or MILLRACE_TLS_CA' : '';
+    const { message } = causeOf(error);
+    const cure = isUntrusted(error) ? '. Name its certificate authority in auth.ca or MILLRACE_TLS_CA' : '';
     const reason = `Expected the token endpoint to answer, but ${messageOf(error)}${message ? `: ${message}` : ''}${cure}`;
     throw new MillraceError('UNAVAILABLE', reason, { retryable: true, details: { reason, notWritten: true }, cause: error });
   }
 }
 
 /** What is behind "fetch failed". */
-function causeOf(error: unknown): { readonly code?: string; readonly message?: string } {
+function causeOf(error: unknown): { readonly message?: string } {
   return (error as { cause?: object } | undefined)?.cause ?? {};
 }
 

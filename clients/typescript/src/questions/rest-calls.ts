@@ -1,4 +1,5 @@
 /** Sends questions to the REST API of the cluster. */
+
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Authenticator } from '../authenticator.ts';
 import type { CallMetadata } from '../call-metadata.ts';
@@ -8,6 +9,7 @@ import { type ErrorCode, MillraceError, messageOf } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { callWithRetries, type RetryPolicy, retryPolicy } from '../retry.ts';
 import { reasonDetails } from '../status-details.ts';
+import { isUntrusted } from '../tls-fetch.ts';
 import { encodeVariables } from '../variables.ts';
 import type { RestAddress } from './rest-address.ts';
 
@@ -165,7 +167,7 @@ async function send(
 /** `fetch` says why a connection failed only in the cause of its error. */
 function causeOf(error: unknown): string {
   const { cause } = error as { readonly cause?: unknown };
-  return messageOf(cause ?? error);
+  return `${messageOf(cause ?? error)}${isUntrusted(error) ? '. Name its certificate authority in tls.ca or MILLRACE_TLS_CA' : ''}`;
 }
 
 /** Codes of Node for a connection that did not come up. */
