@@ -1,12 +1,13 @@
 /** Waits for the signals that stop a server. */
 
-/** Resolves with the next SIGTERM or SIGINT. */
+/** Resolves with the next SIGTERM, SIGINT or SIGHUP. */
 export function nextSignal(): Promise<NodeJS.Signals> {
+  const names = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
   return new Promise((resolve) => {
     const received = (signal: NodeJS.Signals): void => {
-      for (const name of ['SIGTERM', 'SIGINT'] as const) process.off(name, received);
+      for (const name of names) process.off(name, received);
       resolve(signal);
     };
-    for (const name of ['SIGTERM', 'SIGINT'] as const) process.on(name, received);
+    for (const name of names) process.on(name, received);
   });
 }

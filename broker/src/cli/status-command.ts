@@ -101,8 +101,9 @@ function cureFor({ clusterSize, brokers }: ClusterState, stopped: readonly numbe
 function describeDoubleLeaders({ brokers }: ClusterState): readonly string[] {
   const leaders = new Map<number, number[]>();
   for (const { nodeId, replicas } of brokers)
-    for (const { partitionId, role } of replicas)
-      if (role === 'leader') leaders.set(partitionId, [...(leaders.get(partitionId) ?? []), nodeId]);
+    // Without a position, the broker has not answered, and its role is old gossip.
+    for (const { partitionId, role, committedPosition } of replicas)
+      if (role === 'leader' && Number(committedPosition) > 0) leaders.set(partitionId, [...(leaders.get(partitionId) ?? []), nodeId]);
   return [...leaders].flatMap(([partitionId, nodeIds]) =>
     nodeIds.length === 1
       ? []

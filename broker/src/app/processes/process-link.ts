@@ -33,7 +33,7 @@ export const supervisor: Starter = {
   ready: (facts) => report({ facts }),
   stopAsked() {
     // Ctrl-C and service managers send their signal to all processes. The supervisor hears it, too.
-    for (const name of ['SIGTERM', 'SIGINT'] as const) process.on(name, () => undefined);
+    for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(name, () => undefined);
     return new Promise((resolve) => cluster.worker?.once('message', () => resolve(STOP)));
   },
   ended: () => void cluster.worker?.disconnect(),

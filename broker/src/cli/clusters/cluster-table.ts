@@ -39,7 +39,7 @@ function faultsOf({ clusterId, state, reachable, problems, report, addresses }: 
   if (silent.length > 0) faults.push(`cluster ${clusterId} has partitions that do not answer: ${silent.join(', ')}. See '${status}'`);
   if (reachable === false)
     faults.push(
-      `The instances of cluster ${clusterId} wait for it. See '${status}'; if you cannot wait, promote its standby ('millrace help admin promote'), or else see 'millrace help clusters lost'`,
+      `The instances of cluster ${clusterId} wait for it. See '${status}'; if you cannot wait, promote its standby ('millrace help admin promote'). Only if it is gone for good, see 'millrace help clusters lost'`,
     );
   return faults;
 }

@@ -80,7 +80,16 @@ export class ClusterConnection {
       () => this.topology.update(),
     );
     const partitionsTold = (counts: PartitionCounts): void => void this.partitions.use(counts);
-    this.topology = new Topology({ platform, peers, contactPoints, timeoutFactor, describe: () => this.#describe(), partitionsTold, log });
+    this.topology = new Topology({
+      platform,
+      peers,
+      contactPoints,
+      timeoutFactor,
+      describe: () => this.#describe(),
+      partitionsTold,
+      confirmsLead: (member, id) => this.brokers.confirmsLead(member, id),
+      log,
+    });
     const { requests, topology } = this;
     const brokers = new KnownBrokers(peers, topology, requests, clusterSize);
     this.brokers = brokers;

@@ -63,7 +63,18 @@ export class ClusterMember implements Member {
     if (nodeId === undefined || replicas.folder === undefined) return;
     this.#replication = new Replication(this.connection, replicas, replicas.folder, nodeId);
     const [host, prepareHandOver] = [this.#replication, (id: number) => replicas.prepareHandOver(id)];
-    this.#placement = new Placement({ nodeId, platform, log, requests, groups, leaders: topology, brokers, host, prepareHandOver });
+    this.#placement = new Placement({
+      nodeId,
+      platform,
+      log,
+      requests,
+      groups,
+      leaders: topology,
+      brokers,
+      host,
+      prepareHandOver,
+      timeoutFactor: settings.timeoutFactor,
+    });
     if (settings.location.leaderRank === 'witness') replicas.observe({ roleChanged: () => this.#placement?.wake() });
   }
 
@@ -92,7 +103,7 @@ export class ClusterMember implements Member {
   }
 
   isLeaderless(partitionId: number): boolean {
-    return this.connection.topology.leaderlessMs(partitionId) >= LEADERLESS_MS;
+    return this.connection.topology.leaderlessMs(partitionId) >= LEADERLESS_MS * this.connection.settings.timeoutFactor;
   }
 
   rivalProblem(partitionId: number): string | undefined {
@@ -109,6 +120,7 @@ export class ClusterMember implements Member {
       partitionIds: () => (this.nodeId === undefined ? [] : this.usable.all.map(({ id }) => id)),
       isLeaderless: (id) => this.isLeaderless(id),
       hasLeader: (id) => this.hasLeader(id),
+      timeoutFactor: this.connection.settings.timeoutFactor,
       others: () => brokers.aliveOthers(),
     });
   }

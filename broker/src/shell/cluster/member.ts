@@ -47,7 +47,7 @@ export interface Member {
   /** Id of the member that leads a partition, as far as is known. */
   leaderOf(partitionId: number): string | undefined;
   hasLeader(partitionId: number): boolean;
-  /** Whether no leader of a partition has been known for {@link LEADERLESS_MS}. */
+  /** Whether no leader of a partition has been known for {@link LEADERLESS_MS}, or longer with a longer election time-out. */
   isLeaderless(partitionId: number): boolean;
   /** Why a partition that this member leads has two leaders. Undefined if it has not. */
   rivalProblem(partitionId: number): string | undefined;

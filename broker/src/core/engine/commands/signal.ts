@@ -51,7 +51,7 @@ function refuseSignal(p: Processing, { tenantId, signalName }: Value<'SIGNAL'>):
   if (p.state.fleetDeliveries.pending.hasRoom(DELIVERIES, tenantId, 1)) return refuseForFullQueue(p, 'SIGNAL', tenantId, signalName);
   return rejection(
     'INVALID_STATE',
-    `Expected fewer than ${DELIVERIES.sharedMax} signals and messages to wait for other clusters, but one does not answer: bring it back, or run 'millrace clusters lost ID'`,
+    `Expected fewer than ${DELIVERIES.sharedMax} signals and messages to wait for other clusters, but one does not answer: bring it back. Only if it is gone for good, run 'millrace clusters lost ID'`,
   );
 }
 

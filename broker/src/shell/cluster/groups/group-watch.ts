@@ -19,6 +19,8 @@ export interface GroupWatchParts {
   readonly timers: Timers;
   /** Of a gateway: that of no broker. */
   readonly nodeId: number;
+  /** See `ReplicaOptions.timeoutFactor`. Gossip names a dead leader for so many times longer. Default 1. */
+  readonly timeoutFactor?: number;
   replicas(): readonly ReportingReplica[];
   /** Ids of the partitions that this broker may be a member of. */
   partitionIds(): readonly number[];
@@ -57,14 +59,14 @@ export class GroupWatch {
 
   /** Why this broker does not count for a partition, by the id of each such partition. */
   problems(): ReadonlyMap<number, string> {
-    const { nodeId, replicas, partitionIds, isLeaderless } = this.#parts;
+    const { nodeId, replicas, partitionIds, isLeaderless, timeoutFactor = 1 } = this.#parts;
     const groups = this.groups();
     const open = new Map(replicas().map((replica) => [replica.partition.status().id, replica]));
     const problems = new Map<number, string>();
     for (const id of new Set([...partitionIds(), ...open.keys()])) {
       const readiness = this.#readiness.get(id) ?? new ReplicaReadiness(nodeId);
       this.#readiness.set(id, readiness);
-      const isCutOff = (this.#unreportedMs.get(id) ?? 0) >= SILENT_MS_MAX;
+      const isCutOff = (this.#unreportedMs.get(id) ?? 0) >= SILENT_MS_MAX * timeoutFactor;
       const problem = readiness.problem({ replica: open.get(id), group: groups.get(id), isLeaderless: isLeaderless(id), isCutOff });
       if (problem !== undefined) problems.set(id, problem);
     }

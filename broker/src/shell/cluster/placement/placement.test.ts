@@ -19,7 +19,16 @@ import { PeerRequests } from '../peers/peer-requests.ts';
 import { type PlacedReplica, Placement, type ReplicaHost } from './placement.ts';
 
 const log: Logger = { info: () => undefined, warn: () => undefined, error: () => undefined };
-const leaders = { leaderOf: (id: number) => (id === 1 ? '0' : undefined), onChange: () => () => undefined };
+let leader = '0';
+let isAnswering = true;
+const listeners = new Set<(partitionId: number) => void>();
+const leaders = {
+  leaderOf: (id: number) => (id === 1 ? leader : undefined),
+  onChange(listener: (partitionId: number) => void) {
+    listeners.add(listener);
+    return () => listeners.delete(listener);
+  },
+};
 /** The broker whose replica comes and goes, and the disk of its new replicas. */
 const NODE = 3;
 const NEW_DISK = 7;
@@ -106,7 +115,12 @@ beforeEach(async () => {
     const peers = await openPeers({ platform, id, listen: { host, port: 1 }, advertiseHost: host, mustMatch: {}, log });
     for (const known of [0, NODE]) if (known !== nodeId) peers.setAddress(String(known), `m${known}:1`);
     const requests = new PeerRequests(peers);
-    const brokers = { isKnown: (node: number) => node <= NODE, isDiskFull: (node: number) => fullDisks.includes(node), locationOf };
+    const brokers = {
+      isKnown: (node: number) => node <= NODE,
+      isDiskFull: (node: number) => fullDisks.includes(node),
+      isAnswering: () => isAnswering,
+      locationOf,
+    };
     const groups = new GroupClient({ requests, leaders, brokers, platform, closing: new AbortController().signal });
     if (nodeId === 0) operator = groups;
     const replicaHost: ReplicaHost = {
@@ -296,4 +310,32 @@ test('a witness hands its partition over as soon as another broker has caught up
   others = others.map((known) => ({ ...known, lagRecords: 0 }));
   await scheduler.runFor(400);
   expect([...new Set(steps)]).toEqual([`hand over to ${replicaIdOf(2, 0)}`]);
+});
+
+test('a preferred zone that fails repeatedly must answer for longer each time before it leads again', async () => {
+  ranks = { 2: 'preferred' };
+  void leading.run();
+  const handsOverWithin = async (spanMs: number): Promise<boolean> => {
+    steps = [];
+    await scheduler.runFor(spanMs);
+    return steps.length > 0;
+  };
+  const failAfter = async (ledMs: number): Promise<void> => {
+    for (leader of ['2', '0']) {
+      for (const listener of listeners) listener(1);
+      if (leader === '2') await scheduler.runFor(ledMs);
+    }
+  };
+  await failAfter(1_000);
+  expect(await handsOverWithin(6_000)).toBe(true);
+  await failAfter(1_000);
+  expect([await handsOverWithin(29_000), await handsOverWithin(12_000)]).toEqual([false, true]);
+  await failAfter(1_000);
+  expect(await handsOverWithin(50_000)).toBe(false);
+  isAnswering = false;
+  expect(await handsOverWithin(6_000)).toBe(false);
+  isAnswering = true;
+  expect([await handsOverWithin(59_000), await handsOverWithin(12_000)]).toEqual([false, true]);
+  await failAfter(601_000);
+  expect(await handsOverWithin(6_000)).toBe(true);
 });

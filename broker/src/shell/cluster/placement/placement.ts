@@ -17,6 +17,7 @@ import type { PeerRequests } from '../peers/peer-requests.ts';
 import { forEvenShare, type HandOver, type Leadership, orderOf, toBetterRanks } from '../plan/leader-balance.ts';
 import type { Leaders } from '../routing/leaders.ts';
 import type { KnownBrokers } from '../view/known-brokers.ts';
+import { FlapDamping } from './flap-damping.ts';
 
 /** Time between two polls of the groups, in milliseconds. */
 const POLL_MS = 5_000;
@@ -60,14 +61,17 @@ export interface PlacementParts {
   readonly requests: PeerRequests;
   readonly groups: GroupClient;
   readonly leaders: Leaders;
-  readonly brokers: Pick<KnownBrokers, 'isDiskFull' | 'locationOf'>;
+  readonly brokers: Pick<KnownBrokers, 'isAnswering' | 'isDiskFull' | 'locationOf'>;
   readonly host: ReplicaHost;
+  /** See `ReplicaOptions.timeoutFactor`. Default 1. */
+  readonly timeoutFactor?: number;
   /** Default: a hand-over begins at once. */
   readonly prepareHandOver?: (partitionId: number) => Promise<void>;
 }
 
 export class Placement {
   readonly #parts: PlacementParts;
+  readonly #damping: FlapDamping;
   #isClosed = false;
   /** Since when replicas that no leader reaches know newer members than their leader, by the monotonic clock. */
   readonly #aheadSinceMs = new WeakMap<PlacedReplica, number>();
@@ -76,6 +80,11 @@ export class Placement {
 
   constructor(parts: PlacementParts) {
     this.#parts = parts;
+    this.#damping = new FlapDamping(parts.platform.clock);
+    parts.leaders.onChange((partitionId) => {
+      const leader = parts.leaders.leaderOf(partitionId);
+      if (leader !== undefined) this.#damping.led(partitionId, this.#isPreferred(Number(leader)));
+    });
     parts.requests.answer('openReplica', async (_from, { partitionId }) => {
       if (parts.host.replica(partitionId) === undefined) await parts.host.open(partitionId);
       this.wake();
@@ -162,7 +171,7 @@ export class Placement {
 
   /** Deals with a replica that its group does not list. Its data is deleted only if it has seen this group remove it. */
   async #leave(partitionId: number, local: PlacedReplica, group: Group): Promise<boolean> {
-    const { log, platform, host } = this.#parts;
+    const { log, platform, host, timeoutFactor = 1 } = this.#parts;
     const { clock } = platform;
     const { index, configuration } = local.members();
     const leader = local.lastLeader();
@@ -173,7 +182,7 @@ export class Placement {
       // A former leader may not know this replica yet. The log of the replica tells.
       const sinceMs = this.#aheadSinceMs.get(local) ?? clock.monotonicMs();
       this.#aheadSinceMs.set(local, sinceMs);
-      if (leader.id !== 0 || clock.monotonicMs() - sinceMs < OLD_LEADER_MS_MAX) return false;
+      if (leader.id !== 0 || clock.monotonicMs() - sinceMs < OLD_LEADER_MS_MAX * timeoutFactor) return false;
     } else if (hasFollowed || !membersOf(configuration).includes(local.replicaId)) {
       log.info({ partition: partitionId }, 'the replica of this broker was removed from the partition, and its data is deleted');
       await host.remove(partitionId);
@@ -205,11 +214,26 @@ export class Placement {
   /** Resolves with whether it should look again soon: after a hand-over, and while a witness leads. */
   async #yieldToBetterRanks(): Promise<boolean> {
     const leadership = this.#leadership();
-    const handOvers = toBetterRanks(leadership);
     const isWitness = leadership.rankOf(leadership.nodeId) === 'witness';
+    const own = leadership.own.map(({ partitionId, candidates }) => {
+      const steady = this.#isHeldBack(partitionId) ? candidates.filter((node) => !this.#isPreferred(node)) : candidates;
+      return { partitionId, candidates: isWitness && steady.length === 0 ? candidates : steady };
+    });
+    const handOvers = toBetterRanks({ ...leadership, own });
     const reason = isWitness ? 'this broker is a witness' : 'this broker is not in the preferred zone';
     await Promise.all(handOvers.map((handOver) => this.#handOver(handOver, `${reason}, and hands the partition over`)));
     return handOvers.length > 0 || (isWitness && leadership.own.length > 0);
+  }
+
+  #isHeldBack(partitionId: number): boolean {
+    const { host, brokers } = this.#parts;
+    const nodes = (host.replica(partitionId)?.others() ?? []).map(({ id }) => nodeIdOf(id));
+    const answers = nodes.some((node) => this.#isPreferred(node) && brokers.isAnswering(node));
+    return this.#damping.holdsBack(partitionId, answers);
+  }
+
+  #isPreferred(nodeId: number): boolean {
+    return this.#parts.brokers.locationOf(nodeId).leaderRank === 'preferred';
   }
 
   async #shareLeaders(): Promise<void> {

@@ -42,6 +42,12 @@ export class KnownBrokers {
     );
   }
 
+  /** Whether a broker answers now that it leads a partition. */
+  async confirmsLead(member: string, partitionId: number): Promise<boolean> {
+    const partitions = await this.#requests.ask(member, 'positions', {}, BROKER_ANSWER_MS_MAX);
+    return !isProblem(partitions) && partitions.some(({ id, role }) => id === partitionId && role === 'leader');
+  }
+
   /** Node ids of the other brokers that are alive. */
   aliveOthers(): readonly number[] {
     return this.others().flatMap(({ nodeId, alive }) => (alive ? [nodeId] : []));
@@ -51,6 +57,11 @@ export class KnownBrokers {
   expectedOthers(): readonly string[] {
     const ids = new Set([...idsBetween(0, this.#clusterSize - 1), ...this.aliveOthers()]);
     return [...ids].map(String).filter((id) => id !== this.#peers.id);
+  }
+
+  /** Whether a broker is alive, and nobody suspects it. */
+  isAnswering(nodeId: number): boolean {
+    return this.#topology.member(String(nodeId))?.status === 'alive';
   }
 
   /** Whether a broker is or was a member of the cluster. */

@@ -1,13 +1,18 @@
 /**
  * Notices that this member and another one lead the same partition for long. Then its replicas are in two
  * groups that know nothing of each other, for example after `millrace recover` on two brokers.
+ * Gossip only raises the suspicion, because it goes on naming a leader that has died. The other member must say so itself.
  */
+
 import { isLeader, type MemberProperties } from '../../../core/membership/properties.ts';
 import type { MemberStatus } from '../../../core/membership/types.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 
-/** An old leader gives up within a second after it has lost the others. Milliseconds. */
+/** An old leader gives up within a second after it has lost the others. Milliseconds, at the default election time-out. */
 const RIVAL_MS = 5_000;
+/** Time between two questions to a suspected member, and before the first one. Milliseconds. */
+const ASK_MS = 1_000;
 
 /** What a member says, and whether it answers. */
 interface Member {
@@ -16,20 +21,31 @@ interface Member {
   readonly properties: MemberProperties;
 }
 
-/** Another leader of a partition. */
+/** A member that gossip names as another leader of a partition. Times are by the monotonic clock. */
 interface Rival {
   readonly id: string;
-  /** By the monotonic clock. */
-  readonly sinceMs: number;
-  readonly isReported: boolean;
+  /** Infinity while a question is under way. */
+  askAtMs: number;
+  /** Since when it has answered every question with yes. */
+  confirmedSinceMs?: number | undefined;
+  isReported: boolean;
+}
+
+export interface RivalParts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** See `ReplicaOptions.timeoutFactor`. */
+  readonly timeoutFactor: number;
+  /** Asks a member whether it leads a partition now. Resolves with false if it does not answer. */
+  readonly confirmsLead: (member: string, partition: number) => Promise<boolean>;
 }
 
 export class RivalLeaders {
-  readonly #log: Logger;
+  readonly #parts: RivalParts;
   #rivals: ReadonlyMap<number, Rival> = new Map();
 
-  constructor(log: Logger) {
-    this.#log = log;
+  constructor(parts: RivalParts) {
+    this.#parts = parts;
   }
 
   /** Why a partition that this member leads does not work as it should; undefined if it does. */
@@ -52,10 +68,21 @@ export class RivalLeaders {
 
   #rival(partition: number, id: string, nowMs: number): Rival {
     const known = this.#rivals.get(partition);
-    const rival = known?.id === id ? known : { id, sinceMs: nowMs, isReported: false };
-    if (rival.isReported || nowMs - rival.sinceMs < RIVAL_MS) return rival;
-    this.#log.error({ partition }, describe(rival));
-    return { ...rival, isReported: true };
+    const rival = known?.id === id ? known : { id, askAtMs: nowMs + ASK_MS, isReported: false };
+    if (nowMs >= rival.askAtMs) void this.#ask(partition, rival, nowMs);
+    return rival;
+  }
+
+  async #ask(partition: number, rival: Rival, askedMs: number): Promise<void> {
+    const { clock, log, timeoutFactor, confirmsLead } = this.#parts;
+    rival.askAtMs = Number.POSITIVE_INFINITY;
+    const leads = await confirmsLead(rival.id, partition);
+    if (this.#rivals.get(partition) !== rival) return;
+    rival.askAtMs = clock.monotonicMs() + ASK_MS;
+    rival.confirmedSinceMs = leads ? (rival.confirmedSinceMs ?? clock.monotonicMs()) : undefined;
+    const isProven = askedMs - (rival.confirmedSinceMs ?? askedMs) >= RIVAL_MS * timeoutFactor;
+    if (isProven && !rival.isReported) log.error({ partition }, describe(rival));
+    rival.isReported = isProven;
   }
 }
 

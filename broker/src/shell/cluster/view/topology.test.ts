@@ -30,6 +30,8 @@ class TestMember {
   lagRecords = 0;
   partitionCount = 1;
   routedCount = 1;
+  /** What another member answers when this one asks whether it leads. */
+  isLeadConfirmed = true;
 
   constructor(platform: SimPlatform, peers: ConnectedPeers) {
     this.platform = platform;
@@ -39,6 +41,7 @@ class TestMember {
       peers,
       contactPoints: ['m0:1', 'm9:1'],
       describe: () => this.#describe(),
+      confirmsLead: async () => this.isLeadConfirmed,
       partitionsTold: ({ partitionCount, routedCount }) => {
         this.partitionCount = Math.max(this.partitionCount, partitionCount);
         this.routedCount = Math.max(this.routedCount, routedCount);
@@ -193,6 +196,17 @@ describe('the topology', () => {
     member(1).role = 'follower';
     await scheduler.runFor(3000);
     expect(problems()).toEqual([undefined, undefined, undefined]);
+  });
+
+  it('reports no second leader that only gossip names, or that confirms it only for a moment', async () => {
+    const { scheduler, member } = await createWorld(3);
+    Object.assign(member(0), { role: 'leader', term: 4 });
+    Object.assign(member(1), { role: 'leader', term: 3, isLeadConfirmed: false });
+    for (let round = 0; round < 10; round++) {
+      member(0).isLeadConfirmed = round % 2 === 1;
+      await scheduler.runFor(3000);
+      expect([0, 1].map((node) => member(node).topology.rivalProblem(1))).toEqual([undefined, undefined]);
+    }
   });
 
   it('tells all members how many partitions there are, also one that does not know the new ones', async () => {

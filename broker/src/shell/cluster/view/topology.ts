@@ -13,7 +13,7 @@ import type { Platform } from '../../platform/platform.ts';
 import { sleep } from '../../platform/timers.ts';
 import type { ConnectedPeers } from '../peers/connected-peers.ts';
 import type { PartitionCounts } from './cluster-partitions.ts';
-import { RivalLeaders } from './rival-leaders.ts';
+import { RivalLeaders, type RivalParts } from './rival-leaders.ts';
 
 /** Time between two ticks of the membership. Its default settings are made for this. */
 const TICK_MS = 100;
@@ -24,7 +24,7 @@ const LAG_TICKS = 100;
 /** Limit of the time for telling the others that this member leaves, in ticks. */
 const LEAVE_TICKS_MAX = 30;
 
-export interface TopologyOptions {
+export interface TopologyOptions extends Pick<RivalParts, 'confirmsLead'> {
   readonly platform: Pick<Platform, 'clock' | 'random' | 'timers'>;
   readonly peers: ConnectedPeers;
   /** Addresses at which other members may be found, as `host:port`. */
@@ -71,7 +71,7 @@ export class Topology {
     const own = describe();
     this.#options = options;
     this.#startMs = platform.clock.monotonicMs();
-    this.#rivals = new RivalLeaders(options.log);
+    this.#rivals = new RivalLeaders({ ...options, clock: platform.clock, timeoutFactor });
     this.#told = encodeProperties(withoutLags(own));
     this.#toldWithLags = encodeProperties(own);
     this.#membership = new Membership({

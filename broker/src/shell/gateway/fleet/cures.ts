@@ -20,3 +20,8 @@ export function replacementOf(id: number, homeId: number | undefined): string {
 
 export const FORMER_TIMELINE =
   "its addresses lead to a former timeline: stop those brokers, and give the present addresses to 'millrace clusters add'";
+
+/** The last sentence of a refusal that a silent cluster causes. It may only be slow or cut off, and giving it up cannot be undone. */
+export function lastResort(command: string): string {
+  return `Silence does not mean that a cluster is lost: 'millrace clusters ${command}' is only for one that you have checked is gone for good`;
+}

@@ -1,4 +1,5 @@
 /** The service Fleet of a broker or gateway. Any cluster serves all changes: it asks the others, and sends the command to the home. */
+
 import type { AddClusterResponse, ClusterSpec, ListClustersResponse } from '@millrace/proto/v1/fleet';
 import { furthestOf } from '../../../core/engine/fleet/schedule-copy.ts';
 import type { CommandIntent } from '../../../core/protocol/command-intents.ts';
@@ -11,7 +12,7 @@ import { jumpFrom } from '../../downstream/restore/jump.ts';
 import { Backoff } from '../../platform/backoff.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { sleep } from '../../platform/timers.ts';
-import { replacementOf } from '../fleet/cures.ts';
+import { lastResort, replacementOf } from '../fleet/cures.ts';
 import { listMessage } from '../fleet/fleet-list.ts';
 import type { FleetService, ListAfterwards } from '../service/admin/fleet-service.ts';
 import type { Fleet, Inspection, MemberCluster } from '../service/cluster-link.ts';
@@ -255,7 +256,7 @@ function refuseMovedHome({ id, addresses: [address] }: FleetEntry): Refusal {
 }
 
 function homeFailure(home: FleetEntry, { code, problem }: Refusal): Refusal {
-  const cure = code === status.UNAVAILABLE ? ": bring it back, or run 'millrace clusters force-home ID' with another cluster" : '';
+  const cure = code === status.UNAVAILABLE ? `: bring it back. ${lastResort('force-home ID')}, and names its successor` : '';
   return refuse(code, `the list is changed by cluster ${home.id}, the home, but ${problem}${cure}`);
 }
 

@@ -1,8 +1,10 @@
 /** The conditions of a removal and of a forced home that no single log can see. */
+
 import type { ClusterRemainder } from '@millrace/proto/v1/fleet';
 import { entryOf, type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { lastResort } from '../fleet/cures.ts';
 import type { Inspection } from '../service/cluster-link.ts';
 import { type Refusal, refuse } from '../service/refusal.ts';
 import type { Clusters } from './clusters.ts';
@@ -27,7 +29,8 @@ export function refuseRemoval(survey: Survey, entry: FleetEntry, isConfirmedEmpt
     );
   const giveUp = `or give it up with 'millrace clusters lost ${id}'`;
   const seen = survey.member(entry);
-  if (isProblem(seen)) return refuse(seen.code, `${seen.problem}, so nobody knows what it has left: bring it back, ${giveUp}`);
+  if (isProblem(seen))
+    return refuse(seen.code, `${seen.problem}, so nobody knows what it has left: bring it back. ${lastResort(`lost ${id}`)}`);
   const { left, silentPartitions, listVersion } = seen.report;
   const found = Object.entries(REMAINDERS).flatMap(([member, name]) => {
     const count = left?.[member as keyof ClusterRemainder] ?? 0n;
@@ -47,7 +50,7 @@ export function refuseRemoval(survey: Survey, entry: FleetEntry, isConfirmedEmpt
   if (silent !== undefined)
     return refuse(
       status.UNAVAILABLE,
-      `${nameOf(silent)} does not say whether it has starts under way to cluster ${id}: bring it back, or give it up with 'millrace clusters lost ${silent.id}'`,
+      `${nameOf(silent)} does not say whether it has starts under way to cluster ${id}: bring it back. ${lastResort(`lost ${silent.id}`)}`,
     );
   if (id !== list.homeId) return undefined;
   return refuse(

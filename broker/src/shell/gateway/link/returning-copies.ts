@@ -1,8 +1,10 @@
 /** Keeps a cluster that was given up during a move from bringing back instances that run elsewhere. */
+
 import { entryOf, type FleetEntry, isLinked } from '../../../core/protocol/fleet-list.ts';
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { lastResort } from '../fleet/cures.ts';
 import { locateAt } from '../fleet/locate-keys.ts';
 import type { Inspection, MemberCluster } from '../service/cluster-link.ts';
 import type { Locate } from '../service/moved-keys.ts';
@@ -78,7 +80,7 @@ async function refuseCopies(
 }
 
 function refuseUnsure(silent: FleetEntry, returning: FleetEntry): Refusal {
-  const cure = silent === returning ? 'try again' : `bring it back, or run 'millrace clusters lost ${silent.id}'`;
+  const cure = silent === returning ? 'try again' : `bring it back. ${lastResort(`lost ${silent.id}`)}`;
   return refuse(
     status.UNAVAILABLE,
     `not all partitions of ${nameOf(silent)} answer, so nobody knows whether cluster ${returning.id} has copies of moved instances: ${cure}`,

@@ -63,6 +63,8 @@ export class ClusterRoute implements ProxiedCluster {
   #homeId: number;
   /** The highest timeline that any list has named for this identity. The list of a forced home may name a lower one. */
   #timeline: number;
+  /** The identity that the list named when the report was asked for. */
+  #askedIdentity = '';
   #isClosed = false;
 
   /** `changed` is called when its health has changed. */
@@ -184,8 +186,9 @@ export class ClusterRoute implements ProxiedCluster {
     backend.retire(() => channel.close());
   }
 
-  /** `revision`: the newest one that any cluster has reported. */
-  reported(report: ClusterReport, revision: bigint): void {
+  /** `revision`: the newest one that any cluster has reported. `asked`: the entry when the question was sent. */
+  reported(report: ClusterReport, revision: bigint, asked: FleetEntry): void {
+    this.#askedIdentity = asked.identity;
     this.report = report;
     const nowMs = this.#parts.clock.monotonicMs();
     this.#uninformedSinceMs = new Map(report.uninformedClusters.map((id) => [id, this.#uninformedSinceMs.get(id) ?? nowMs]));
@@ -219,7 +222,9 @@ export class ClusterRoute implements ProxiedCluster {
 
   #compare(): void {
     const mismatch =
-      this.entry.timeline < this.#timeline ? FORMER_TIMELINE : this.report && mismatchOf(this.entry, this.report, this.#homeId);
+      this.entry.timeline < this.#timeline
+        ? FORMER_TIMELINE
+        : this.report && mismatchOf(this.entry, this.report, this.#homeId, this.#askedIdentity);
     if (mismatch === this.#mismatch) return;
     this.#mismatch = mismatch;
     this.#healthChanged();
@@ -257,8 +262,15 @@ export class ClusterRoute implements ProxiedCluster {
   }
 }
 
-function mismatchOf({ id, identity, timeline }: FleetEntry, report: ClusterReport, homeId: number): string | undefined {
+function mismatchOf(
+  { id, identity, timeline }: FleetEntry,
+  report: ClusterReport,
+  homeId: number,
+  askedIdentity: string,
+): string | undefined {
   if (identity === '') return undefined;
+  // A report from before the cluster joined says nothing about its data.
+  if (report.identity !== identity && askedIdentity !== identity) return 'it has not reported since it joined, and is asked again';
   if (report.identity !== identity)
     return `its addresses lead to other data than the list names. If its data is gone, run ${replacementOf(id, homeId)}`;
   if (Number(report.timeline) < timeline) return FORMER_TIMELINE;

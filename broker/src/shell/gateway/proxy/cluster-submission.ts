@@ -1,6 +1,8 @@
 /** Clusters as the targets of a command. The cluster checks the request and the caller's limits. */
+
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { lastResort } from '../fleet/cures.ts';
 import type { ServiceContext } from '../service/gateway-context.ts';
 import type { Merge } from '../service/merge.ts';
 import { followsMoves } from '../service/moved-keys.ts';
@@ -113,7 +115,7 @@ export class ClusterSubmission<Request, Response> extends Submission<Request, Re
   /** Other calls fail over, so the caller would wonder why this one does not. */
   #withRemedy(refusal: Refusal, { unavailable }: ProxiedCluster): Refusal {
     if (this.rpc.operation.fleet !== 'home' || refusal.problem !== unavailable?.problem) return refusal;
-    const remedy = "repeat the call when it is back, or run 'millrace clusters force-home ID' with another cluster";
+    const remedy = `repeat the call when it is back. ${lastResort('force-home ID')}, and names its successor`;
     return { ...refusal, problem: `${refusal.problem}. It is the home, which decides on deployments: ${remedy}` };
   }
 

@@ -1,4 +1,5 @@
 /** Tests what a proxy does and says about a cluster that is paused, has lost its data, or is the home and down. */
+
 import { DeployResourceRequest } from '@millrace/proto/gateway';
 import { SuspendJobTypeRequest } from '@millrace/proto/v1/suspensions';
 import { expect, test } from 'vitest';
@@ -6,6 +7,7 @@ import { status } from '../../../core/protocol/status.ts';
 import { deployResource } from '../service/commands/deploy-resource.ts';
 import { suspendJobType } from '../service/commands/suspension-commands.ts';
 import { submitCommand } from '../service/submit.ts';
+import type { ClusterRoute } from './cluster-route.ts';
 import { proxyFleet } from './fleet-calls.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
 
@@ -48,6 +50,14 @@ test('a home with other data must be replaced as the home first', async () => {
     expect.stringMatching(/force-home ID.*then 'lost 0'/),
     expect.stringContaining("run 'millrace clusters lost 1'"),
   ]);
+});
+
+test('a report from before a cluster joined is no reason to give it up', async () => {
+  const fleet = new ScriptedFleet([{}, {}]);
+  await fleet.scheduler.runFor(2_000);
+  const route = fleet.context.clusters.all[1] as ClusterRoute;
+  route.update({ ...route.entry, identity: 'joined' }, fleet.list);
+  expect(route.reason).toBe('it has not reported since it joined, and is asked again');
 });
 
 test.each([

@@ -228,6 +228,7 @@ export class FleetClusters implements Clusters {
     if (!cluster.isAnswering || cluster.entry.isForeign) return Promise.resolve(false);
     const open = this.#asking.get(cluster);
     if (open !== undefined) return open.now;
+    const { entry } = cluster;
     const now = cluster.channel.call(FleetService.listClusters, { localOnly: true }, { timeoutMs: REPORT_TIMEOUT_MS }).then((answer) => {
       this.#asking.delete(cluster);
       if (isProblem<CallFailure>(answer)) return false;
@@ -240,7 +241,7 @@ export class FleetClusters implements Clusters {
         0n,
       );
       if (answer.reports[0] !== undefined)
-        cluster.reported(isStale ? { ...answer.reports[0], revision: -1n } : answer.reports[0], revision);
+        cluster.reported(isStale ? { ...answer.reports[0], revision: -1n } : answer.reports[0], revision, entry);
       return list !== undefined && list.fleetId === this.list?.fleetId;
     });
     this.#asking.set(cluster, { now });

@@ -9,6 +9,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { StartEvent } from '../../../../gen/proto/millrace/fleet/v1/link.ts';
 import { sleep } from '../../../platform/timers.ts';
+import { lastResort } from '../../fleet/cures.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import { publishMessage } from '../../service/commands/publish-message.ts';
 import type { ServiceContext } from '../../service/gateway-context.ts';
@@ -143,10 +144,10 @@ async function sendWithCopies<Response>(
     await sleep(parts.timers, COPY_PAUSE_MS);
   const away = targets.find((cluster) => cluster.health !== 'up' && !isGivenUp(cluster, parts));
   const cure = ({ id }: ProxiedCluster): string =>
-    event === undefined ? `\`millrace clusters drain ${id}\` ends its deployments` : `\`millrace clusters lost ${id}\` gives it up`;
+    event === undefined ? `\`millrace clusters drain ${id}\` ends its deployments` : lastResort(`lost ${id}`);
   if (away !== undefined) {
     const cause = `${away.unavailable?.problem}. It is foreign, so it cannot catch up later`;
-    return [{ ...refuse(status.UNAVAILABLE, `${cause}: repeat the call when it is back; ${cure(away)}`), isUnwritten: true }];
+    return [{ ...refuse(status.UNAVAILABLE, `${cause}: repeat the call when it is back. ${cure(away)}`), isUnwritten: true }];
   }
   const sent = await send();
   // A repeated message may have missed its copies the first time.

@@ -12,6 +12,7 @@ import { claimedEra, formerOwnersOf, ownerOf } from '../../../../core/protocol/t
 import { Backoff } from '../../../platform/backoff.ts';
 import type { Random } from '../../../platform/random.ts';
 import { sleep, type Timers } from '../../../platform/timers.ts';
+import { lastResort } from '../../fleet/cures.ts';
 import type { CommandRpc } from '../../service/command-rpc.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Answered, ForwardOptions, WrittenCommand } from '../../service/submit.ts';
@@ -217,14 +218,14 @@ function early(problem: string): Outcome<never> {
 }
 
 function noPlace(ids: readonly number[]): Outcome<never> {
-  const cure = 'Repeat the call when one is back, or run `millrace clusters lost ID`';
+  const cure = `Repeat the call when one is back. ${lastResort('lost ID')}`;
   return {
     result: unavailable(`only the clusters ${ids.join(', ')} take messages with this correlation key, and none is reachable. ${cure}`),
   };
 }
 
 function unknowable(relation: string, clusterId: number, cause: Refusal): Refusal {
-  const cure = `Repeat the call when it is back, or run \`millrace clusters lost ${clusterId}\` and accept duplicates`;
+  const cure = `Repeat the call when it is back. ${lastResort(`lost ${clusterId}`)}, and allows duplicates`;
   return unavailable(
     `${relation} the id or correlation key of this call, so no other cluster can rule out a duplicate (${cause.problem}). ${cure}`,
   );
