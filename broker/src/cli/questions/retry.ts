@@ -1,4 +1,5 @@
 /** `millrace retry`: tries failed steps again, for one instance or for all that match. */
+
 import { userInfo } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import {
@@ -12,6 +13,7 @@ import {
 } from '@millrace/client';
 import { commonMessage, errorPattern } from '../../core/protocol/error-pattern.ts';
 import { PARTITIONS_PER_CLUSTER, partitionOfKey } from '../../core/protocol/key.ts';
+import { BATCH_ITEMS_MAX } from '../../core/protocol/values/batch-operation.ts';
 import { positiveNumber } from '../arguments.ts';
 import type { ClientCommand, CommandCall } from '../client-command.ts';
 import { isProxy } from '../clusters/proxy-status.ts';
@@ -33,8 +35,8 @@ const NEW_TRIES = 3;
 const SHORT = 100;
 /** Most reasons of refusals that are printed. */
 const REASONS_MAX = 10;
-/** Most incidents and jobs of one command. */
-const STEPS_MAX = 100_000;
+/** Time between two lines of progress, ms. */
+const PROGRESS_MS = 5_000;
 const PAGE_SIZE = 1_000;
 /** Most jobs that are looked at to say why some are not done. */
 const JOBS_MAX = 500;
@@ -69,7 +71,8 @@ const NOTHING: ResolvedIncidents = { wentOn: 0, failedAgain: 0, notDone: 0, refu
 async function retry(question: CommandCall): Promise<boolean> {
   const { client, options, json } = question;
   const filter = await chosenFilter(question);
-  const first = positiveNumber(options.text('first'), '--first') ?? STEPS_MAX;
+  const first = positiveNumber(options.text('first'), '--first') ?? Number.POSITIVE_INFINITY;
+  const rate = positiveNumber(options.text('rate'), '--rate');
   const incidents = await selectIncidents(client, filter, first);
   const jobs = await findWaitingJobs(client, filter, first - incidents.length);
   if (incidents.length + jobs.length === 0) {
@@ -85,8 +88,8 @@ async function retry(question: CommandCall): Promise<boolean> {
   // The broker that was asked may end, while another one goes on with the work.
   const addresses = [...client.addresses, ...(await gatewaysOf(client))].join(',');
   const retryBy = async (cluster: Client): Promise<Outcome> => {
-    const offered = await offerNow(cluster, jobs);
-    return { ...(incidents.length === 0 ? NOTHING : await retryAll(cluster, incidents, json)), offered };
+    const offered = await offerNow(cluster, jobs, rate);
+    return { ...(await retryAll(cluster, incidents, rate, json)), offered };
   };
   const outcome = await withClient(addresses, retryBy, question.clientOptions);
   if (json) printResult(outcome, true);
@@ -109,18 +112,64 @@ async function gatewaysOf(client: Client): Promise<readonly string[]> {
   );
 }
 
+/** One batch operation of the command. */
+interface Started {
+  readonly batchOperationKey: Key;
+  readonly incidents: readonly Incident[];
+}
+
+type Progress = (done: number) => void;
+
+/** A request has room for a limited number of keys. The operations run side by side, and share the rate. */
+async function startOperations(client: Client, all: readonly Incident[], rate: number | undefined): Promise<readonly Started[]> {
+  const started: Started[] = [];
+  for (let first = 0; first < all.length; first += BATCH_ITEMS_MAX) {
+    const incidents = all.slice(first, first + BATCH_ITEMS_MAX);
+    const share = rate === undefined ? {} : { rate: Math.max(1, Math.floor((rate * incidents.length) / all.length)) };
+    const { batchOperationKey } = await client.batchOperations.start({
+      type: 'RESOLVE_INCIDENT',
+      // Others may have got an incident since the preview. They are not meant.
+      incidentKeys: incidents.map(({ incidentKey }) => incidentKey),
+      plan: { retries: NEW_TRIES, ...share },
+      actor: userInfo().username,
+    });
+    started.push({ batchOperationKey, incidents });
+  }
+  return started;
+}
+
+function sumOf(one: ResolvedIncidents, other: ResolvedIncidents): ResolvedIncidents {
+  return {
+    wentOn: one.wentOn + other.wentOn,
+    failedAgain: one.failedAgain + other.failedAgain,
+    notDone: one.notDone + other.notDone,
+    refused: one.refused + other.refused,
+    postponed: one.postponed + other.postponed,
+    reasons: [...one.reasons, ...other.reasons],
+  };
+}
+
 /** Lets the broker resolve incidents, and waits until it is known what became of them. */
-async function retryAll(client: Client, incidents: readonly Incident[], json: boolean): Promise<ResolvedIncidents> {
-  const { batchOperationKey, total } = await client.batchOperations.start({
-    type: 'RESOLVE_INCIDENT',
-    // Others may have got an incident since the preview. They are not meant.
-    incidentKeys: incidents.map(({ incidentKey }) => incidentKey),
-    plan: { retries: NEW_TRIES },
-    actor: userInfo().username,
-  });
-  if (!json && total > SHORT) print('The broker works on them. It continues if you stop this command.');
+async function retryAll(
+  client: Client,
+  incidents: readonly Incident[],
+  rate: number | undefined,
+  json: boolean,
+): Promise<ResolvedIncidents> {
+  const started = await startOperations(client, incidents, rate);
+  const isLong = !json && incidents.length > Math.min(SHORT, 2 * (rate ?? SHORT));
+  if (isLong) print('The broker works on them. It continues if you stop this command.');
+  const counts = started.map(() => 0);
+  let printedMs = Date.now();
+  const progress = (index: number, done: number): void => {
+    counts[index] = done;
+    if (!isLong || Date.now() - printedMs < PROGRESS_MS) return;
+    printedMs = Date.now();
+    printError(`${counts.reduce((sum, own) => sum + own)} of ${incidents.length} retried`);
+  };
   try {
-    const outcome = await watch(client, batchOperationKey, incidents);
+    const outcomes = await Promise.all(started.map((one, index) => watch(client, one, (done) => progress(index, done))));
+    const outcome = outcomes.reduce(sumOf, NOTHING);
     return outcome.notDone === 0 ? outcome : { ...outcome, reasons: [...outcome.reasons, ...(await waitingFor(client, incidents))] };
   } catch (error) {
     if (!MillraceError.is(error) || (error.code !== 'UNAVAILABLE' && error.code !== 'DEADLINE_EXCEEDED')) throw error;
@@ -201,12 +250,13 @@ async function obstacleTo(client: Client, incidents: readonly Incident[]): Promi
 }
 
 /** Waits until the broker has done it, was told to pause, or cannot go on. In that case, it returns the reason. */
-async function waitForBroker(client: Client, batchOperationKey: Key, incidents: readonly Incident[]): Promise<string | undefined> {
+async function waitForBroker(client: Client, { batchOperationKey, incidents }: Started, progress: Progress): Promise<string | undefined> {
   let last = { done: 0, atMs: Date.now() };
   for (;;) {
     const { state, operationsCompletedCount, operationsFailedCount } = await client.batchOperations.get(batchOperationKey);
     if (state !== 'CREATED' && state !== 'ACTIVE') return undefined;
     const done = operationsCompletedCount + operationsFailedCount;
+    progress(done);
     const obstacle = done > last.done ? undefined : await obstacleTo(client, incidents);
     if (obstacle === undefined) last = { done, atMs: Date.now() };
     else if (Date.now() - last.atMs >= LEADERLESS_MS_MAX) return obstacle;
@@ -215,8 +265,9 @@ async function waitForBroker(client: Client, batchOperationKey: Key, incidents: 
 }
 
 /** Waits for the broker, and then until the instances have left the step. */
-async function watch(client: Client, batchOperationKey: Key, incidents: readonly Incident[]): Promise<ResolvedIncidents> {
-  const obstacle = await waitForBroker(client, batchOperationKey, incidents);
+async function watch(client: Client, started: Started, progress: Progress): Promise<ResolvedIncidents> {
+  const { batchOperationKey } = started;
+  const obstacle = await waitForBroker(client, started, progress);
   const deadlineMs = Date.now() + WATCH_MS;
   let retries = { wentOn: 0, failedAgain: 0, waiting: 0 };
   do {
@@ -258,6 +309,11 @@ export const retryCommand: ClientCommand = {
   name: 'retry',
   description: 'retry failed steps, or skip their backoff: of one instance, or of all that match; shows them first',
   arguments: '[instance]',
-  options: [...INCIDENT_OPTIONS, ['--first <n>', 'only the first n'], ['--yes', 'do not ask']],
+  options: [
+    ...INCIDENT_OPTIONS,
+    ['--first <n>', 'only the first n'],
+    ['--rate <n>', 'at most n per second; default: as many as the broker has room for'],
+    ['--yes', 'do not ask'],
+  ],
   run: retry,
 };

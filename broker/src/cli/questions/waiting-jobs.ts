@@ -1,4 +1,5 @@
 /** Failed jobs that wait for their next try, for `millrace retry`. */
+import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type FieldFilter, type Incident, type JobState, MillraceError, type Timer } from '@millrace/client';
 import { JOB_TASK_ID } from '../../core/protocol/job-definition.ts';
 import { firstPage, ownItems } from './first-page.ts';
@@ -36,11 +37,15 @@ export function kindOf([first]: readonly JobState[]): string {
   return first?.state === 'FAILED' ? 'failed job' : 'delayed job';
 }
 
-/** Offers jobs to workers now. Resolves with the number of those that had still been waiting. */
-export async function offerNow(client: Client, jobs: readonly JobState[]): Promise<number> {
+/** Offers jobs to workers now, at most `rate` per second. Resolves with the number of those that had still been waiting. */
+export async function offerNow(client: Client, jobs: readonly JobState[], rate = Number.POSITIVE_INFINITY): Promise<number> {
+  const size = Math.min(CHANGES_MAX, rate);
+  let dueMs = 0;
   let offered = 0;
-  for (let from = 0; from < jobs.length; from += CHANGES_MAX) {
-    const answers = await Promise.all(jobs.slice(from, from + CHANGES_MAX).map(({ jobKey }) => endBackoff(client, jobKey)));
+  for (let from = 0; from < jobs.length; from += size) {
+    if (dueMs > performance.now()) await wait(dueMs - performance.now());
+    dueMs = performance.now() + (1_000 * size) / rate;
+    const answers = await Promise.all(jobs.slice(from, from + size).map(({ jobKey }) => endBackoff(client, jobKey)));
     offered += answers.filter((isOffered) => isOffered).length;
   }
   return offered;

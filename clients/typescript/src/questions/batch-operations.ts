@@ -29,6 +29,8 @@ export interface BatchRequest {
   readonly limit?: number;
   /** What belongs to the type. */
   readonly plan?: {
+    /** Any type: most items per second in each cluster, a whole number from 1 on. Default: as many as the broker has room for. */
+    readonly rate?: number;
     /** RESOLVE_INCIDENT: retries that a job without any gets. Default 1. */
     readonly retries?: number;
     /** MIGRATE_PROCESS_INSTANCE */

@@ -113,7 +113,10 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   CONDITIONAL_EVALUATION: { EVALUATED: (state, record) => state.requests.remember(record) },
   PARTITION: { CONFIGURED: (state, record) => state.partition.configure(record.value) },
   BATCH_OPERATION: {
-    CREATED: (state, { key, value, timestampMs }) => state.batchOperations.create(key, value, timestampMs),
+    CREATED(state, { key, value, timestampMs }) {
+      state.batchOperations.create(key, value, timestampMs);
+      if (value.reservedKeys > 0) state.partition.useKey(key + value.reservedKeys);
+    },
     ITEMS_ADDED: (state, { key, value }) => state.batchOperations.addItems(key, value.items),
     ADVANCED: (state, { key, value }) => state.batchOperations.advance(key, value.items),
     STATE_CHANGED: (state, { key, value }) => state.batchOperations.changeState(key, value.state),

@@ -11,7 +11,7 @@ export type BatchItems = Batch['items'];
 /** Items that share a row. So an item that is done changes a small row, and an end deletes few. */
 const ITEMS_PER_ROW = 100;
 
-/** Rows of one operation. */
+/** Rows of one key. Further ones belong to the keys that the operation has reserved. */
 const ROWS_MAX = BATCH_ITEMS_MAX / ITEMS_PER_ROW;
 
 /** One operation. Its value has no items, and counts those that are done. */

@@ -1,5 +1,5 @@
 /** Records of actions with many items, such as "retry all these incidents". */
-import { int, list, remoteKey, shape, text, word } from '../field.ts';
+import { int, list, remoteKey, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 
 /** What is done with each item, in the words of Camunda's REST API. */
@@ -21,8 +21,10 @@ export type BatchOperationType = (typeof BATCH_OPERATION_TYPES)[number];
 export const BATCH_OPERATION_STATES = ['CREATED', 'ACTIVE', 'SUSPENDED', 'CANCELED', 'COMPLETED'] as const;
 export type BatchOperationState = (typeof BATCH_OPERATION_STATES)[number];
 
-/** Most items of one operation. */
+/** Most items for one key. The keys of their rows, in state and history, are derived from it. */
 export const BATCH_ITEMS_MAX = 100_000;
+/** From this feature level, an operation with more items reserves the keys behind its own. */
+export const LARGE_BATCH_LEVEL = 4;
 
 /**
  * BATCH_OPERATION: one action with a fixed list of items. The engine only writes it down. The broker
@@ -52,5 +54,6 @@ export const batchOperation = valueType({
     completedCount: int(),
     failedCount: int(),
     tenantId: text(),
+    reservedKeys: since(LARGE_BATCH_LEVEL, int()),
   },
 });

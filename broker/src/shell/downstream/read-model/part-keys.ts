@@ -26,3 +26,9 @@ export function batchItemKey(operation: number, place: number): number {
   const fits = Number.isSafeInteger((operation + 1) * BATCH_ITEMS_MAX);
   return (fits ? operation : BATCH_FOLD + (operation % BATCH_FOLD)) * BATCH_ITEMS_MAX + place;
 }
+
+/** The place of an item, from SQL expressions for its {@link batchItemKey} and its operation. */
+export function batchPlaceSql(key: string, operation: string): string {
+  const fits = `${operation} < ${Math.floor(Number.MAX_SAFE_INTEGER / BATCH_ITEMS_MAX)}`;
+  return `(${key} - (CASE WHEN ${fits} THEN ${operation} ELSE ${BATCH_FOLD} + ${operation} % ${BATCH_FOLD} END) * ${BATCH_ITEMS_MAX})`;
+}

@@ -1,7 +1,9 @@
 /** What repairs need beyond queries and the commands of clients. A broker has it from its partitions, a proxy from its clusters. */
+
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { BATCH_ITEMS_MAX } from '../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
 import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../downstream/read-model/questions.ts';
 import {
@@ -82,7 +84,13 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
           `the filter leads to instance ${abroad.itemKey} in another cluster: send the request to a proxy`,
         );
       const actor = actorName(requester);
-      const created = await writeBatch(context(), 'CREATE', { ...head, plan: JSON.stringify(plan), startedBy: actor ?? '' }, { actor });
+      const reservedKeys = Math.max(0, Math.ceil(items.length / BATCH_ITEMS_MAX) - 1);
+      const created = await writeBatch(
+        context(),
+        'CREATE',
+        { ...head, reservedKeys, plan: JSON.stringify(plan), startedBy: actor ?? '' },
+        { actor },
+      );
       if (isProblem<Refusal>(created)) return created;
       const key = created.batchOperationKey;
       for (const some of itemRecords(items)) {

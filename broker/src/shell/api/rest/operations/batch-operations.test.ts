@@ -90,7 +90,9 @@ test('all instances of a filter are cancelled, also when the broker restarts mea
 test('an operation is paused and stopped, and the other items stay as they are', async () => {
   await createInstances(60, { group: 'second' });
   const instances = { variables: [{ name: 'group', value: '"second"' }] };
-  const plan = { variables: { checked: true } };
+  const plan = { variables: { checked: true }, rate: 5 };
+  const stopped = await call('/millrace/v1/batch-operations', { type: 'ADD_VARIABLE', instances, plan: { ...plan, rate: 0 } });
+  expect(stopped).toMatchObject({ httpStatus: 400, detail: expect.stringContaining('plan.rate') });
   const { batchOperationKey } = await call('/millrace/v1/batch-operations', { type: 'ADD_VARIABLE', instances, plan });
   const path = `/v2/batch-operations/${String(batchOperationKey)}`;
   expect(await call(`${path}/suspension`)).toMatchObject({ httpStatus: 204 });

@@ -5,12 +5,13 @@ import { status } from '../../../../core/protocol/status.ts';
 import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
 import type { BatchControl } from '../../../gateway/service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../../gateway/service/batch-operations/item-commands.ts';
-import { type BatchItem, type Choice, chosenItems } from '../../../gateway/service/batch-operations/items.ts';
+import { type BatchItem, type Choice, chosenItems, itemsMaxOf } from '../../../gateway/service/batch-operations/items.ts';
 import { sourcePartitions } from '../../../gateway/service/batch-operations/move-plan.ts';
 import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../gateway/service/batch-operations/start-batch.ts';
 import { type OperationName, operations } from '../../../gateway/service/operations.ts';
 import { changeableInstance, scopeOf } from '../../../gateway/service/queries.ts';
 import type { BatchChange } from '../../../gateway/service/repairs.ts';
+import { heapLimitBytes } from '../../../platform/process-usage.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import {
@@ -45,10 +46,11 @@ async function itemsOf(
   const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
   // An instance that has moved has a history at each of its places.
   const oldKeys = type === 'DELETE_PROCESS_INSTANCE' ? 'both' : 'followed';
+  const itemsMax = itemsMaxOf(context.gateway.cluster.upgrade?.level, heapLimitBytes());
   return await read(
     request,
     context,
-    (readModel, options) => chosenItems(readModel, type, choice, { ...options, ...scope, ...source }),
+    (readModel, options) => chosenItems(readModel, type, choice, itemsMax, { ...options, ...scope, ...source }),
     oldKeys,
   );
 }
@@ -257,6 +259,7 @@ const ownBody = object({
   plan: optional(
     object({
       label: optional(text),
+      rate: optional(integer),
       retries: optional(integer),
       targetProcessDefinitionKey: optional(key),
       mappingInstructions: optional(mappingInstructions),
@@ -291,6 +294,8 @@ export const ownBatchOperations: readonly Operation[] = [
       const stray = type === 'MOVE_PROCESS_INSTANCE' ? undefined : MOVE_MEMBERS.find((name) => (plan as BatchPlan)[name] !== undefined);
       if (stray !== undefined) throw invalidRequest(`'plan.${stray}' is only for MOVE_PROCESS_INSTANCE, not for ${type}`);
       if (limit !== undefined && limit < 0) throw invalidRequest(`'limit' is ${limit}: use a number from 0 on`);
+      const { rate = 1 } = plan as BatchPlan;
+      if (rate < 1) throw invalidRequest(`'plan.rate' is ${rate}: use at least 1 item per second, or leave it out`);
       const choice = {
         instances: instances === undefined ? undefined : batchFilter<'processInstances'>(instances, request),
         incidents: incidents === undefined ? undefined : batchFilter<'incidents'>(incidents, request),
@@ -298,7 +303,7 @@ export const ownBatchOperations: readonly Operation[] = [
         limit,
       };
       const wanted = { type, choice, plan: JSON.parse(writeJson(plan)) as BatchPlan };
-      const items = (await itemsOf(wanted, 'createBatchOperation', request, context)).slice(0, limit);
+      const items = await itemsOf(wanted, 'createBatchOperation', request, context);
       if (isPreview) return { body: writeJson({ total: items.length }) };
       const record = accepted(await startBatch(wanted, items, context.gateway, requesterOf(request)));
       return { headers: headersOf(record), body: writeJson({ batchOperationKey: record.batchOperationKey, total: items.length }) };

@@ -1,8 +1,8 @@
 /** Where the fields of the collections are in the database. */
 
-import { BATCH_ITEMS_MAX, BATCH_OPERATION_STATES } from '../../../../core/protocol/values/batch-operation.ts';
+import { BATCH_OPERATION_STATES } from '../../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
-import { partKeySql } from '../part-keys.ts';
+import { batchPlaceSql, partKeySql } from '../part-keys.ts';
 import { causeSources } from './cause-sql.ts';
 import { jobPhaseColumns, jobPhaseSource } from './job-phase-sql.ts';
 import { jobProgressSources } from './job-progress-sql.ts';
@@ -424,7 +424,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
         ELSE x.state END`,
       processedDate: 'x.ended',
       errorMessage: 'x.error',
-      itemIndex: `x.key % ${BATCH_ITEMS_MAX}`,
+      itemIndex: batchPlaceSql('x.key', 'x.operation'),
     },
   },
   forms: {

@@ -199,7 +199,7 @@ test('a migration uses the target in each cluster', async () => {
 test('an operation runs until its last part has ended, and a stop reaches that part', async () => {
   await create(0, 'other');
   await Promise.all(Array.from({ length: 200 }, () => create(1, 'other')));
-  const key = await batch({ type: 'CANCEL_PROCESS_INSTANCE', instances: { processDefinitionId: 'other' } });
+  const key = await batch({ type: 'CANCEL_PROCESS_INSTANCE', instances: { processDefinitionId: 'other' }, plan: { rate: 20 } });
   const inCluster = (index: number, path: string, body?: object) => call(path, body, {}, fleet.brokers[index]?.restAddress);
   const part = keysOf(await inCluster(1, '/v2/batch-operations/search', {}), 'batchOperationKey').at(-1);
   await expect.poll(async () => (await inCluster(1, `/v2/batch-operations/${part}/suspension`, {})).status, PATIENT).toBe(204);

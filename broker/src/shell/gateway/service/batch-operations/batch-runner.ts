@@ -12,23 +12,9 @@ import type { GatewayContext } from '../gateway-context.ts';
 import { changeBatchState, writeBatch } from './batch-records.ts';
 import { type BatchPlan, itemCommands } from './item-commands.ts';
 import { moveMessages } from './move-commands.ts';
+import { MOVE_PACE, type Pace, RateLimit, RepairPace } from './pace.ts';
 import { errorOfRepeat } from './repeated-items.ts';
 
-/** How fast a kind of operations is worked on: so many items for all of them together, at most once in `stepMs`. */
-interface Pace {
-  readonly isForMoves: boolean;
-  readonly itemsPerStep: number;
-  readonly stepMs: number;
-}
-
-/**
- * Repairs cause work for workers, so they are slow. Moves do not, but can wait long for another cluster, which must not hold
- * up a repair. The instances of one step are frozen together.
- */
-const PACES: readonly Pace[] = [
-  { isForMoves: false, itemsPerStep: 25, stepMs: 500 },
-  { isForMoves: true, itemsPerStep: 100, stepMs: 50 },
-];
 /** Time between two looks for new operations, in milliseconds. */
 const LOOK_MS = 1_000;
 /** Tenants that divide the items of one step equally. Further ones get the next steps. */
@@ -52,7 +38,8 @@ export class BatchRunner {
   readonly #lanes: readonly Lane[];
 
   constructor(parts: BatchRunnerParts) {
-    this.#lanes = PACES.map((pace) => new Lane(parts, pace));
+    // Moves can wait long for another cluster, which must not hold up a repair.
+    this.#lanes = [new Lane(parts, 'repairs'), new Lane(parts, 'moves')];
   }
 
   stop(): void {
@@ -60,9 +47,13 @@ export class BatchRunner {
   }
 }
 
-/** Works on the operations of one pace. */
+/** Works on the operations of one kind. */
 class Lane {
-  readonly #pace: Pace;
+  readonly #isForMoves: boolean;
+  readonly #rateLimits = new Map<number, RateLimit>();
+  #pace: Pace;
+  /** Of the present step. */
+  #outcome = { ended: 0, hasMore: false, isCongested: false };
   readonly #parts: BatchRunnerParts;
   /**
    * For each operation, the places of items whose command may have taken effect without being noted. Undefined
@@ -76,8 +67,9 @@ class Lane {
   #isStopped = false;
   #cancel: Cancel;
 
-  constructor(parts: BatchRunnerParts, pace: Pace) {
-    this.#pace = pace;
+  constructor(parts: BatchRunnerParts, kind: 'repairs' | 'moves') {
+    this.#isForMoves = kind === 'moves';
+    this.#pace = this.#firstPace();
     this.#parts = parts;
     this.#notLeadingMs = parts.gateway.clock.nowMs();
     this.#cancel = parts.gateway.timers.schedule(LOOK_MS, () => void this.#look());
@@ -88,9 +80,14 @@ class Lane {
     this.#cancel();
   }
 
+  #firstPace(): Pace {
+    return this.#isForMoves ? MOVE_PACE : new RepairPace();
+  }
+
   async #look(): Promise<void> {
     const { clock, timers, log } = this.#parts.gateway;
     const startedMs = clock.monotonicMs();
+    this.#outcome = { ended: 0, hasMore: false, isCongested: false };
     let isWorking = false;
     if (this.#parts.operations() === undefined) {
       this.#uncertain = undefined;
@@ -102,7 +99,10 @@ class Lane {
         log?.error({ error: String(error) }, 'an action with many items failed by a fault of the broker; it is tried again');
       }
     if (this.#isStopped) return;
-    const delayMs = isWorking ? this.#pace.stepMs - (clock.monotonicMs() - startedMs) : LOOK_MS;
+    const tookMs = clock.monotonicMs() - startedMs;
+    const delayMs = isWorking ? Math.max(0, this.#pace.stepMs - tookMs) : LOOK_MS;
+    if (isWorking) this.#pace.adapt?.({ ...this.#outcome, tookMs });
+    else this.#pace = this.#firstPace();
     this.#cancel = timers.schedule(delayMs, () => void this.#look());
   }
 
@@ -110,10 +110,11 @@ class Lane {
   async #step(): Promise<boolean> {
     const { gateway, operations } = this.#parts;
     const all = [...(operations()?.table.entries() ?? [])].filter(
-      ([, { value }]) => (value.operationType === 'MOVE_PROCESS_INSTANCE') === this.#pace.isForMoves,
+      ([, { value }]) => (value.operationType === 'MOVE_PROCESS_INSTANCE') === this.#isForMoves,
     );
     const uncertain = (this.#uncertain ??= this.#takenOver(all));
-    for (const key of uncertain.keys()) if (operations()?.table.get(key) === undefined) uncertain.delete(key);
+    for (const known of [uncertain, this.#rateLimits])
+      for (const key of known.keys()) if (operations()?.table.get(key) === undefined) known.delete(key);
     const oldestMs = gateway.clock.nowMs() - ADDING_MS_MAX;
     for (const [key, { value, createdMs }] of all)
       if (value.state === 'CREATED' && createdMs < oldestMs) await changeBatchState(gateway, this.#wireKey(key), 'CANCELED');
@@ -143,7 +144,7 @@ class Lane {
   /** The former leader may have given the commands of one step without noting them. */
   #takenOver(all: readonly Entry[]): Map<number, Set<number>> {
     const placesOf = (key: number): number[] =>
-      (this.#parts.operations()?.openItems(key, this.#pace.itemsPerStep) ?? []).map(({ place }) => place);
+      (this.#parts.operations()?.openItems(key, this.#pace.itemsPerStepMax) ?? []).map(({ place }) => place);
     return new Map(all.filter(([, { createdMs }]) => createdMs <= this.#notLeadingMs).map(([key]) => [key, new Set(placesOf(key))]));
   }
 
@@ -153,29 +154,47 @@ class Lane {
     const open = operations()?.openItems(operationKey, count);
     if (open === undefined) return;
     const key = this.#wireKey(operationKey);
+    const plan = JSON.parse(operation.plan) as BatchPlan;
     if (open.length === 0) {
-      const isDone = !this.#pace.isForMoves || (await moveMessages(gateway, JSON.parse(operation.plan) as BatchPlan));
+      const isDone = !this.#isForMoves || (await moveMessages(gateway, plan));
       if (isDone) await changeBatchState(gateway, key, 'COMPLETED');
       return;
     }
-    const outcomes = await Promise.all(open.map((item) => this.#act(operationKey, operation, item, uncertain)));
+    const ready = open.slice(0, this.#allowed(operationKey, plan, open.length));
+    const outcomes = await Promise.all(ready.map((item) => this.#act(operationKey, operation, plan, item, uncertain)));
     const items = outcomes.filter((outcome) => outcome !== undefined);
     if (items.length === 0 || isProblem(await writeBatch(gateway, 'ADVANCE', { items }, { key }))) return;
     for (const { place } of items) uncertain.delete(place);
+    this.#outcome.ended += items.length;
+    this.#outcome.hasMore ||= items.length === count;
+  }
+
+  #allowed(operationKey: number, { rate }: BatchPlan, wanted: number): number {
+    if (rate === undefined) return wanted;
+    const nowMs = this.#parts.gateway.clock.monotonicMs();
+    const limit = this.#rateLimits.get(operationKey) ?? new RateLimit(rate, nowMs);
+    this.#rateLimits.set(operationKey, limit);
+    return limit.take(wanted, nowMs);
   }
 
   /**
    * Gives the command for one item, and returns the item with its error; an empty one means that it is done.
    * Undefined: it is tried again, because the broker could not take it.
    */
-  async #act(operationKey: number, operation: Operation, item: BatchItem, uncertain: Set<number>): Promise<BatchItem | undefined> {
+  async #act(
+    operationKey: number,
+    operation: Operation,
+    plan: BatchPlan,
+    item: BatchItem,
+    uncertain: Set<number>,
+  ): Promise<BatchItem | undefined> {
     const { gateway } = this.#parts;
-    const plan = JSON.parse(operation.plan) as BatchPlan;
     const actor = operation.startedBy === '' ? undefined : operation.startedBy;
     const call = { gateway, plan, actor, operation: operationKey, jobKey: item.jobKey };
     const refusal = await itemCommands[operation.operationType](item.itemKey, call);
     if (refusal === undefined || UNKNOWN_OUTCOME.has(refusal.code)) uncertain.add(item.place);
     if (refusal === undefined) return { ...item, error: '' };
+    this.#outcome.isCongested ||= refusal.code === status.RESOURCE_EXHAUSTED;
     if (UNKNOWN_OUTCOME.has(refusal.code) || refusal.code === status.RESOURCE_EXHAUSTED) return undefined;
     if (!uncertain.has(item.place)) return { ...item, error: refusal.problem };
     const error = await errorOfRepeat(operation.operationType, item.itemKey, refusal, call);

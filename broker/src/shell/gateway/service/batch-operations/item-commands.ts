@@ -21,6 +21,8 @@ import type { MovePlan } from './move-plan.ts';
 export interface BatchPlan extends MovePlan {
   /** What people call the items, such as the name of an element. */
   readonly label?: string;
+  /** Most items per second. Default: as many as the broker has room for. */
+  readonly rate?: number;
   /** RESOLVE_INCIDENT: tries that a job without any gets. */
   readonly retries?: number;
   /** MIGRATE_PROCESS_INSTANCE. The key is decimal digits. */

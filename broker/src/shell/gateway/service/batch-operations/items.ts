@@ -1,12 +1,20 @@
 /** Finds what an action with many items is done with. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { BATCH_ITEMS_MAX, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
+import { BATCH_ITEMS_MAX, type BatchOperationType, LARGE_BATCH_LEVEL } from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, QuestionOptions, QuestionProblem, ReadModel, Search } from '../../../downstream/read-model/questions.ts';
-import { allItems, both } from '../../../downstream/read-model/whole-searches.ts';
+import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import { both, pickFromAll } from '../../../downstream/read-model/whole-searches.ts';
 
 /** Items are looked up by so many keys with one question. */
 const KEYS_PER_QUESTION = 5_000;
+
+/** An item takes about a third of this while it is listed and in the state. The rest of the heap is for other work. */
+const HEAP_BYTES_PER_ITEM = 1_024;
+
+/** Returns the most items of one operation. `level`: that of the cluster; undefined at a proxy. */
+export function itemsMaxOf(level: number | undefined, heapBytes: number): number {
+  return Math.max(BATCH_ITEMS_MAX, (level ?? 0) >= LARGE_BATCH_LEVEL ? Math.floor(heapBytes / HEAP_BYTES_PER_ITEM) : 0);
+}
 
 /** One thing to act on. */
 export interface BatchItem {
@@ -26,7 +34,7 @@ export interface Choice {
   readonly incidents?: Filter<'incidents'> | undefined;
   /** The same: exactly these. */
   readonly incidentKeys?: readonly string[] | undefined;
-  /** Only so many items are wanted, so it does not matter if too many instances match. */
+  /** Only so many items are wanted, so it does not matter if too many match. */
   readonly limit?: number | undefined;
 }
 
@@ -43,34 +51,30 @@ const ELIGIBLE: { readonly [T in BatchOperationType]?: Filter<'processInstances'
   RESUME_PROCESS_INSTANCE: { isSuspendedItself: true },
 };
 
-/** Returns the items, the oldest first. `options` say what the caller may change. */
+/** Returns the items, the oldest first, or refuses more than `itemsMax`. `options` say what the caller may change. */
 export async function chosenItems(
   readModel: ReadModel,
   type: BatchOperationType,
-  { instances = {}, incidents, incidentKeys, limit }: Choice,
+  choice: Choice,
+  itemsMax: number,
   options: QuestionOptions,
 ): Promise<Items> {
-  if (type === 'RESOLVE_INCIDENT' && incidents !== undefined) return await openIncidents(readModel, [incidents], options);
-  if (type === 'RESOLVE_INCIDENT' && incidentKeys !== undefined) {
-    const filters = inPieces(incidentKeys).map((some) => ({ incidentKey: { $in: some } }));
-    return await openIncidents(readModel, filters, options);
-  }
-  const fixed = ELIGIBLE[type] ?? RUNNING;
+  const { instances = {}, incidents, incidentKeys, limit = Number.POSITIVE_INFINITY } = choice;
+  const wanted = Math.min(limit, itemsMax + 1);
+  const bounded = (items: Items): Items => (!isProblem<QuestionProblem>(items) && items.length > itemsMax ? tooMany(itemsMax) : items);
+  const incidentsOf = async (filters: readonly Filter<'incidents'>[]): Promise<Items> =>
+    bounded(await openIncidents(readModel, filters, wanted, options));
+  const isRetry = type === 'RESOLVE_INCIDENT';
+  if (isRetry && incidents !== undefined) return await incidentsOf([incidents]);
+  if (isRetry && incidentKeys !== undefined)
+    return await incidentsOf(inPieces(incidentKeys).map((some) => ({ incidentKey: { $in: some } })));
   // In the order of keys, a move with a limit would take all its instances from one partition.
   const sort = type === 'MOVE_PROCESS_INSTANCE' ? ([{ field: 'startDate' }] as const) : [];
-  const search = { filter: both(instances, fixed), sort };
-  const found = await all(readModel, 'processInstances', search, options, type === 'RESOLVE_INCIDENT' ? undefined : limit);
-  if (isProblem<QuestionProblem>(found)) return found;
-  if (type !== 'RESOLVE_INCIDENT')
-    return found.map(({ processInstanceKey, processDefinitionId, tenantId }) => ({
-      itemKey: processInstanceKey,
-      processInstanceKey,
-      processDefinitionId,
-      tenantId,
-    }));
+  const search = { filter: both(instances, ELIGIBLE[type] ?? RUNNING), sort, pick: instanceItem };
+  const found = bounded(await pickFromAll(readModel, 'processInstances', search, isRetry ? itemsMax + 1 : wanted, options));
+  if (isProblem<QuestionProblem>(found) || !isRetry) return found;
   const keys = found.map(({ processInstanceKey }) => processInstanceKey);
-  const filters = inPieces(keys).map((some) => ({ ancestorProcessInstanceKey: { $in: some } }));
-  return await openIncidents(readModel, filters, options);
+  return await incidentsOf(inPieces(keys).map((some) => ({ ancestorProcessInstanceKey: { $in: some } })));
 }
 
 /** Cuts keys into those of one question. */
@@ -80,37 +84,34 @@ export function inPieces(keys: readonly string[]): readonly (readonly string[])[
   );
 }
 
-async function openIncidents(readModel: ReadModel, filters: readonly Filter<'incidents'>[], options: QuestionOptions): Promise<Items> {
+async function openIncidents(
+  readModel: ReadModel,
+  filters: readonly Filter<'incidents'>[],
+  wanted: number,
+  options: QuestionOptions,
+): Promise<Items> {
   // Two filters can find the same incident: one by a caller, and one by the instance that it called.
   const items = new Map<string, BatchItem>();
   for (const filter of filters) {
-    const found = await all(readModel, 'incidents', { filter: both(filter, { state: 'ACTIVE' }) }, options);
+    const search = { filter: both(filter, { state: 'ACTIVE' }), pick: incidentItem };
+    const found = await pickFromAll(readModel, 'incidents', search, wanted, options);
     if (isProblem<QuestionProblem>(found)) return found;
-    for (const { incidentKey, processInstanceKey, processDefinitionId, tenantId, errorType, jobKey } of found)
-      items.set(incidentKey, {
-        itemKey: incidentKey,
-        processInstanceKey,
-        processDefinitionId,
-        tenantId,
-        jobKey: errorType.endsWith('NO_RETRIES') ? (jobKey ?? undefined) : undefined,
-      });
-    if (items.size > BATCH_ITEMS_MAX) return tooMany;
+    for (const item of found) items.set(item.itemKey, item);
+    if (items.size >= wanted) break;
   }
-  return [...items.values()];
+  return [...items.values()].slice(0, wanted);
 }
 
-const tooMany: QuestionProblem = {
-  kind: 'invalid',
-  problem: `the filter matches more than ${BATCH_ITEMS_MAX} items: choose fewer, and the others later`,
-};
+function instanceItem({ processInstanceKey, processDefinitionId, tenantId }: Item<'processInstances'>): BatchItem {
+  return { itemKey: processInstanceKey, processInstanceKey, processDefinitionId, tenantId };
+}
 
-async function all<C extends 'processInstances' | 'incidents'>(
-  readModel: ReadModel,
-  collection: C,
-  search: Pick<Search<C>, 'filter' | 'sort'>,
-  options: QuestionOptions,
-  limit = Number.POSITIVE_INFINITY,
-): Promise<readonly Item<C>[] | QuestionProblem> {
-  const found = await allItems(readModel, collection, search, Math.min(limit, BATCH_ITEMS_MAX + 1), options);
-  return !isProblem<QuestionProblem>(found) && found.length > BATCH_ITEMS_MAX ? tooMany : found;
+function incidentItem({ incidentKey, processInstanceKey, processDefinitionId, tenantId, errorType, jobKey }: Item<'incidents'>): BatchItem {
+  const exhausted = errorType.endsWith('NO_RETRIES') ? (jobKey ?? undefined) : undefined;
+  return { itemKey: incidentKey, processInstanceKey, processDefinitionId, tenantId, jobKey: exhausted };
+}
+
+function tooMany(itemsMax: number): QuestionProblem {
+  const cause = itemsMax > BATCH_ITEMS_MAX ? ', for which the broker has no memory' : '';
+  return { kind: 'invalid', problem: `the filter matches more than ${itemsMax} items${cause}: choose fewer, and the others later` };
 }

@@ -58,16 +58,15 @@ export async function startBatch(
 }
 
 /** Returns items as they are written, in pieces that fit into one record each. */
-export function itemRecords(items: readonly BatchItem[]): readonly Batch['items'][] {
-  const all = items.map(({ itemKey, processInstanceKey, jobKey }, place) => ({
-    place,
-    itemKey: BigInt(itemKey),
-    processInstanceKey: BigInt(processInstanceKey),
-    error: '',
-    jobKey: BigInt(jobKey ?? -1),
-  }));
-  const length = Math.ceil(all.length / ITEMS_PER_RECORD);
-  return Array.from({ length }, (_, index) => all.slice(index * ITEMS_PER_RECORD, (index + 1) * ITEMS_PER_RECORD));
+export function* itemRecords(items: readonly BatchItem[]): Iterable<Batch['items']> {
+  for (let first = 0; first < items.length; first += ITEMS_PER_RECORD)
+    yield items.slice(first, first + ITEMS_PER_RECORD).map(({ itemKey, processInstanceKey, jobKey }, index) => ({
+      place: first + index,
+      itemKey: BigInt(itemKey),
+      processInstanceKey: BigInt(processInstanceKey),
+      error: '',
+      jobKey: BigInt(jobKey ?? -1),
+    }));
 }
 
 /** Returns the tenant to which an operation belongs. `allowed`: those of the caller, who must see it later; undefined for all. */
