@@ -1,9 +1,11 @@
 /** The disk of the machine, with Node's `fs`. */
+
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Disk, DiskError, type DiskFile, diskErrorCode, type FileAccess } from './disk.ts';
 import { takeLockFile } from './node-lock.ts';
+import { closeDescriptor, openDescriptor } from './spare-descriptors.ts';
 
 /**
  * Bytes that one call writes when a file is allocated. Linux keeps them in the page cache as one piece, and ext4 goes
@@ -24,7 +26,7 @@ const fdatasyncAsync = promisify(fs.fdatasync);
 
 /** The disk of this machine. */
 export const nodeDisk: Disk = {
-  open: (path, access) => openNodeFile(path, fs.openSync(path, OPEN_FLAGS[access])),
+  open: (path, access) => openNodeFile(path, openDescriptor(path, OPEN_FLAGS[access])),
   allocate: allocateInBackground,
   allocateNow,
   fileSize,
@@ -104,12 +106,12 @@ function openNodeFile(path: string, descriptor: number): DiskFile {
     truncate: (sizeBytes) => fs.ftruncateSync(descriptor, sizeBytes),
     sync: () => fdatasyncAsync(descriptor),
     syncNow: () => fs.fdatasyncSync(descriptor),
-    close: () => fs.closeSync(descriptor),
+    close: () => closeDescriptor(descriptor),
   };
 }
 
 async function allocateInBackground(path: string, sizeBytes: number): Promise<void> {
-  const descriptor = fs.openSync(path, 'w');
+  const descriptor = openDescriptor(path, 'w');
   try {
     const zeros = Buffer.alloc(Math.min(ALLOCATE_CHUNK_BYTES, sizeBytes));
     const fill = async (from: number): Promise<void> => {
@@ -124,28 +126,28 @@ async function allocateInBackground(path: string, sizeBytes: number): Promise<vo
     }
     await fsyncAsync(descriptor);
   } finally {
-    fs.closeSync(descriptor);
+    closeDescriptor(descriptor);
   }
 }
 
 function allocateNow(path: string, sizeBytes: number): void {
-  const descriptor = fs.openSync(path, 'w');
+  const descriptor = openDescriptor(path, 'w');
   try {
     const zeros = Buffer.alloc(Math.min(ALLOCATE_CHUNK_BYTES, sizeBytes));
     for (let done = 0; done < sizeBytes; ) done += fs.writeSync(descriptor, zeros, 0, Math.min(zeros.length, sizeBytes - done), done);
     fs.fsyncSync(descriptor);
   } finally {
-    fs.closeSync(descriptor);
+    closeDescriptor(descriptor);
   }
 }
 
 async function syncDirectory(directory: string): Promise<void> {
   // Windows cannot open a folder as a file; its names are durable with the file's own sync.
   if (process.platform === 'win32') return;
-  const descriptor = fs.openSync(directory, 'r');
+  const descriptor = openDescriptor(directory, 'r');
   try {
     await fsyncAsync(descriptor);
   } finally {
-    fs.closeSync(descriptor);
+    closeDescriptor(descriptor);
   }
 }

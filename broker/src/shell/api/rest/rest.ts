@@ -104,7 +104,7 @@ export async function openRest(options: RestOptions): Promise<Rest> {
       ? createServer(settings, listener)
       : await secureServer((secure) => createSecureServer({ ...settings, ...secure }, listener), tls, { timers: gateway.timers, log });
   server.maxConnections = CONNECTIONS_MAX;
-  const bound = await listen(server, options.host, options.port);
+  const bound = await listen(server, options.host, options.port, { log });
   return {
     ...bound,
     close: () =>

@@ -82,7 +82,7 @@ export async function serveGrpc<Context extends ServiceContext>(
   add(guarded, context);
   streams.addTo(guarded);
   const acceptor = await createListener(options, (socket) => server.accept(socket));
-  const bound = await listen(acceptor, options.host, options.port);
+  const bound = await listen(acceptor, options.host, options.port, { log: options.log });
   return {
     ...bound,
     metrics: context.metrics,
