@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { LOCK } from '../app/data-folder.ts';
 import { BatchReader } from '../core/protocol/batch-codec.ts';
 import { counterOfKey, partitionNumber, partitionOfKey } from '../core/protocol/key.ts';
+import { isProblem } from '../core/protocol/problem.ts';
 import type { AnyRecord } from '../core/protocol/record.ts';
 import { keyDigits, type RecordOrigin, recordJson, recordOrigin } from '../core/protocol/record-json.ts';
 import { type LogBatch, lastEntryOf } from '../shell/partition/log/batch.ts';
@@ -16,6 +17,7 @@ import { systemPlatform } from '../shell/platform/platform.ts';
 import { brokerVersion } from '../shell/platform/version.ts';
 import { UsageError } from './exit.ts';
 import { print, printError } from './output.ts';
+import type { StoresReport } from './verify-stores.ts';
 
 /** Selects the records to print. */
 export interface LogSelection {
@@ -63,13 +65,17 @@ export function readRecords(
 }
 
 /**
- * Checks the logs and prints the result. Resolves with false when one is damaged. An incomplete
+ * Checks log, state and history, and prints the result. Resolves with false when one is damaged. An incomplete
  * batch at the end of a log is no damage.
  */
 export async function printVerification(dataDir: string, partition: number | undefined, json: boolean): Promise<boolean> {
+  // It loads the drivers of both databases.
+  const { verifyStores } = await import('./verify-stores.ts');
   let sound = true;
   for (const { directory, origin } of logsOf(dataDir, partition)) {
-    const report = await verifyLog(systemPlatform.disk, directory);
+    const log = await verifyLog(systemPlatform.disk, directory);
+    const stores = log.refusal === undefined ? await verifyStores(dataDir, origin.partitionId, log) : undefined;
+    const report: Report = isProblem(stores) ? { ...log, refusal: { kind: 'corrupt', ...stores } } : { ...log, ...stores };
     sound &&= report.refusal === undefined;
     if (json) print(reportJson(origin.partitionId, report));
     else for (const line of reportLines(origin.partitionId, report)) print(line);
@@ -77,13 +83,15 @@ export async function printVerification(dataDir: string, partition: number | und
   return sound;
 }
 
+type Report = LogReport & Partial<StoresReport>;
+
 /** Prints the problem in the form that scripts know: null, or an object with `kind` and `reason`. */
-function reportJson(partition: number, { refusal, ...report }: LogReport): string {
+function reportJson(partition: number, { refusal, ...report }: Report): string {
   const problem = refusal === undefined ? null : { kind: refusal.kind, reason: refusal.problem, damage: refusal.damage };
   return JSON.stringify({ partition, ...report, problem });
 }
 
-function reportLines(partition: number, report: LogReport): string[] {
+function reportLines(partition: number, report: Report): string[] {
   const records = report.segments.reduce((sum, segment) => sum + segment.records, 0);
   const head = `partition ${partition}: ${report.segments.length} segments, ${records} records, synced up to position ${report.flushedPosition}, ${report.soundSlots} of 2 meta slots sound`;
   const segments = report.segments.map(
@@ -91,12 +99,16 @@ function reportLines(partition: number, report: LogReport): string[] {
       `  ${name}  positions ${firstPosition} to ${lastPosition}  ${frames} batches  ${usedBytes} bytes`,
   );
   const leftovers = report.leftovers.length === 0 ? [] : [`  no longer needed: ${report.leftovers.join(', ')}`];
-  const { torn, refusal } = report;
+  const { torn, refusal, state, history } = report;
+  const stores = [
+    ...(state ? [`  state: ${state.rows} rows, up to position ${state.position}`] : []),
+    ...(history ? [`  history: tables and indexes, and the checksums of ${history.checkedVariables} variables`] : []),
+  ];
   const tornLine =
     torn === null
       ? []
       : [`  torn end in ${torn.segment} at byte ${torn.offset}: the next start cuts it off; nothing in it was acknowledged`];
-  return [head, ...segments, ...leftovers, ...tornLine, refusal === undefined ? '  sound' : `  DAMAGED: ${refusal.problem}`];
+  return [head, ...segments, ...leftovers, ...tornLine, ...stores, refusal === undefined ? '  sound' : `  DAMAGED: ${refusal.problem}`];
 }
 
 /** `wanted`: only this partition. */

@@ -171,7 +171,7 @@ function addLog(program: Command, outcome: { code: number }): void {
     });
   log
     .command('verify <dir>')
-    .description('check every segment, batch, link and meta slot of a data folder')
+    .description('read and check the log, the state and the history of a data folder')
     .option('--partition <n>', 'only this partition')
     .option('--json', 'print one JSON object a partition')
     .action(async (dir: string, options: Options) => {

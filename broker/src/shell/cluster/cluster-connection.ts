@@ -87,7 +87,7 @@ export class ClusterConnection {
       timeoutFactor,
       describe: () => this.#describe(),
       partitionsTold,
-      confirmsLead: (member, id) => this.brokers.confirmsLead(member, id),
+      confirmsLead: async (member, id) => (await this.brokers.askReplica(member, id))?.role === 'leader',
       log,
     });
     const { requests, topology } = this;

@@ -112,6 +112,21 @@ export class Replication implements ReplicaHost {
     return this.#replicas.setAside(partitionId, reason);
   }
 
+  /** A damaged replica still votes. So it goes only if a majority without it answers now, and is healthy. */
+  async setAsideIfDamaged(partitionId: number): Promise<void> {
+    const replica = this.replica(partitionId);
+    const status = replica?.partition.status();
+    if (replica === undefined || status?.needsCopy !== true) return;
+    const { voters } = replica.members().configuration;
+    const others = [...new Set(voters.map(nodeIdOf))].filter((nodeId) => nodeId !== this.#nodeId);
+    const answers = await Promise.all(others.map((nodeId) => this.#cluster.brokers.askReplica(String(nodeId), partitionId)));
+    // A replica that has just been replaced has no vote, or nothing committed.
+    const sound = answers.filter((other) => other?.health === 'healthy' && other.role !== 'learner' && (other.committedPosition ?? 0) > 0);
+    if (2 * sound.length <= voters.length) return;
+    if (status.health !== 'dead') await replica.handOver();
+    if (this.replica(partitionId) === replica) await this.#replicas.setAside(partitionId, status.reason, 'damaged');
+  }
+
   async learn(partitionId: number, { exported, plan }: Group): Promise<void> {
     this.#replicas.exportProgress.learn(partitionId, exported);
     const added = plan === undefined ? [] : this.#cluster.partitions.follow(plan, this.#nodeId, this.#folder.id);

@@ -18,6 +18,7 @@ import type { ExporterStatus } from './exporters/exporter-thread.ts';
 import { Exporters } from './exporters/exporters.ts';
 import { CopyReceiver, type OtherReplicas } from './read-model/copy/copy-receiver.ts';
 import { CopySender } from './read-model/copy/copy-sender.ts';
+import { HistoryDamage } from './read-model/copy/history-damage.ts';
 import { LocalAnswers } from './read-model/local-answers.ts';
 import type { Retention } from './read-model/retention.ts';
 
@@ -95,7 +96,14 @@ export class Exporting {
     const exporter = this.exporters.get(READ_MODEL);
     if (exporter === undefined) return;
     const { folder, spec } = exporter.settings;
+    const damage = new HistoryDamage({
+      clock: platform.clock,
+      log,
+      hasOtherReplicas: (id) => (member.replicas.byId.get(id)?.members().configuration.voters.length ?? 0) > 1,
+      fetchCopy: (id) => exporter.replaceTarget(id),
+    });
     this.answers = new LocalAnswers({
+      damaged: (id, cause) => damage.found(id, cause),
       exporter,
       timers: platform.timers,
       leaderStatus: (number) => member.usable.all.find((partition) => partition.number === number)?.leaderStatus?.(),

@@ -48,6 +48,8 @@ export interface ReplicaHost {
   remove(partitionId: number): Promise<void>;
   /** Closes a replica and keeps its data where no broker uses it. */
   setAside(partitionId: number, reason: string): Promise<void>;
+  /** The same for a replica that has found damage, if its group can do without it. */
+  setAsideIfDamaged?(partitionId: number): Promise<void>;
   /** Takes over what a leader has told: how far its exporters are, and which new partitions begin here. */
   learn(partitionId: number, group: Group): Promise<void>;
   /** Stores that the cluster is founded, once all partitions have had a leader at the same time. */
@@ -147,6 +149,7 @@ export class Placement {
   /** Does the next step for one partition. False: more steps follow, or it is not known yet. */
   async #settle(partitionId: number): Promise<boolean> {
     const { nodeId, log, groups, host } = this.#parts;
+    await host.setAsideIfDamaged?.(partitionId);
     const group = await groups.ask(partitionId, 'group', 0);
     if (isProblem(group)) return false;
     const own = group.replicas.filter(({ id }) => nodeIdOf(id) === nodeId);

@@ -220,9 +220,9 @@ export class LocalReplicas {
     }
   }
 
-  /** Closes a replica that does not fit its group, and keeps its data where no broker uses it. */
-  setAside(id: number, reason: string): Promise<void> {
-    return this.#giveUp(id, 'setAside', () => this.#moveAside(id, 'outdated', reason));
+  /** Closes a replica that is damaged or does not fit its group, and keeps its data where no broker uses it. */
+  setAside(id: number, reason: string, cause: 'damaged' | 'outdated' = 'outdated'): Promise<void> {
+    return this.#giveUp(id, 'setAside', () => this.#moveAside(id, cause, reason));
   }
 
   /** Another partition can be reached again. What was sent to it meanwhile is lost. */

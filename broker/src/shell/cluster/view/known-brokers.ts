@@ -42,10 +42,10 @@ export class KnownBrokers {
     );
   }
 
-  /** Whether a broker answers now that it leads a partition. */
-  async confirmsLead(member: string, partitionId: number): Promise<boolean> {
+  /** Asks a broker for its replica of a partition. Undefined: it has none, or does not answer. */
+  async askReplica(member: string, partitionId: number): Promise<ReplicaView | undefined> {
     const partitions = await this.#requests.ask(member, 'positions', {}, BROKER_ANSWER_MS_MAX);
-    return !isProblem(partitions) && partitions.some(({ id, role }) => id === partitionId && role === 'leader');
+    return isProblem(partitions) ? undefined : partitions.find(({ id }) => id === partitionId);
   }
 
   /** Node ids of the other brokers that are alive. */

@@ -286,6 +286,11 @@ export class ExporterThread {
     this.#changed.delete(partitionId);
   }
 
+  /** See {@link PartitionFeed.replaceTarget}. */
+  replaceTarget(partitionId: number): void {
+    this.#feeds.get(partitionId)?.replaceTarget();
+  }
+
   #endFeed(partitionId: number, fate?: ReplicaFate): void {
     const feed = this.#feeds.get(partitionId);
     if (feed === undefined) return;

@@ -106,6 +106,8 @@ export class PartitionFeed {
   #hurryTo = 0;
   #isBetweenCalls = false;
   #isPaused = false;
+  /** The copy that is under way. No record is sent meanwhile, so the log behind it is kept. */
+  #restoring: Promise<boolean> | undefined;
   #wake: () => void = () => undefined;
   #endDelay: () => void = () => undefined;
 
@@ -209,6 +211,11 @@ export class PartitionFeed {
     if (catchUp === undefined || catchUp.position <= this.#position) return undefined;
     this.hurry(catchUp.position);
     return catchUp;
+  }
+
+  /** The target is damaged, and gets a copy from another broker. If there is none, the feed goes on. */
+  replaceTarget(): void {
+    this.#restore().catch((error: unknown) => this.#parts.interrupted(String(error)));
   }
 
   stop(): void {
@@ -382,7 +389,15 @@ export class PartitionFeed {
   async #isRestored(signal: AbortSignal): Promise<boolean> {
     // A copy may take minutes, and the records wait meanwhile.
     this.#newSinceMs ??= this.#parts.clock.monotonicMs();
-    return (await this.#parts.restore(signal)) || signal.aborted;
+    return (await this.#restore()) || signal.aborted;
+  }
+
+  #restore(): Promise<boolean> {
+    this.#restoring ??= this.#parts.restore(this.#stopped.signal).finally(() => {
+      this.#restoring = undefined;
+      this.#wake();
+    });
+    return this.#restoring;
   }
 
   /** Sends the state, and returns the position behind it. */
@@ -427,7 +442,7 @@ export class PartitionFeed {
 
   /** Waits until the exporter can take more. */
   async #room(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && (this.#isPaused || this.#sentBytes >= SENT_BYTES_MAX))
+    while (!signal.aborted && (this.#isPaused || this.#restoring !== undefined || this.#sentBytes >= SENT_BYTES_MAX))
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });

@@ -1,5 +1,7 @@
 /** A database of the read model on SQLite. Only this file knows the driver. */
+import { existsSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import Libsql from 'libsql';
@@ -58,11 +60,12 @@ export class SqlDatabase implements Database {
   readonly #connection: Libsql.Database;
   readonly #statements = new Map<string, Libsql.Statement>();
 
-  /** Opens a file, or creates it. */
-  constructor(path: string) {
-    this.#connection = new Libsql(path, { timeout: BUSY_MS });
+  /** Opens a file, or creates it. `isReadOnly`: no file is created or changed, not even by closing. */
+  constructor(path: string, { isReadOnly = false } = {}) {
+    this.#connection = new Libsql(isReadOnly ? readOnlyUri(path) : path, { timeout: BUSY_MS });
     try {
       open.set(this.#connection, this.#connection.prepare('SELECT 1'));
+      if (isReadOnly) return;
       // It lets the file shrink, and must come before the first page. Later it would wait for the writer.
       if (this.get('PRAGMA page_count')?.['page_count'] === 0) this.exec('PRAGMA auto_vacuum = INCREMENTAL');
       this.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY;
@@ -161,4 +164,10 @@ export class SqlDatabase implements Database {
     }
     return statement;
   }
+}
+
+/** Without `immutable`, SQLite creates the write-ahead log and its index; with it, it ignores one that a crash has left. */
+function readOnlyUri(path: string): string {
+  const hasLog = existsSync(`${path}-wal`) && existsSync(`${path}-shm`);
+  return `${pathToFileURL(path).href}?mode=ro&${hasLog ? 'readonly_shm' : 'immutable'}=1`;
 }

@@ -34,6 +34,8 @@ export interface Dialect {
   readonly needsFrequentValues: boolean;
   /** Whether it uses `variable-packs.ts`, whose statements are those of SQLite. They save the broker's own CPU only there. */
   readonly packsVariables: boolean;
+  /** Whether it uses `variable-checksums.ts`. PostgreSQL can check its own pages. */
+  readonly needsChecksums: boolean;
   /** Name of the function that returns where a text contains another one, or 0. */
   readonly indexOf: string;
   /** Returns a table `m` whose column `value` has the items of a JSON list. */

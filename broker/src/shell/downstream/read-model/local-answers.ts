@@ -31,6 +31,8 @@ interface Attached {
 export interface LocalAnswersParts {
   readonly exporter: ExporterThread;
   readonly timers: Timers;
+  /** A question has found damage in the file of a partition. Returns what the caller is told. */
+  readonly damaged?: (partitionId: number, cause: string) => QuestionProblem;
   /** Asks the leader of the partition with this number. */
   readonly leaderStatus?: (number: number) => Promise<PartitionStatus> | undefined;
 }
@@ -132,7 +134,8 @@ export class LocalAnswers {
     const partitions = numbers.flatMap((number) => this.#partitions.get(number)?.numbers ?? []);
     const refusal = partitions.map(({ partitionId }) => this.#parts.exporter.refusal(partitionId)).find((reason) => reason !== '');
     if (refusal !== undefined) return { kind: 'unavailable', problem: `there is no history: ${refusal}`, isLasting: true };
-    const { answers, completeSinceMs } = await this.#thread.ask({ partitions, question, visible: options.visible });
+    const { answers, completeSinceMs, damaged } = await this.#thread.ask({ partitions, question, visible: options.visible });
+    if (damaged !== undefined && isProblem<QuestionProblem>(answers)) return this.#parts.damaged?.(damaged, answers.problem) ?? answers;
     return isProblem<QuestionProblem>(answers) ? answers : { answers, completeSinceMs, behindMs: this.behindMs };
   }
 

@@ -27,6 +27,8 @@ export const HAS_JOB_PHASES = 'has-job-phases';
 export const HAS_FORMER_VALUES = 'has-former-values';
 /** There from the upgrade that adds the tables of `variable-packs.ts`. */
 export const HAS_VARIABLE_PACKS = 'has-variable-packs';
+/** There from the upgrade that adds the columns of `variable-checksums.ts`. */
+export const HAS_CHECKSUMS = 'has-checksums';
 /** There from an erasure until the history is in new files. */
 export const NEEDS_REWRITE = 'needs-rewrite';
 

@@ -39,6 +39,7 @@ export const postgresDialect: Dialect = {
   locking: ' FOR UPDATE',
   needsFrequentValues: false,
   packsVariables: false,
+  needsChecksums: false,
   indexOf: 'strpos',
   items: (list) => `json_array_elements_text(CAST(${list} AS json)) m (value)`,
   lines: (text) => `unnest(string_to_array(${text}, chr(10))) WITH ORDINALITY f (value, key)`,

@@ -27,6 +27,7 @@ import { deleteSlice, type Retention } from './retention.ts';
 import { prepareSchema, type SchemaUpgrade, UPGRADES } from './schema.ts';
 import { beginSnapshot, endSnapshot, keepPresent } from './snapshot.ts';
 import type { Database, Statements } from './statements.ts';
+import { CHECKSUMS_LEVEL, hasChecksums } from './variable-checksums.ts';
 
 /** Rows after which a transaction is written, so that it does not need much memory. */
 const ROWS_MAX = 20_000;
@@ -195,6 +196,7 @@ export class ReadModelWriter {
     // Only a further erasure tries again.
     this.#tables.marks.delete(NEEDS_REWRITE);
     this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
+    this.#tables.variables.hasChecksums = hasChecksums(dialect, known);
     this.#tables.variables.former.isKept = known.has(HAS_FORMER_VALUES);
     // An earlier build of this level has projected the record that raised it.
     if (known.has(HAS_JOB_PROGRESS) && !known.has(HAS_VARIABLE_PACKS)) this.#tables.level = 3;
@@ -230,6 +232,7 @@ export class ReadModelWriter {
       yield* this.#tables.sums.upgraded(this.#tables.marks, systemPlatform.clock.nowMs());
     }
     if (level >= FORMER_VALUES_LEVEL) this.#tables.variables.former.isKept = (yield* remembered()).has(HAS_FORMER_VALUES);
+    if (level >= CHECKSUMS_LEVEL) this.#tables.variables.hasChecksums = hasChecksums(this.database.dialect, yield* remembered());
     if (isSnapshot) yield* keepPresent(this.database.dialect, this.#tables.keys());
     yield* this.#tables.write(this.database.dialect, isSnapshot);
   }

@@ -9,6 +9,7 @@ import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import type { Dialect, RowChange } from './dialect.ts';
 import { comparedForms } from './json-value.ts';
 import {
+  HAS_CHECKSUMS,
   HAS_FORMER_VALUES,
   HAS_JOB_PHASES,
   HAS_JOB_PROGRESS,
@@ -235,6 +236,12 @@ CREATE TABLE packed_value (name TEXT, start TEXT, written INTEGER, instances TEX
 INSERT INTO meta VALUES ('${HAS_VARIABLE_PACKS}', '1');
 `;
 
+const CHECKSUMS_SCRIPT = `
+ALTER TABLE variable ADD COLUMN checksum INTEGER;
+${[0, 1, 2, 3, 4, 5, 6, 7].map((slot) => `ALTER TABLE variable_pack ADD COLUMN checksum${slot} INTEGER;`).join('\n')}
+INSERT INTO meta VALUES ('${HAS_CHECKSUMS}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -258,6 +265,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 3, script: JOB_PHASES_SCRIPT },
   { level: 3, script: TIME_SUMS_SCRIPT },
   { level: 3, script: VARIABLE_PACKS_SCRIPT },
+  { level: 4, script: CHECKSUMS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

@@ -17,6 +17,7 @@ export const sqliteDialect: Dialect = {
   locking: '',
   needsFrequentValues: true,
   packsVariables: true,
+  needsChecksums: true,
   indexOf: 'instr',
   items: (list) => `json_each(${list}) m`,
   lines: (text) => `json_each('["' || replace(${text}, char(10), '","') || '"]') f`,

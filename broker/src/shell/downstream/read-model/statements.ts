@@ -77,5 +77,9 @@ export function put(table: string, keys: readonly string[], row: Readonly<SqlRow
  */
 export function readable(parameters: readonly SqlValue[]): readonly SqlValue[] {
   if (!parameters.some((value) => typeof value === 'string' && value.includes('\0'))) return parameters;
-  return parameters.map((value) => (typeof value === 'string' ? value.replaceAll('\0', '\u2400') : value));
+  return parameters.map((value) => (typeof value === 'string' ? readableText(value) : value));
+}
+
+export function readableText(text: string): string {
+  return text.replaceAll('\0', '\u2400');
 }

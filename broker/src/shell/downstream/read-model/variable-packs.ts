@@ -20,6 +20,9 @@ export const PACKED_VARIABLES = `(SELECT p.key AS pack, s.slot, p.written, p.key
   ${ofSlot('name')} AS name, ${ofSlot('value')} AS value, NULL AS plain, ${ofSlot('digest')} AS digest, NULL AS long_value, NULL AS former
   FROM variable_pack p CROSS JOIN variable_slot s WHERE s.slot < p.size)`;
 
+/** The same with the column `checksum`, for a database that has it. */
+export const CHECKED_PACKED_VARIABLES = PACKED_VARIABLES.replace('SELECT', `SELECT ${ofSlot('checksum')} AS checksum,`);
+
 /** The rows `w` of `packed_value`, once for each of their instances, whose key is `m.value`. */
 export const PACKED_VALUES = 'packed_value w CROSS JOIN json_each(w.instances) m';
 

@@ -9,7 +9,7 @@ import { type BatchEnd, findBatchEnd } from './batch-end.ts';
 import { encodeFrame, FRAME_HEADER_BYTES, frameBytesOf } from './frame.ts';
 import { encodeLogMeta, type LogMeta } from './log-meta.ts';
 import type { LogState } from './log-state.ts';
-import { diskFailure, type LogProblem, refused } from './problem.ts';
+import { diskFailure, type LogDamage, type LogProblem, refused } from './problem.ts';
 import { LogReader, type LogView } from './reader.ts';
 import { addFrame, cutSegment, emptySegment, type FramePlace, SEGMENT_HEADER_BYTES, type Segment } from './segment.ts';
 import { STAGED_BYTES_MAX, Staging } from './staging.ts';
@@ -51,6 +51,7 @@ export class Log implements LogView {
   readonly #segments: Segment[];
   readonly #staging = new Staging(FRAME_HEADER_BYTES + BLOCK_BYTES);
   readonly #listeners = new Set<(flushedPosition: number) => void>();
+  damage: LogDamage | undefined;
   #failure: LogProblem | undefined;
   #flushedPosition: number;
   #lastTerm: number;

@@ -7,7 +7,7 @@ import type { Disk, DiskFile } from '../../platform/disk.ts';
 import type { LogBatch } from './batch.ts';
 import { decodeBatch } from './frame.ts';
 import { FrameCursor } from './frame-cursor.ts';
-import { corruption, diskFailure, type LogProblem, refused } from './problem.ts';
+import { corruption, diskFailure, type LogDamage, type LogProblem, refused } from './problem.ts';
 import { placeBefore, type Segment } from './segment.ts';
 
 /** The result of a read; undefined when there is nothing further yet. */
@@ -15,6 +15,8 @@ export type LogRead = { readonly batches: readonly LogBatch[] } | LogProblem | u
 
 /** What a reader needs of its log. */
 export interface LogView {
+  /** The last damage that a reader has found. */
+  damage?: LogDamage | undefined;
   readonly disk: Disk;
   readonly directory: string;
   readonly firstPosition: number;
@@ -122,6 +124,7 @@ export class LogReader {
     if (isProblem(frame)) {
       const { expected, found } = frame;
       const damage = { segment: segment.name, offset: cursor.offset + frame.at, position: open.framePosition, expected, found };
+      this.#log.damage = damage;
       return corruption(damage, this.#log.flushedPosition);
     }
     open.framePosition = frame.header.lastPosition + 1;

@@ -220,6 +220,8 @@ export interface PartitionStatus {
   readonly bannedInstances: readonly { readonly processInstanceKey: string; readonly reason: string }[];
   /** Whether the partition was restored and waits for `millrace admin resume`. */
   readonly isPaused?: boolean;
+  /** Its data is damaged, and other replicas can give it a new copy. A restart does not help. */
+  readonly needsCopy?: boolean;
   /** Which build may answer before events are committed. Absent for a broker without a cluster. */
   readonly pin?: PinStatus;
   /** Of the deployment partition: the ids of those that have not acknowledged all that it has sent them. Default: none. */

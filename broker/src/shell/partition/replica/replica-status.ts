@@ -20,7 +20,7 @@ export function replicaStatus(
   { contents, state, pin, exportedPosition }: StatusSources,
 ): PartitionStatus {
   const { role, term, committedPosition } = consensus;
-  const { log, store, machine } = contents;
+  const { log, store, machine, damage } = contents;
   const loop = state.leader?.loop;
   const pinnedAt = loop === undefined ? machine.appliedPosition : committedPosition;
   const pinStatus = pin?.status(
@@ -33,8 +33,9 @@ export function replicaStatus(
     id,
     role: role === 'leader' && (state.kind !== 'leading' || loop?.isOpen !== true) ? 'follower' : role,
     term,
-    health,
-    reason,
+    health: damage !== undefined && health === 'healthy' ? 'unhealthy' : health,
+    reason: damage === undefined ? reason : withCure(damage, consensus),
+    ...(damage !== undefined && !consensus.isAlone && { needsCopy: true }),
     bannedInstances,
     ...(awaitedPartitions && { awaitedPartitions }),
     ...(isPaused && { isPaused }),
@@ -47,4 +48,10 @@ export function replicaStatus(
     ...(pinStatus && { pin: pinStatus }),
     inbox: { commands: loop?.inbox.commands ?? 0, bytes: loop?.inbox.bytes ?? 0 },
   };
+}
+
+export function withCure(damage: string, { isAlone }: Pick<Consensus, 'isAlone'>): string {
+  return isAlone
+    ? `${damage}. No other broker has this partition: check the disk, and restore a backup with 'millrace restore'`
+    : `${damage}. This replica gets a new copy as soon as the healthy ones are a majority. Check the disk`;
 }

@@ -1,5 +1,5 @@
 /** Tests which reasons count as damage, with real files where a test can cause them. */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -42,4 +42,24 @@ test.each([
   ['While open a file for random read: /000009.sst: Stale file handle', 'io'],
 ])('%s is no damage', (text, kind) => {
   expect(openProblemKind(text)).toBe(kind);
+});
+
+test.each(['read', 'scan'])('damage that only a %s finds is known as such', async (how) => {
+  const directory = join(root, how);
+  const open = async () => {
+    const opened = await openRocksStore(directory);
+    if (isProblem(opened)) throw new Error(opened.problem);
+    return opened.store;
+  };
+  const first = await open();
+  await first.commit({ position: 1, changes: [1, 2, 3].map((key) => ({ table: 1, key, row: { text: 'x'.repeat(50_000) } })) });
+  await first.close();
+  const table = join(directory, readdirSync(directory).find((file) => file.endsWith('.sst')) ?? '');
+  writeFileSync(table, readFileSync(table).fill(1, 100, 101));
+  const store = await open();
+  expect(store.damage).toBeUndefined();
+  if (how === 'read') expect(await store.read([{ table: 1, key: 1 }])).toMatchObject({ kind: 'corrupt' });
+  else await expect(store.scan(1)[Symbol.asyncIterator]().next()).rejects.toThrow('checksum');
+  expect(store.damage).toContain('checksum');
+  await store.close();
 });

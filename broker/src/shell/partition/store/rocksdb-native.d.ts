@@ -28,6 +28,8 @@ declare module 'rocksdb-native' {
     /** Bytes of the memtable; RocksDB keeps up to two. */
     writeBufferSize?: number;
     maxBackgroundJobs?: number;
+    /** Takes no lock, and writes no file. */
+    readOnly?: boolean;
   }
 
   /** Applied as a whole by `flush`. */

@@ -1,5 +1,4 @@
-/** The state store of real brokers, on RocksDB. Only this file knows the database. */
-
+/** The state store of real brokers, on RocksDB. */
 import type RocksDB from 'rocksdb-native';
 import type { WriteBatch } from 'rocksdb-native';
 import type { RowChange } from '../../../core/engine/state/table.ts';
@@ -56,7 +55,7 @@ const ALL_LEVELS = 2;
 /** A compaction holds a thread of Node's pool, which the logs need for their syncs. So a process runs one at a time. */
 let compactions: Promise<unknown> = Promise.resolve();
 
-const POSITION_NAME = ' position';
+export const POSITION_NAME = ' position';
 const FORMAT_NAME = ' format';
 const FORMS_NAME = ' forms';
 
@@ -121,6 +120,7 @@ async function openDatabase(directory: string, formats: readonly StoreFormat[]):
 
 class RocksStore implements StateStore {
   readonly files: RocksFiles;
+  damage: string | undefined;
   readonly #directory: string;
   readonly #codec: RowCodec;
   readonly #formats: readonly StoreFormat[];
@@ -287,6 +287,7 @@ class RocksStore implements StateStore {
       await this.files.measure(this.#database);
       return undefined;
     } catch (error) {
+      this.#noteDamage(error);
       return this.#failure ?? repeatProblem(`the state store cannot be compacted (${String(error)}): check the disk`);
     }
   }
@@ -297,10 +298,14 @@ class RocksStore implements StateStore {
     const snapshot = this.#database.snapshot();
     const stream = snapshot.iterator({ gte: tableStart(firstTable), lt: tableStart(lastTable + 1) }, { capacity: ROWS_PER_READ });
     const rows = stream[Symbol.asyncIterator]();
+    const failed = (error: unknown): never => {
+      this.#noteDamage(error);
+      throw error;
+    };
     const reader: RowReader = {
-      get: (key) => snapshot.get(key),
+      get: (key) => snapshot.get(key).catch(failed),
       next: async () => {
-        const read = this.#readers.has(reader) ? await rows.next() : undefined;
+        const read = this.#readers.has(reader) ? await rows.next().catch(failed) : undefined;
         // The rows that were read so far must not look like all.
         if (read === undefined || !this.#readers.has(reader)) throw new Error('the state store was closed while it was read');
         return read.done === true ? undefined : read.value;
@@ -345,7 +350,14 @@ class RocksStore implements StateStore {
     }
   }
 
+  #noteDamage(error: unknown): void {
+    if (openProblemKind(String(error).replaceAll(this.#directory, '')) === 'corrupt') this.damage ??= String(error);
+  }
+
   #fail(action: string, error: unknown): StoreProblem {
+    this.#noteDamage(error);
+    const cure = 'check the disk, and restore a backup if no other broker has the partition';
+    if (this.damage !== undefined) this.#failure ??= { kind: 'corrupt', problem: `the state store is damaged (${this.damage}): ${cure}` };
     const problem = `the state store cannot be ${action}: ${String(error)}. It accepts nothing more until a restart`;
     this.#failure ??= { kind: 'io', problem };
     return this.#failure;
@@ -362,6 +374,7 @@ class RocksStore implements StateStore {
       try {
         return await write();
       } catch (error) {
+        this.#noteDamage(error);
         this.#mustReopen = true;
         return repeatProblem(`the state store cannot be ${action}, because the disk refused: ${String(error)}`);
       }

@@ -92,6 +92,8 @@ export interface StateStore {
   readonly durablePosition: number;
   /** Why the store accepts nothing more until a restart; undefined while it works. */
   readonly failure: StoreProblem | undefined;
+  /** The first error of any call that has proven a file to be damaged. */
+  readonly damage?: string | undefined;
   /**
    * Writes a batch. Batches are written in the order of the calls. A restart finds the state after
    * one whole batch: the newest one after a kill of the process, the newest flushed one or a later

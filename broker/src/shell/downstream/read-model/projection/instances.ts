@@ -108,7 +108,7 @@ export const processInstanceCreations: Projection<'PROCESS_INSTANCE_CREATION'> =
 
 export const variables: Projection<'VARIABLE'> = {
   CREATED: (tables, { key, value }) => tables.variables.create(key, value.processInstanceKey, value.scopeKey, value.name, value.value),
-  UPDATED: (tables, { key, value }) => tables.variables.change(key, value.value),
+  UPDATED: (tables, { key, value }) => tables.variables.change(key, value.name, value.value),
   DELETED: (tables, { key }) => tables.variables.delete(key),
 };
 

@@ -10,7 +10,8 @@ const PACK_LENGTH_MAX = LONG_VALUE_MIN;
 const columnsOf = (name: string): readonly string[] => SLOTS.map((slot) => `${name}${slot}`);
 const [NAMES, DIGESTS, VALUES] = [columnsOf('name'), columnsOf('digest'), columnsOf('value')];
 const COLUMNS: Columns = { own: ['key', 'instance', ...DIGESTS, ...VALUES], common: ['size', ...NAMES, 'written'] };
-const NONE = { key: null, instance: null, name: null, value: null, digest: null };
+const CHECKED_COLUMNS: Columns = { ...COLUMNS, own: [...COLUMNS.own, ...columnsOf('checksum')] };
+const NONE = { checksum: null, key: null, instance: null, name: null, value: null, digest: null };
 const SURROGATE = /[\ud800-\udfff]/;
 
 /** A variable whose scope is its instance, and whose value is spelled plainly. */
@@ -20,15 +21,16 @@ export interface PackedVariable {
   readonly name: string;
   readonly value: string;
   readonly digest: string | null;
+  readonly checksum: number | null;
 }
 
 /** `variables`: in the order of their creation. */
-export function* packInsertions(dialect: Dialect, variables: readonly PackedVariable[]): Iterable<Statement> {
+export function* packInsertions(dialect: Dialect, variables: readonly PackedVariable[], hasChecksums: boolean): Iterable<Statement> {
   // No other write has this key.
   const written = variables[0]?.key;
   if (written === undefined) return;
   const packs = runsOf(variables).map((run) => packOf(run, written));
-  yield* dialect.insert('variable_pack', COLUMNS, packs);
+  yield* dialect.insert('variable_pack', hasChecksums ? CHECKED_COLUMNS : COLUMNS, packs);
   for (const [name, byStart] of instancesByValue(variables))
     for (const piece of dialect.pieces([...byStart])) {
       const parameters: SqlValue[] = [name, written];
@@ -65,27 +67,35 @@ function packOf(run: readonly PackedVariable[], written: number): SqlRow {
     name0: a.name,
     digest0: a.digest,
     value0: a.value,
+    checksum0: a.checksum,
     name1: b.name,
     digest1: b.digest,
     value1: b.value,
+    checksum1: b.checksum,
     name2: c.name,
     digest2: c.digest,
     value2: c.value,
+    checksum2: c.checksum,
     name3: d.name,
     digest3: d.digest,
     value3: d.value,
+    checksum3: d.checksum,
     name4: e.name,
     digest4: e.digest,
     value4: e.value,
+    checksum4: e.checksum,
     name5: f.name,
     digest5: f.digest,
     value5: f.value,
+    checksum5: f.checksum,
     name6: g.name,
     digest6: g.digest,
     value6: g.value,
+    checksum6: g.checksum,
     name7: h.name,
     digest7: h.digest,
     value7: h.value,
+    checksum7: h.checksum,
   };
 }
 

@@ -1,9 +1,11 @@
 /** The variables of one transaction. Only the last value of each is read, and a copy of a recent long value not at all. */
+
 import { hash } from 'node:crypto';
 import { type Columns, type Dialect, isAmong } from '../dialect.ts';
 import { comparedForms } from '../json-value.ts';
 import { indexedPart, LONG_VALUE_MIN, releaseLongValues } from '../long-values.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from '../statements.ts';
+import { checksumOf } from '../variable-checksums.ts';
 import { FormerValues } from './former-values.ts';
 import { KnownForms } from './known-forms.ts';
 import { type PackedVariable, packInsertions } from './pack-rows.ts';
@@ -14,6 +16,7 @@ export const RECENT_VALUES_MAX = 2_000;
 
 const COLUMNS: Columns = { own: ['key', 'instance', 'scope', 'value', 'plain', 'digest'], common: ['name'] };
 const SHARING_COLUMNS: Columns = { ...COLUMNS, own: [...COLUMNS.own, 'long_value'] };
+const CHECKED_COLUMNS: Columns = { ...COLUMNS, own: [...SHARING_COLUMNS.own, 'checksum'] };
 const VALUE_COLUMNS: Columns = { own: ['key', 'value'], common: [] };
 
 type Row = SqlRow & { value: string };
@@ -30,9 +33,12 @@ interface RecentValue {
 export class VariableRows {
   /** Whether the database has the table of `long-values.ts`. */
   sharesValues = false;
+  /** See `hasChecksums`. */
+  hasChecksums = false;
   readonly former = new FormerValues();
   #created = new Map<number, NewRow>();
   #changed = new Map<number, Row>();
+  #changedNames = new Map<number, string>();
   #deleted: number[] = [];
   /** By SHA-256, the oldest first. An index of hashes in the database would write a further page for each value. */
   readonly #recent = new Map<string, RecentValue>();
@@ -48,11 +54,12 @@ export class VariableRows {
   }
 
   create(key: number, instance: number, scope: number, name: string, value: string): void {
-    this.#created.set(key, { key, instance, scope, name, value, plain: null, digest: null, long_value: null });
+    this.#created.set(key, { key, instance, scope, name, value, plain: null, digest: null, long_value: null, checksum: null });
   }
 
-  change(key: number, value: string): void {
+  change(key: number, name: string, value: string): void {
     const created = this.#created.get(key);
+    if (created === undefined) this.#changedNames.set(key, name);
     this.former.overwritten(key, (created ?? this.#changed.get(key))?.value, value);
     if (created !== undefined) created.value = value;
     else this.#changed.set(key, { value, plain: null, digest: null, ...(this.sharesValues && { long_value: null }) });
@@ -71,8 +78,11 @@ export class VariableRows {
       yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
     if (this.#deleted.length > 0) yield change(`DELETE FROM variable WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify(this.#deleted)]);
     const created = [...this.#created.values()];
+    this.#addChecksums(created);
     yield* this.#complete(dialect, created);
     yield* this.#insert(dialect, created);
+    if (this.hasChecksums)
+      for (const [key, row] of this.#changed) row['checksum'] = checksumOf(this.#changedNames.get(key) ?? '', row.value);
     yield* this.#complete(dialect, [...this.#changed.values()]);
     if (this.#changed.size > 0) yield* dialect.update('variable', [...this.#changed]);
     yield* this.former.write(dialect);
@@ -83,17 +93,19 @@ export class VariableRows {
   *writeFinal(dialect: Dialect, ended: ReadonlySet<number>, packs: boolean): Statements<void> {
     const { taken, left } = splitRows(this.#created, (row) => ended.has(row.instance));
     this.#created = left;
+    this.#addChecksums(taken);
     yield* this.#complete(dialect, taken);
     const packed: NewRow[] = [];
     const single: NewRow[] = [];
     for (const row of taken) (packs && this.#fitsPack(row) ? packed : single).push(row);
-    yield* packInsertions(dialect, packed);
+    yield* packInsertions(dialect, packed, this.hasChecksums);
     yield* this.#insert(dialect, single);
   }
 
   clear(): void {
     this.#created = new Map();
     this.#changed = new Map();
+    this.#changedNames = new Map();
     this.#deleted = [];
     this.former.clear();
   }
@@ -104,7 +116,13 @@ export class VariableRows {
   }
 
   #insert(dialect: Dialect, rows: readonly Row[]): Iterable<Statement> {
+    if (this.hasChecksums) return dialect.insert('variable', CHECKED_COLUMNS, rows);
     return dialect.insert('variable', this.sharesValues ? SHARING_COLUMNS : COLUMNS, rows);
+  }
+
+  /** Call it while the rows have their whole values. */
+  #addChecksums(rows: readonly Row[]): void {
+    if (this.hasChecksums) for (const row of rows) row['checksum'] = checksumOf(String(row['name']), row.value);
   }
 
   /** Fills in the columns that derive from the value. */

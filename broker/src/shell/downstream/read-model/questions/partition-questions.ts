@@ -6,7 +6,8 @@ import type { Dialect } from '../dialect.ts';
 import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
-import { hasPacks, PACKED_VARIABLES } from '../variable-packs.ts';
+import { asBytes, checkedVariable, hasChecksums } from '../variable-checksums.ts';
+import { CHECKED_PACKED_VARIABLES, hasPacks, PACKED_VARIABLES } from '../variable-packs.ts';
 import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
 import { ALL, among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
 import { filterSql } from './filter-sql.ts';
@@ -54,10 +55,13 @@ export interface PartialPage {
 interface Scope {
   readonly visible: QuestionOptions['visible'];
   readonly hasPacks: boolean;
+  readonly hasChecksums: boolean;
 }
 
 /** How rows are read. */
 interface Selection {
+  /** Whether the rows are variables with checksums. */
+  readonly isChecked: boolean;
   /** Which packs are read beside the table of variables. Default: none. */
   readonly packs?: Sql | undefined;
   readonly isBackward?: boolean;
@@ -83,7 +87,8 @@ export class PartitionQuestions {
     visible: QuestionOptions['visible'],
   ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
     const known = yield* remembered();
-    const statements = withLaterColumns(this.#answer(question, { visible, hasPacks: hasPacks(this.#dialect, known) }), known);
+    const scope = { visible, hasPacks: hasPacks(this.#dialect, known), hasChecksums: hasChecksums(this.#dialect, known) };
+    const statements = withLaterColumns(this.#answer(question, scope), known);
     const answer = yield* withSuspensions(statements, known.has(HAS_SUSPENSIONS), this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }
@@ -121,7 +126,10 @@ export class PartitionQuestions {
     const isByKey = order.columns.length === 0 && place?.partition === this.#numbers.number;
     const bound = isByKey ? packsFrom(place.key, order.isDescending !== isBackward) : ALL;
     const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax, packs: packs && joined('AND', [packs, bound]) };
-    const items = yield* this.#select(collection, order, joined('AND', parts), limit, selection);
+    const items = yield* this.#select(collection, order, joined('AND', parts), limit, {
+      ...selection,
+      isChecked: checks(collection, scope),
+    });
     return { items, ...(yield* this.#count(collection, filter, packs)) };
   }
 
@@ -132,7 +140,11 @@ export class PartitionQuestions {
       among(this.#dialect, sources[collection].key, keys),
       ...(visible === undefined ? [] : [visibleSql(collection, visible)]),
     ];
-    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, { isCut: !fullValues, packs });
+    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, {
+      isCut: !fullValues,
+      packs,
+      isChecked: checks(collection, scope),
+    });
   }
 
   *#get(collection: CollectionName, key: string, scope: Scope): Statements<PlacedItem['item'] | QuestionProblem> {
@@ -140,7 +152,7 @@ export class PartitionQuestions {
     const filter = yield* this.#condition(collection, { [keyField]: key }, scope);
     if (isProblem<QuestionProblem>(filter)) return filter;
     const packs = readsPacks(collection, scope) ? yield* packsOfFilter(this.#numbers, { [keyField]: key }) : undefined;
-    const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { packs });
+    const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { packs, isChecked: checks(collection, scope) });
     return found?.item;
   }
 
@@ -164,9 +176,9 @@ export class PartitionQuestions {
     return visible === undefined ? own : joined('AND', [own, visibleSql(collection, visible)]);
   }
 
-  *#select(collection: CollectionName, order: Order, condition: Sql, limit: number, selection: Selection = {}): Statements<PlacedItem[]> {
+  *#select(collection: CollectionName, order: Order, condition: Sql, limit: number, selection: Selection): Statements<PlacedItem[]> {
     const { from, key } = sources[collection];
-    const { packs, isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
+    const { packs, isChecked, isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
     const selected = [
       ...selectedColumns(collection, selection),
       ...order.columns.map(({ sql }, index) => `${sql} AS order${index}`),
@@ -179,7 +191,7 @@ export class PartitionQuestions {
       parameters: [...parameters, limit],
     });
     const own = first(from, condition);
-    const packed = packs && first(inPacks(from), joined('AND', [packs, condition]), ['x.pack', 'x.slot']);
+    const packed = packs && first(inPacks(from, isChecked), joined('AND', [packs, condition]), ['x.pack', 'x.slot']);
     const rows = yield packed === undefined
       ? this.#query(own.text, own.parameters)
       : this.#query(
@@ -194,8 +206,9 @@ export class PartitionQuestions {
       const values = order.columns.map((_, index) => row[`order${index}`] ?? null);
       const placed = { place: { values, partition: this.#numbers.number, key: Number(row['place']) }, bytes: Number(row['bytes']) };
       if (placed.bytes > itemBytesMax) return placed;
+      const stored = isChecked ? checkedVariable(row) : row;
       const item: Record<string, unknown> = {};
-      for (const [name, field] of fields) item[name] = fromStored(field, row[name], this.#numbers);
+      for (const [name, field] of fields) item[name] = fromStored(field, stored[name], this.#numbers);
       return { ...placed, item };
     });
   }
@@ -230,13 +243,17 @@ function readsPacks(collection: CollectionName, { hasPacks }: Scope): boolean {
   return hasPacks && collection === 'variables';
 }
 
+function checks(collection: CollectionName, scope: Scope): boolean {
+  return scope.hasChecksums && collection === 'variables';
+}
+
 /** Returns the tables of a question about variables, with the packed ones in place of the others. */
-function inPacks(tables: string): string {
-  return tables.replace('variable x', `${PACKED_VARIABLES} x`);
+function inPacks(tables: string, isChecked = false): string {
+  return tables.replace('variable x', `${isChecked ? CHECKED_PACKED_VARIABLES : PACKED_VARIABLES} x`);
 }
 
 /** Returns the SQL of all fields of an item, and of its size as `bytes`. */
-function selectedColumns(collection: CollectionName, { isCut = false, itemBytesMax }: Selection): readonly string[] {
+function selectedColumns(collection: CollectionName, { isChecked, isCut = false, itemBytesMax }: Selection): readonly string[] {
   const ofVariables = isCut ? { value: `substr(x.:value, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
   const columns: Readonly<Record<string, string>> = { ...sources[collection].columns, ...(collection === 'variables' && ofVariables) };
   const sizes: string[] = [];
@@ -245,9 +262,10 @@ function selectedColumns(collection: CollectionName, { isCut = false, itemBytesM
     // Neither database reads a text to tell this length.
     const size = `octet_length(${sql})`;
     sizes.push(`coalesce(${size}, 0)`);
-    return `${itemBytesMax === undefined ? sql : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${sql} END`} AS "${name}"`;
+    const read = isChecked && (name === 'name' || name === 'value') ? asBytes(sql) : sql;
+    return `${itemBytesMax === undefined ? read : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${read} END`} AS "${name}"`;
   });
-  return [...selected, `${['0', ...sizes].join(' + ')} AS bytes`];
+  return [...selected, ...(isChecked ? ['x.checksum AS checksum'] : []), `${['0', ...sizes].join(' + ')} AS bytes`];
 }
 
 /**

@@ -4,7 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import { databasePath } from '../copy/database-files.ts';
-import { releaseClosedFiles, SqlDatabase } from '../database.ts';
+import { isDamage, releaseClosedFiles, SqlDatabase } from '../database.ts';
 import type { QuestionProblem } from '../questions.ts';
 import type { Database } from '../statements.ts';
 import { PartitionQuestions } from './partition-questions.ts';
@@ -71,11 +71,16 @@ function open(numbers: PartitionNumbers): Opened | undefined {
   return opened;
 }
 
-async function answer({ id, partitions: asked, question, visible }: Asked): Promise<Answered> {
+async function answer({ id, partitions: asked, question, visible }: Asked, damaged: (partitionId: number) => void): Promise<Answered> {
   const found = await Promise.all(
     asked.map(async (numbers) => {
-      const opened = open(numbers);
-      if (opened !== undefined) return await opened.database.read(opened.questions.ask(question, visible));
+      try {
+        const opened = open(numbers);
+        if (opened !== undefined) return await opened.database.read(opened.questions.ask(question, visible));
+      } catch (error) {
+        if (isDamage(error)) damaged(numbers.partitionId);
+        throw error;
+      }
       const problem = `the read model of partition ${numbers.partitionId} is starting`;
       return { answer: { kind: 'unavailable', problem } satisfies QuestionProblem, completeSinceMs: undefined };
     }),
@@ -90,11 +95,12 @@ async function answer({ id, partitions: asked, question, visible }: Asked): Prom
 }
 
 async function receive(asked: Asked): Promise<void> {
+  let damaged: number | undefined;
   try {
-    port?.postMessage(await answer(asked));
+    port?.postMessage(await answer(asked, (partitionId) => (damaged ??= partitionId)));
   } catch (error) {
     const problem = `the read model cannot be read: ${error instanceof Error ? error.message : String(error)}`;
-    port?.postMessage({ id: asked.id, answers: { kind: 'unavailable', problem }, completeSinceMs: undefined } satisfies Answered);
+    port?.postMessage({ id: asked.id, answers: { kind: 'unavailable', problem }, completeSinceMs: undefined, damaged } satisfies Answered);
   }
 }
 

@@ -48,4 +48,6 @@ export interface Answered {
   readonly id: number;
   readonly answers: readonly Answers[keyof Answers][] | QuestionProblem;
   readonly completeSinceMs: number | undefined;
+  /** The id of a partition whose file has proven to be damaged. */
+  readonly damaged?: number | undefined;
 }

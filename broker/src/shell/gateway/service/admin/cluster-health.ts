@@ -36,7 +36,13 @@ function ownReplicas({ replicas }: Member, cluster: LocalClusterView): readonly 
     if (status === undefined) return { name, healthy: false, reason: replicas.ids.includes(id) ? 'is recovering' : (problem ?? '') };
     const isLowOnDisk = status.reason === DISK_FULL_WARNING;
     if (problem !== undefined && (status.health === 'healthy' || isLowOnDisk)) return { name, healthy: false, reason: problem };
-    return { name, healthy: status.health === 'healthy', isDead: status.health === 'dead', isLowOnDisk, reason: status.reason };
+    return {
+      name,
+      healthy: status.health === 'healthy',
+      isDead: status.health === 'dead' && status.needsCopy !== true,
+      isLowOnDisk,
+      reason: status.reason,
+    };
   });
 }
 

@@ -69,6 +69,13 @@ export class ReplicaContents {
     return this.#store;
   }
 
+  /** What a read has proven to be damaged in the store or the log. */
+  get damage(): string | undefined {
+    if (this.#store.damage !== undefined) return `the state store is damaged (${this.#store.damage})`;
+    const { damage, firstPosition } = this.#log;
+    return damage && damage.position >= firstPosition ? `segment ${damage.segment} is damaged at byte ${damage.offset}` : undefined;
+  }
+
   get machine(): StateMachine {
     return this.#machine;
   }

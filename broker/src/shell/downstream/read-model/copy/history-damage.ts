@@ -1,0 +1,38 @@
+/** What follows when a question finds damage. The file stays until a copy is complete, because most of it can still be read. */
+import type { Clock } from '../../../platform/clock.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import type { QuestionProblem } from '../questions.ts';
+
+/** Least time between two reports and copies of a partition's history, in milliseconds. The copy may be damaged, too. */
+const REPEAT_MS = 60_000;
+
+export interface HistoryDamageParts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  hasOtherReplicas(partitionId: number): boolean;
+  fetchCopy(partitionId: number): void;
+}
+
+export class HistoryDamage {
+  readonly #parts: HistoryDamageParts;
+  readonly #reportedMs = new Map<number, number>();
+
+  constructor(parts: HistoryDamageParts) {
+    this.#parts = parts;
+  }
+
+  found(partitionId: number, cause: string): QuestionProblem {
+    const { clock, log, hasOtherReplicas, fetchCopy } = this.#parts;
+    const isLasting = !hasOtherReplicas(partitionId);
+    const cure = isLasting
+      ? "Check the disk, and restore a backup with 'millrace restore'. Until then, only queries that read the damaged part fail"
+      : 'The broker fetches a copy from another replica: try again';
+    const problem = `the history of partition ${partitionId} is damaged (${cause}). ${cure}`;
+    if (clock.monotonicMs() - (this.#reportedMs.get(partitionId) ?? Number.NEGATIVE_INFINITY) >= REPEAT_MS) {
+      this.#reportedMs.set(partitionId, clock.monotonicMs());
+      log.error({ partition: partitionId }, problem);
+      if (!isLasting) fetchCopy(partitionId);
+    }
+    return { kind: 'unavailable', problem, isLasting };
+  }
+}
