@@ -2,9 +2,9 @@
 
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../../test/cluster/cluster.ts';
-import { connect } from '../../../test/cluster/connect.ts';
 import { inProcess } from '../../../test/cluster/in-process.ts';
 import { printVerification } from '../cli/log-command.ts';
 import type { LocalReplica } from '../shell/cluster/replicas/local-replicas.ts';
@@ -18,9 +18,9 @@ vi.setConfig({ testTimeout: 3 * PATIENT.timeout, hookTimeout: 3 * PATIENT.timeou
 const value = JSON.stringify('EUR-4000');
 
 let cluster: Cluster<Broker>;
-let lastOpened: LocalReplica;
+/** The newest replica of broker 2. */
+let replica: LocalReplica;
 const variablesAt = (node: number) => cluster.brokers[node]?.readModel?.search('variables', { filter: { name: 'amount' } });
-const statusAt = (node: number) => cluster.brokers[node]?.partitions[0]?.status();
 
 function filesIn(folder: string): readonly string[] {
   const paths = readdirSync(folder, { recursive: true }).map((name) => join(folder, String(name)));
@@ -36,10 +36,16 @@ async function verification(node: number): Promise<string> {
 }
 
 beforeAll(async () => {
-  const open: typeof openPartition = async (options) =>
-    (lastOpened = (await openPartition({ ...options, segmentBytes: 1024 * 1024 })) as LocalReplica);
-  cluster = await startCluster(inProcess({ openPartition: open }), { brokers: 3, flags: { replicationFactor: '3', partitions: '1' } });
-  const client = connect(cluster.brokers[0], { deadline: '1m' });
+  const open: typeof openPartition = async (options) => {
+    const opened = await openPartition({ ...options, segmentBytes: 1024 * 1024 });
+    if (options.directory.endsWith(join('2', 'partitions', '1'))) replica = opened as LocalReplica;
+    return opened;
+  };
+  cluster = await startCluster(inProcess({ openPartition: open }), {
+    brokers: 3,
+    flags: { replicationFactor: '3', partitions: '1', electionTimeoutMs: '2000' },
+  });
+  const client = createClient({ address: cluster.brokers[0]?.gatewayAddress, env: {}, deadline: '1m' });
   await client.deploy([new URL('../../../test/models/service-task.bpmn', import.meta.url).pathname]);
   await client.createInstance({ processId: 'service-task', variables: { amount: 'EUR-4000' } });
   await client.close();
@@ -73,22 +79,24 @@ test('the verification finds a damaged state, and changes no file', async () => 
 
 test('a running replica that finds damage keeps its vote while the others need it, and then gets a new copy', async () => {
   await cluster.startBroker(2);
+  const status = () => replica.partition.status();
   await cluster.stopBroker(1);
-  for (const file of filesIn(lastOpened.committedLog.log.directory)) {
+  for (const file of filesIn(replica.committedLog.log.directory)) {
     const bytes = readFileSync(file);
     const at = bytes.indexOf('EUR-4000');
     if (at >= 0) writeFileSync(file, bytes.fill('5', at + 4, at + 5).subarray(0, at + 5), { flag: 'r+' });
   }
-  const { log } = lastOpened.committedLog;
+  const { log } = replica.committedLog;
   const reader = log.readFrom(log.firstPosition);
   expect([reader.next(2 ** 20), reader.next(2 ** 20)][1]).toMatchObject({ kind: 'corrupt' });
   reader.close();
   const polls = vi.spyOn(Replication.prototype, 'setAsideIfDamaged');
   await expect
-    .poll(() => polls.mock.contexts.filter((host) => (host as Replication).replica(1) === lastOpened).length, PATIENT)
+    .poll(() => polls.mock.contexts.filter((host) => (host as Replication).replica(1) === replica).length, PATIENT)
     .toBeGreaterThan(1);
-  expect(statusAt(2)).toMatchObject({ needsCopy: true, reason: expect.stringContaining('is damaged') });
+  polls.mockRestore();
+  expect(status()).toMatchObject({ needsCopy: true, reason: expect.stringContaining('is damaged') });
   await cluster.startBroker(1);
   await expect.poll(() => existsSync(join(cluster.dataDir(2), 'damaged-partitions')), PATIENT).toBe(true);
-  await expect.poll(() => statusAt(2)?.health === 'healthy' && statusAt(2)?.processedPosition, PATIENT).toBeTruthy();
+  await expect.poll(() => status().health === 'healthy' && status().processedPosition, PATIENT).toBeTruthy();
 });

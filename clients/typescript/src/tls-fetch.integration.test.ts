@@ -25,9 +25,13 @@ beforeAll(async () => {
 afterEach(() => void vi.restoreAllMocks());
 afterAll(() => server.close().closeAllConnections());
 
-function ask(options: ClientOptions): Promise<unknown> {
+async function ask(options: ClientOptions): Promise<unknown> {
   const client = createClient({ address: restAddress, restAddress, retry: false, env: {}, ...options });
-  return client.instances.get('1').finally(() => client.close());
+  try {
+    return await client.instances.get('1');
+  } finally {
+    await client.close();
+  }
 }
 
 it.each<[string, ClientOptions]>([

@@ -6,7 +6,7 @@ import { ConnectionBudget } from './connection-budget.ts';
 
 test('connections leave descriptors for files, a full port does not lock out another, and closed ones make room', async () => {
   const budget = new ConnectionBudget(128 + 12);
-  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const log = { info: () => undefined, warn: vi.fn<(facts: object, message: string) => void>(), error: () => undefined };
   const sockets: Socket[] = [];
   const closeAll = (): void => sockets.splice(0).forEach((socket) => void socket.destroy());
   const start = async (): Promise<Server> => {

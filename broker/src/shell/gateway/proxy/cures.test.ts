@@ -7,7 +7,6 @@ import { status } from '../../../core/protocol/status.ts';
 import { deployResource } from '../service/commands/deploy-resource.ts';
 import { suspendJobType } from '../service/commands/suspension-commands.ts';
 import { submitCommand } from '../service/submit.ts';
-import type { ClusterRoute } from './cluster-route.ts';
 import { proxyFleet } from './fleet-calls.ts';
 import { ScriptedFleet } from './scripted-fleet.suite.ts';
 
@@ -55,7 +54,8 @@ test('a home with other data must be replaced as the home first', async () => {
 test('a report from before a cluster joined is no reason to give it up', async () => {
   const fleet = new ScriptedFleet([{}, {}]);
   await fleet.scheduler.runFor(2_000);
-  const route = fleet.context.clusters.all[1] as ClusterRoute;
+  const route = fleet.context.clusters.all[1];
+  if (route === undefined) throw new Error('Expected two clusters');
   route.update({ ...route.entry, identity: 'joined' }, fleet.list);
   expect(route.reason).toBe('it has not reported since it joined, and is asked again');
 });
