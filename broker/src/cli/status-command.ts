@@ -100,8 +100,8 @@ function cureFor({ clusterSize, brokers }: ClusterState, stopped: readonly numbe
 /** One line for each partition with several leaders. For a moment, an old one may not know of the new one. */
 function describeDoubleLeaders({ brokers }: ClusterState): readonly string[] {
   const leaders = new Map<number, number[]>();
+  // Without a position, the broker has not answered, and its role is old gossip.
   for (const { nodeId, replicas } of brokers)
-    // Without a position, the broker has not answered, and its role is old gossip.
     for (const { partitionId, role, committedPosition } of replicas)
       if (role === 'leader' && Number(committedPosition) > 0) leaders.set(partitionId, [...(leaders.get(partitionId) ?? []), nodeId]);
   return [...leaders].flatMap(([partitionId, nodeIds]) =>

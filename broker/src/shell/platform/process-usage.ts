@@ -13,7 +13,3 @@ export function processUsage(): ProcessUsage {
   const heap = getHeapStatistics();
   return { busyMs: performance.eventLoopUtilization().active, heapShare: heap.used_heap_size / heap.heap_size_limit };
 }
-
-export function heapLimitBytes(): number {
-  return getHeapStatistics().heap_size_limit;
-}

@@ -11,7 +11,7 @@ import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../
 import { type OperationName, operations } from '../../../gateway/service/operations.ts';
 import { changeableInstance, scopeOf } from '../../../gateway/service/queries.ts';
 import type { BatchChange } from '../../../gateway/service/repairs.ts';
-import { heapLimitBytes } from '../../../platform/process-usage.ts';
+import { memoryLimits } from '../../../platform/memory-limits.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import {
@@ -46,7 +46,7 @@ async function itemsOf(
   const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
   // An instance that has moved has a history at each of its places.
   const oldKeys = type === 'DELETE_PROCESS_INSTANCE' ? 'both' : 'followed';
-  const itemsMax = itemsMaxOf(context.gateway.cluster.upgrade?.level, heapLimitBytes());
+  const itemsMax = itemsMaxOf(context.gateway.cluster.upgrade?.level, memoryLimits().heapBytes);
   return await read(
     request,
     context,
