@@ -1,9 +1,6 @@
 /** What all simulators have in common: how a seed runs, what it tells, and how a planted bug is searched. */
 import { BROKEN_PROMISE } from './broken-promise.ts';
 
-/** Seeds from its hint on, of which one must show a planted bug or an event. */
-export const SEARCHED_SEEDS_MAX = 40;
-
 /** What a run tells. Its further members that are numbers are added up over all seeds, as its marks are. */
 export interface Outcome {
   /** The broken promise; empty if there is none. */
@@ -18,16 +15,18 @@ export interface Outcome {
 
 export type Run<Told extends Outcome = Outcome> = (seed: number) => Told | Promise<Told>;
 
-/** A fault that a simulator must find. Its knobs force the situation, so that many seeds show it. */
+/** A fault that a simulator must find. Its knobs or its scenario force the situation, so that most seeds show it. */
 export interface Bug {
   readonly name: string;
-  /** The search begins here. It is only a hint, because any change of the product moves the draws. Default: 1. */
+  /** Only for simulators of one core, whose seeds are cheap: the search begins here. Default: 1. */
   readonly seed?: number;
+  /** The directed script that shows it. */
+  readonly scenario?: string;
   /** Other failures do not count. Default: any broken promise, but no crash of the simulator. */
   readonly breaks?: RegExp;
 }
 
-/** Runs a seed with a bug in the product. */
+/** Runs a seed in the situation of a bug. */
 export type RunPlanted<Planted extends Bug> = (bug: Planted, seed: number) => Outcome | Promise<Outcome>;
 
 /** The first of some seeds that shows a bug, and its failure. Without such a seed: the other failures that were seen. */

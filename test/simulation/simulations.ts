@@ -1,20 +1,34 @@
 /** What can be simulated. A simulator is loaded when it is asked for, because each brings much of the product along. */
-import { type Bug, findBug, type Run, type RunPlanted } from './simulation.ts';
+import { type Bug, type Run, type RunPlanted } from './simulation.ts';
+
+/** A planted bug, and the runs of its situation with and without it. */
+interface Trial {
+  readonly bug: Bug;
+  readonly planted: Run;
+  readonly sound: Run;
+}
+
+interface PlantedBugs<Planted extends Bug> {
+  readonly plantedBugs: readonly Planted[];
+  readonly runPlanted: RunPlanted<Planted>;
+  /** Default: the plain seed. */
+  readonly runSound?: RunPlanted<Planted>;
+}
 
 export interface Simulation {
   readonly run: Run;
   /** Runs a seed that has failed, with as much of its story as can be told and as short as the simulator can make it. */
   readonly tell: Run;
-  readonly bugs: readonly { readonly name: string; find(from: number, seeds: number): ReturnType<typeof findBug> }[];
+  readonly trials: readonly Trial[];
 }
 
 /** From the exports of a simulator's `world.ts` and `planted-bugs.ts`. */
 function compose<Planted extends Bug>(
   { runSeed, tellSeed = runSeed }: { readonly runSeed: Run; readonly tellSeed?: Run },
-  { plantedBugs, runPlanted }: { readonly plantedBugs: readonly Planted[]; readonly runPlanted: RunPlanted<Planted> },
+  { plantedBugs, runPlanted, runSound = (_, seed) => runSeed(seed) }: PlantedBugs<Planted>,
 ): Simulation {
-  const bugs = plantedBugs.map((bug) => ({ name: bug.name, find: (from: number, seeds: number) => findBug(bug, runPlanted, from, seeds) }));
-  return { run: runSeed, tell: tellSeed, bugs };
+  const trials = plantedBugs.map((bug): Trial => ({ bug, planted: (seed) => runPlanted(bug, seed), sound: (seed) => runSound(bug, seed) }));
+  return { run: runSeed, tell: tellSeed, trials };
 }
 
 /** By the name of what they test. */
@@ -22,6 +36,7 @@ const simulations: Readonly<Record<string, () => Promise<Simulation>>> = {
   raft: async () => compose(await import('./raft/world.ts'), await import('./raft/planted-bugs.ts')),
   membership: async () => compose(await import('./membership/world.ts'), await import('./membership/planted-bugs.ts')),
   workers: async () => compose(await import('./workers/world.ts'), await import('./workers/planted-bugs.ts')),
+  steps: async () => compose(await import('./steps/world.ts'), await import('./steps/planted-bugs.ts')),
   replicas: async () => compose(await import('./replicas/world.ts'), await import('./replicas/planted-bugs.ts')),
   limits: async () => compose(await import('./limits/world.ts'), await import('./limits/planted-bugs.ts')),
   brokers: async () => compose(await import('./brokers/world.ts'), await import('./brokers/planted-bugs.ts')),
@@ -33,9 +48,11 @@ const simulations: Readonly<Record<string, () => Promise<Simulation>>> = {
   promotions: async () => compose(await import('./promotions/world.ts'), await import('./promotions/planted-bugs.ts')),
 };
 
+export const SIMULATION_NAMES: readonly string[] = Object.keys(simulations);
+
 /** Loads a simulation by its name. Throws when there is none. */
 export function simulationOf(name: string): Promise<Simulation> {
   const load = simulations[name];
-  if (load === undefined) throw new Error(`There is no simulation of '${name}'. Use one of: ${Object.keys(simulations).join(', ')}`);
+  if (load === undefined) throw new Error(`There is no simulation of '${name}'. Use one of: ${SIMULATION_NAMES.join(', ')}`);
   return load();
 }

@@ -1,7 +1,7 @@
 /** Runs the brokers of a cluster with clients and faults. Everything that was answered is there, and planted bugs are found. */
 import { expect } from 'vitest';
-import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
-import { plantedBugs, runPlanted } from './planted-bugs.ts';
+import { testEvent, testNewSeeds, testPlantedBugs, testScenarios } from '../seed-tests.ts';
+import { plantedBugs, runPlanted, runSound } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
 testNewSeeds(
@@ -19,3 +19,5 @@ testEvent(
 );
 
 testPlantedBugs(plantedBugs, runPlanted);
+
+testScenarios(plantedBugs, runSound);

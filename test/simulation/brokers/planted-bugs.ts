@@ -1,4 +1,4 @@
-/** Faults between brokers that the simulation must find, each with a seed that finds it. */
+/** Faults between brokers that the simulation must find, each with the scenario that shows it. */
 import { commandDistributionCommands } from '../../../broker/src/core/engine/commands/command-distribution.ts';
 import { messageSubscriptionCommands } from '../../../broker/src/core/engine/commands/message-subscription.ts';
 import { processMessageSubscriptionCommands } from '../../../broker/src/core/engine/commands/process-message-subscription.ts';
@@ -16,13 +16,19 @@ import { StateMachine } from '../../../broker/src/shell/partition/replica/state/
 import { method, type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import { CALM } from '../world/faults.ts';
+import type { ScenarioName } from './scenarios.ts';
 import { type Fixed, runSeed } from './world.ts';
 
 export interface PlantedClusterBug extends Bug {
-  /** What a seed must have, because few seeds would draw it. */
-  readonly knobs?: Fixed;
+  readonly scenario?: ScenarioName;
   readonly member: PlantedMember;
 }
+
+/** A small cluster in which only the scenario causes faults. */
+const DIRECTED: Fixed = {
+  ...CALM,
+  ...{ brokers: 3, gateways: 1, added: 0, breakShare: 0, syncMsMax: 5, delayMsMax: 1, commandsMax: 4, faultsMs: 1_000, isLong: false },
+};
 
 /** Goes on as if the first deployment had been the last one. */
 function skipDefinitions(this: PartitionState, distributionKey: number): void {
@@ -54,17 +60,17 @@ function unsent(processors: object, intent: string): PlantedMember {
 export const plantedBugs: readonly PlantedClusterBug[] = [
   {
     name: 'a repeated command is processed again',
-    seed: 2,
+    scenario: 'connections break while commands are under way',
     member: [EarlierCommands.prototype, 'find', { value: () => Promise.resolve('absent'), configurable: true }],
   },
   {
     name: 'new partitions are used before they have all processes',
-    seed: 2,
+    scenario: 'partitions are added while offers have no answer',
     member: [PartitionState.prototype, 'copyDefinitions', { value: skipDefinitions, configurable: true }],
   },
   {
     name: 'a command whose first attempt is under way is submitted a second time',
-    seed: 1,
+    scenario: 'connections break while commands are under way',
     member: [
       CommandReceiver.prototype,
       'receive',
@@ -78,42 +84,52 @@ export const plantedBugs: readonly PlantedClusterBug[] = [
   },
   {
     name: 'a lost request to open or close a subscription is not repeated',
-    seed: 2,
+    scenario: 'commands between partitions are lost',
     member: unsent(processMessageSubscriptionCommands, 'RETRY'),
   },
-  { name: 'a lost offer of a message is not repeated', seed: 5, member: unsent(messageSubscriptionCommands, 'RETRY') },
+  {
+    name: 'a lost offer of a message is not repeated',
+    scenario: 'commands between partitions are lost',
+    member: unsent(messageSubscriptionCommands, 'RETRY'),
+  },
   {
     name: 'messages move while elements have not answered their offers',
-    seed: 5,
-    knobs: { commandsMax: 8, added: 2, addedAt: 0.5 },
+    scenario: 'partitions are added while offers have no answer',
     member: [DueIndex.prototype, 'keys', { value: () => [], configurable: true }],
   },
   {
     name: 'a partition decides about correlation keys whose messages another one has',
-    seed: 1,
+    scenario: 'partitions are added while offers have no answer',
     member: [Routing.prototype, 'change', { value: settledAtOnce, configurable: true }],
   },
   {
     name: 'requests that got lost are not repeated when a partition has a leader again',
-    seed: 5,
+    scenario: 'commands between partitions are lost',
     member: [PartitionLoop.prototype, 'repeatRequests', { value: () => undefined, configurable: true }],
   },
   {
     name: 'members do not name the jobs of their workers to a new leader',
-    seed: 3,
+    scenario: 'leaders change while workers have jobs',
     member: [HeldJobs.prototype, 'keys', { value: () => [], configurable: true }],
   },
-  { name: 'a lost deployment is not repeated', seed: 1, member: unsent(commandDistributionCommands, 'RETRY') },
+  {
+    name: 'a lost deployment is not repeated',
+    scenario: 'commands between partitions are lost',
+    member: unsent(commandDistributionCommands, 'RETRY'),
+  },
   {
     name: 'a follower counts entries as applied that it has skipped',
     breaks: /^replicas equal:/,
-    knobs: { ...CALM, brokers: 3, added: 0, breakShare: 0, faultsMs: 2_000 },
     member: method(StateMachine.prototype, 'apply', (sound, entry, pieces) =>
       sound(entry.last > 100 ? { ...entry, kind: 'change' } : entry, pieces),
     ),
   },
 ];
 
-export function runPlanted({ member, knobs }: PlantedClusterBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, { isLong: false, ...knobs }));
+export function runSound({ scenario }: PlantedClusterBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, DIRECTED, scenario);
+}
+
+export function runPlanted(bug: PlantedClusterBug, seed: number): Promise<Outcome> {
+  return withMember(bug.member, () => runSound(bug, seed));
 }

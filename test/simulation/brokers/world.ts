@@ -13,6 +13,7 @@ import { ReplicaChecks } from '../world/replica-checks.ts';
 import { SimBrokers } from '../world/sim-brokers.ts';
 import { outcomeOf, SimClients } from '../world/sim-clients.ts';
 import { World } from '../world/world.ts';
+import { type ScenarioName, scenarios } from './scenarios.ts';
 
 /** Partitions that a cluster begins with. */
 const PARTITIONS = 3;
@@ -54,7 +55,11 @@ const RUNNING: ReadonlySet<ValueTypeName> = new Set([
 export type Fixed = Partial<Knobs> & { readonly faultsMs?: number; readonly isLong?: boolean };
 
 /** Equal seeds go the same way. */
-export function runSeed(seed: number, { faultsMs = FAULTS_MS, isLong = seed % LONG_EVERY === 1, ...fixed }: Fixed = {}): Promise<Outcome> {
+export function runSeed(
+  seed: number,
+  { faultsMs = FAULTS_MS, isLong = seed % LONG_EVERY === 1, ...fixed }: Fixed = {},
+  scenario?: ScenarioName,
+): Promise<Outcome> {
   const random = createSeededRandom(seed);
   const knobs = { ...drawKnobs(random), ...fixed };
   const syncMs = (): number => (faults.areOver ? 0 : random.integer(knobs.syncMsMax));
@@ -86,7 +91,7 @@ export function runSeed(seed: number, { faultsMs = FAULTS_MS, isLong = seed % LO
     await insist(world, async () => outcomeOf(await clients.deploy()));
     adder.plan(PARTITIONS + knobs.added, world.nowMs + FAULTS_MS * knobs.addedAt);
     faults.begin();
-    await world.work(faultsMs);
+    await (scenario === undefined ? world.work(faultsMs) : scenarios[scenario]({ world, faults, clients, adder }));
     faults.heal();
     for (
       const endMs = world.nowMs + (isLong ? LONG_MS : 0);

@@ -22,6 +22,7 @@ export interface Actors {
   readonly operator: Operator;
   readonly mover: Mover;
   readonly roamers: Roamers;
+  readonly faults: Faults;
   readonly mistakes: Mistakes;
 }
 
@@ -37,8 +38,9 @@ export function createActors(seed: number, fixed: Partial<Knobs>): Actors {
   const operator = new Operator(fleet, random, knobs);
   const mover = new Mover(fleet, random);
   const roamers = new Roamers(fleet);
-  const mistakes = new Mistakes(fleet, random, operator, world.add(new Faults(fleet, random, knobs)));
-  const actors = { world, fleet, knobs, logs, clients, workers, operator, mover, roamers, mistakes };
+  const faults = world.add(new Faults(fleet, random, knobs));
+  const mistakes = new Mistakes(fleet, random, operator, faults);
+  const actors = { world, fleet, knobs, logs, clients, workers, operator, mover, roamers, faults, mistakes };
   world.add(workload(actors));
   return actors;
 }

@@ -1,6 +1,7 @@
 /** The clients of a simulated fleet. They call any proxy by the public contract, and remember what it has answered. */
 import { BroadcastSignalRequest, DeployResourceRequest, GatewayService } from '@millrace/proto/gateway';
 import { CommandsService, CorrelateMessageRequest, CreateProcessInstanceRequest, PublishMessageRequest } from '@millrace/proto/v1/commands';
+import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import { status } from '../../../broker/src/core/protocol/status.ts';
 import type { CallFailure } from '../../../broker/src/shell/gateway/fleet/channel.ts';
@@ -31,6 +32,8 @@ export interface Ask {
   readonly hasId: boolean;
   /** `refused`: each attempt was. */
   outcome: Outcome;
+  /** The cluster that has acknowledged it first, if the answer has a key. */
+  clusterId?: number | undefined;
 }
 
 /** A version of a process, as an answer or a job has named it. */
@@ -38,6 +41,11 @@ export interface SeenVersion {
   readonly bpmnProcessId: string;
   readonly version: number;
   readonly processDefinitionKey: bigint;
+}
+
+function clusterOfAnswer(answer: Partial<Record<'key' | 'messageKey' | 'processInstanceKey', bigint>>): number | undefined {
+  const key = answer.key ?? answer.messageKey ?? answer.processInstanceKey ?? 0n;
+  return key > 0n ? clusterOfKey(key) : undefined;
 }
 
 export class Clients {
@@ -94,6 +102,11 @@ export class Clients {
   /** Sends any earlier call with an id again. */
   repeat(): void {
     void this.#repeats[this.#random.integer(this.#repeats.length || 1)]?.();
+  }
+
+  /** Sends each of the newest calls with an id again. */
+  async repeatLast(count: number): Promise<void> {
+    await Promise.all(this.#repeats.slice(-count).map((attempt) => attempt()));
   }
 
   /** Calls with ids, for the moment in which proxies have different lists. */
@@ -198,6 +211,7 @@ export class Clients {
       const failure = isProblem<CallFailure>(result) ? result : undefined;
       this.#fleet.tell('client', `${effect} ${ask.label} ${key}${hasId ? ' with id' : ''}: ${failure?.problem ?? 'acknowledged'}`);
       if (failure === undefined) this.#fleet.times.answered(`call ${ask.label}`);
+      ask.clusterId ??= clusterOfAnswer(result);
       if (failure === undefined) ask.outcome = 'acknowledged';
       else if (failure.isUnwritten || REFUSED.has(failure.code)) return ask;
       else if (!UNKNOWN.has(failure.code)) this.faults.push(`${effect} ${ask.label} got the code ${failure.code}: ${failure.problem}`);

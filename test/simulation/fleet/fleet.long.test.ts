@@ -1,7 +1,7 @@
 /** Runs simulated fleets. All invariants hold, a seed always goes the same way, and planted bugs are found. */
 import { expect } from 'vitest';
-import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
-import { CALM, CLONED, plantedBugs, runPlanted } from './planted-bugs.ts';
+import { testEvent, testNewSeeds, testPlantedBugs, testScenarios } from '../seed-tests.ts';
+import { CALM, DIRECTED, plantedBugs, runPlanted, runSound } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
 testNewSeeds('fleet', 3, runSeed, async ([outcome], first) => expect((await runSeed(first)).hash).toBe(outcome?.hash));
@@ -15,9 +15,11 @@ testEvent(
 
 testEvent(
   'other clusters refuse the commands of a clone',
-  4,
-  (seed) => runSeed(seed, CLONED),
+  1,
+  (seed) => runSeed(seed, DIRECTED, 'the instances of a clone are canceled, and those of the original wait'),
   ({ story }) => story.some((line) => line.includes('clone: commands for another cluster wait: the sender is a clone')),
 );
 
 testPlantedBugs(plantedBugs, runPlanted);
+
+testScenarios(plantedBugs, runSound);

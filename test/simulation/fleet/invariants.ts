@@ -183,7 +183,7 @@ const callsTakeEffect: Check = (evidence) => {
     const isDelivered = DELIVERED.includes(ask.effect);
     const instance = ask.effect === 'paid' ? waiting.find(({ variables }) => variables.key === ask.key) : undefined;
     if (ask.effect === 'paid' && instance === undefined) continue;
-    if (mayMiss(evidence, isDelivered ? 'messageLost' : 'callLost', `call ${ask.label}`)) continue;
+    if (mayMiss(evidence, isDelivered ? 'messageLost' : 'callLost', `call ${ask.label}`, ask.clusterId)) continue;
     if (instance !== undefined) return `message lost: message ${ask.label} does not reach ${describe(instance)}`;
     return `${isDelivered ? 'start lost' : 'create lost'}: ${ask.effect} ${ask.label} ${ask.key} has no instance`;
   }

@@ -18,6 +18,9 @@ const OUTAGES = ['killed', 'cutOff', 'cutFromClusters'] as const;
 /** A seed has each mistake with a chance of one in so many. */
 const MISTAKE_EVERY = 6;
 
+/** Repeats between clusters take up to 30 s. */
+const WAIT_MS_MAX = 90_000;
+
 /** Rates are events in a second of virtual time. */
 export interface Knobs {
   /** All of them, and those that found the fleet. The others may be added. */
@@ -44,6 +47,8 @@ export interface Knobs {
   readonly siteRate: number;
   /** Longest fault, in milliseconds. */
   readonly faultMsMax: number;
+  /** Longest wait for something that must happen in a healed fleet, in milliseconds. */
+  readonly waitMsMax: number;
   /** Changes of the list. */
   readonly changeRate: number;
   /** Further changes of weights. With any, each founder also gets a weight before the faults begin. */
@@ -85,6 +90,7 @@ export function drawKnobs(random: Random): Knobs {
     brokerRate: oneOf(0, 0, 0.3),
     siteRate: oneOf(0, 0.15, 0.3),
     faultMsMax: oneOf(1_500, 4_000, 9_000),
+    waitMsMax: WAIT_MS_MAX,
     changeRate: oneOf(0, 0.5, 1.5),
     forces: random.integer(5) === 0,
     loses: random.integer(8) === 0,

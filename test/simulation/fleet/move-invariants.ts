@@ -24,14 +24,14 @@ export function exposureOf({ times, logs }: MoveEvidence, call: string): readonl
   return [...times.of(call), ...logs.transits.of(call)];
 }
 
-/** Whether a call may lack its effect. A message that its first cluster no longer has was lost as a call. */
-export function mayMiss(evidence: MoveEvidence, breach: Breach, call: string): boolean {
+/** Whether a call may lack its effect. A message that its first cluster, `clusterId`, no longer has was lost as a call. */
+export function mayMiss(evidence: MoveEvidence, breach: Breach, call: string, clusterId?: number): boolean {
   const spans = exposureOf(evidence, call);
   const copy = evidence.logs.copies.all.find(({ taken }) => taken.includes(call));
   if (copy !== undefined)
     return evidence.excuses.covers('secondCopy', call, spans) || evidence.excuses.covers('messageAtCopy', call, [instant(copy.releasedMs)]);
   const isUnwritten = breach === 'messageLost' && !evidence.logs.transits.isAccepted(call);
-  return evidence.excuses.covers(isUnwritten ? 'callLost' : breach, call, spans);
+  return evidence.excuses.covers(isUnwritten ? 'callLost' : breach, call, spans, clusterId);
 }
 
 /** Whether the copy of a released move has taken the outcome of this very job, so that the original must run it again. */

@@ -30,16 +30,16 @@ export class Mover {
     const staysInCluster = source.partitionCount > 1 && this.#random.integer(2) === 0;
     const clusterId = staysInCluster ? source.id : fleet.anyOf([-1, ...targets.map(({ id }) => id)]);
     const request = { processInstanceKey, clusterId, allowsSignals: this.#random.integer(2) === 0 };
-    void this.#submit(request);
+    void this.submit(request);
     if (this.#random.integer(CALLED_OFF_EVERY) > 0) return;
     await fleet.pause(CALL_OFF_MS_MAX ** this.#random.fraction());
-    await this.#submit({ ...request, mode: 'CANCEL' });
+    await this.submit({ ...request, mode: 'CANCEL' });
   }
 
   /** Tries once to move all instances out of a cluster. `known` also has those that are paged out. Resolves with why one has stayed. */
   async empty(cluster: SimCluster, known: readonly bigint[]): Promise<string | undefined> {
     const roots = new Set([...rootsOf(cluster), ...known.filter((key) => clusterOfKey(key) === cluster.id)]);
-    const problems = await Promise.all([...roots].map((processInstanceKey) => this.#submit({ processInstanceKey, clusterId: -1 })));
+    const problems = await Promise.all([...roots].map((processInstanceKey) => this.submit({ processInstanceKey, clusterId: -1 })));
     return problems.find((problem) => problem !== undefined);
   }
 
@@ -48,7 +48,7 @@ export class Mover {
   }
 
   /** Never resolves if the broker is killed meanwhile. */
-  async #submit(request: MoveRequest): Promise<string | undefined> {
+  async submit(request: MoveRequest): Promise<string | undefined> {
     const { processInstanceKey, clusterId, mode = 'MOVE' } = request;
     const { gateway, state, isReady } = this.#fleet.anyOf(this.#clusterOf(processInstanceKey).brokers);
     if (gateway === undefined || state !== 'running' || !isReady) return 'the broker is down';

@@ -60,6 +60,8 @@ class Model {
   readonly #weighs: boolean;
   readonly #lists: FleetList[] = [];
   readonly #names = new Map<string, number>();
+  /** Many states share a list, and deriving the next one costs more than all else. */
+  readonly #derived = new Map<string, number>();
 
   constructor(shortcut: Shortcut | undefined, weighs: boolean) {
     this.#weighs = weighs;
@@ -95,7 +97,11 @@ class Model {
     if (message >= 0 && wait !== 'none' && (open & (1 << message)) !== 0) go('they meet', { wait: 'over' });
     const list = this.#list(home);
     if (known.every((one) => one === home) || this.#shortcut === 'the home does not wait until all have the list')
-      go('the home places', { home: this.#nameOf(this.#placed(list, world, this.#list(known[OWN_ID]))) });
+      go('the home places', {
+        home: this.#once(`${home} places ${known[OWN_ID]} ${wait} ${open} ${message}`, () =>
+          this.#placed(list, world, this.#list(known[OWN_ID])),
+        ),
+      });
     if (world.changes < CHANGES_MAX) this.#operate(world, go);
   }
 
@@ -115,20 +121,28 @@ class Model {
     const list = this.#list(home);
     if (this.#weighs) {
       const nextWeights = list.nextWeights.length === 0 ? REVERSING : [];
-      go(`weights ${nextWeights}`, { home: this.#nameOf(this.#next(list, { nextWeights })), changes: changes + 1 }, true);
+      go(
+        `weights ${nextWeights}`,
+        { home: this.#once(`${home} weighs`, () => this.#next(list, { nextWeights })), changes: changes + 1 },
+        true,
+      );
       if (changes === CHANGES_MAX - 1 && list.nextWeights.length === 0) return;
     }
     for (const { id, state } of list.clusters.filter((entry) => entry.id !== OWN_ID)) {
       const next: FleetEntry['state'] = state === 'active' ? 'draining' : 'active';
       const clusters = list.clusters.map((entry) => (entry.id === id ? { ...entry, state: next } : entry));
       if (clusters.filter((entry) => entry.state === 'active').length > 1)
-        go(`${id} is ${next}`, { home: this.#nameOf(this.#next(list, { clusters })), changes: changes + 1 }, true);
+        go(
+          `${id} is ${next}`,
+          { home: this.#once(`${home} turns ${id}`, () => this.#next(list, { clusters })), changes: changes + 1 },
+          true,
+        );
     }
     if (isForced) return;
     // The new home has been cut off from the beginning.
     const forced = { ...this.#list(0), epoch: 2 };
     const before = this.#shortcut === 'a forced home trusts its list' ? forced : this.#list(0);
-    go('force', { home: this.#nameOf(this.#next(before, forced)), changes: changes + 1, isForced: true }, true);
+    go('force', { home: this.#once('force', () => this.#next(before, forced)), changes: changes + 1, isForced: true }, true);
   }
 
   /** `ofInstance`: the list by which the cluster of the instance reports. */
@@ -173,6 +187,13 @@ class Model {
 
   #list(name: number | undefined): FleetList {
     return this.#lists[name ?? -1] as FleetList;
+  }
+
+  /** The name of the list that `derive` returns. `inputs` must name all that it depends on. */
+  #once(inputs: string, derive: () => FleetList): number {
+    const name = this.#derived.get(inputs) ?? this.#nameOf(derive());
+    this.#derived.set(inputs, name);
+    return name;
   }
 
   #nameOf(list: FleetList): number {

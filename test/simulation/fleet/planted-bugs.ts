@@ -10,12 +10,14 @@ import type { Knobs } from './knobs.ts';
 import { moveShortcuts } from './move-shortcuts.ts';
 import { refutedDesigns } from './refuted-designs.ts';
 import { reportedFaults } from './reported-faults.ts';
+import type { ScenarioName } from './scenarios.ts';
 import { runSeed } from './world.ts';
 
 export interface PlantedFleetBug extends Bug {
   readonly breaks: RegExp;
   /** What a seed must have, because few seeds would draw it. */
   readonly knobs: Partial<Knobs>;
+  readonly scenario?: ScenarioName;
   readonly member: PlantedMember;
 }
 
@@ -38,22 +40,30 @@ export const CALM: Partial<Knobs> = {
   },
 };
 
-function refuted(name: keyof typeof refutedDesigns, seed: number, breaks: RegExp, knobs: Partial<Knobs>): PlantedFleetBug {
-  return { name, seed, breaks, knobs: { ...CALM, ...knobs }, member: refutedDesigns[name] };
+function refuted(name: keyof typeof refutedDesigns, breaks: RegExp, knobs: Partial<Knobs>): PlantedFleetBug {
+  return { name, breaks, knobs: { ...CALM, ...knobs }, member: refutedDesigns[name] };
 }
 
 /** Only instances of `roam`, which move often and slowly. */
 export const MOVING: Partial<Knobs> = { ...CALM, proxies: 1, callRate: 0, moveRate: 15, strayShare: 0.3, delayMsMax: 80 };
 
-/** An operator cancels the instances of a clone, while those of the original wait for messages. */
-export const CLONED: Partial<Knobs> = { ...CALM, mistakes: ['emptiedClone'], moveRate: 3, callRate: 20 };
-
-function shortcut(name: keyof typeof moveShortcuts, seed: number, breaks: RegExp): PlantedFleetBug {
-  return { name, seed, breaks, knobs: MOVING, member: moveShortcuts[name] };
+function shortcut(name: keyof typeof moveShortcuts, breaks: RegExp): PlantedFleetBug {
+  return { name, breaks, knobs: MOVING, member: moveShortcuts[name] };
 }
 
-function reported(name: keyof typeof reportedFaults, seed: number, breaks: RegExp, knobs: Partial<Knobs>): PlantedFleetBug {
-  return { name, seed, breaks, knobs: { ...CALM, callRate: 0, ...knobs }, member: reportedFaults[name] };
+function reported(name: keyof typeof reportedFaults, breaks: RegExp, knobs: Partial<Knobs>): PlantedFleetBug {
+  return { name, breaks, knobs: { ...CALM, callRate: 0, ...knobs }, member: reportedFaults[name] };
+}
+
+const members = { ...refutedDesigns, ...moveShortcuts, ...reportedFaults };
+
+/** Fast links and disks, so that only the scenario decides what comes first. Its faults are short, so no repeat takes long. */
+export const DIRECTED: Partial<Knobs> = { ...CALM, proxies: 1, delayMsMax: 1, syncMsMax: 1, waitMsMax: 35_000, outage: 'killed' };
+/** The model `roam` is deployed only if instances move. */
+const ROAMING: Partial<Knobs> = { moveRate: 1 };
+
+function directed(name: keyof typeof members, breaks: RegExp, scenario: ScenarioName, knobs: Partial<Knobs> = {}): PlantedFleetBug {
+  return { name, breaks, scenario, knobs: { ...DIRECTED, ...knobs }, member: members[name] };
 }
 
 const { forward } = ClusterRoute.prototype;
@@ -66,66 +76,85 @@ const takeLostForUnwritten: typeof forward = function (this: ClusterRoute, rpc, 
 };
 
 export const plantedBugs: readonly PlantedFleetBug[] = [
-  refuted('a message is copied to every cluster', 5, /^message twice/, {}),
-  refuted('each cluster is asked, and one keeps the message', 3, /^message lost/, {}),
-  refuted('a subscription has one row for all clusters', 14, /^message lost/, {
+  directed('a message is copied to every cluster', /^message twice/, 'instances of two clusters wait for one message'),
+  refuted('each cluster is asked, and one keeps the message', /^message lost/, {}),
+  refuted('a subscription has one row for all clusters', /^message lost/, {
     isMeetingsOnly: true,
     callRate: 20,
     cutRate: 1,
     faultMsMax: 4_000,
   }),
-  refuted('a former place keeps its messages to itself', 2, /^message lost/, {
-    ...{ clusters: 4, founders: 1, proxies: 1 },
-    ...{ isMeetingsOnly: true, callRate: 20, changeRate: 3 },
+  directed('a former place keeps its messages to itself', /^message lost/, 'new clusters take the keys of buffered messages', {
+    clusters: 4,
+    founders: 1,
   }),
-  refuted('a thrown message goes to the deputy after it was sent to the owner', 21, /^message twice/, {
-    ...{ isMeetingsOnly: true, callRate: 40 },
-    ...{ cutRate: 1.5, faultMsMax: 4_000, delayMsMax: 80 },
-  }),
-  refuted('a start goes elsewhere after it was sent', 16, /^(start|signal) twice/, {
-    callRate: 20,
-    cutRate: 3,
-    faultMsMax: 4_000,
-    delayMsMax: 80,
-  }),
-  refuted('new weights leave no former owners', 1, /^text held twice/, { weighRate: 2 }),
-  refuted('the log has no era', 14, /^text held twice/, { changeRate: 4, callRate: 3 }),
-  refuted('a call steps aside to another cluster', 3, /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
+  directed(
+    'a thrown message goes to the deputy after it was sent to the owner',
+    /^message twice/,
+    'deliveries arrive, and their acknowledgements are lost',
+  ),
+  directed('a start goes elsewhere after it was sent', /^(start|signal) twice/, 'deliveries arrive, and their acknowledgements are lost'),
+  refuted('new weights leave no former owners', /^text held twice/, { weighRate: 2 }),
+  directed('the log has no era', /^text held twice/, 'calls are repeated while proxies have different lists', { proxies: 2 }),
+  refuted('a call steps aside to another cluster', /^text held twice/, { brokerRate: 0.3, faultMsMax: 4_000 }),
   {
     name: 'a create that may have been written is repeated at a second cluster',
-    seed: 4,
     breaks: /^created twice/,
     knobs: { ...CALM, cutRate: 1, faultMsMax: 4_000 },
     member: [ClusterRoute.prototype, 'forward', { value: takeLostForUnwritten, configurable: true }],
   },
-  shortcut('a frozen instance thaws after a time-out', 1, /^two copies run/),
-  shortcut('the target of a move forgets its verdict', 1, /^imported twice/),
-  shortcut('a move closes the subscriptions first', 2, /^message lost/),
-  shortcut('the source forgets an instance before its subscriptions are readdressed', 1, /^message lost/),
-  shortcut('the number of the last offer does not move', 2, /^message twice/),
-  shortcut('a frozen instance accepts the outcome of a job', 2, /^job not completed/),
-  reported('clusters lost drops the messages of the outage', 16, /^message lost/, {
-    mistakes: ['lostAndActivated'],
-    outage: 'cutFromClusters',
-    isMeetingsOnly: true,
-    callRate: 20,
-  }),
-  reported('a former home fires its timers at its start', 1, /^timer twice: a former home/, {
+  shortcut('a frozen instance thaws after a time-out', /^two copies run/),
+  shortcut('the target of a move forgets its verdict', /^imported twice/),
+  directed(
+    'a move closes the subscriptions first',
+    /^message lost/,
+    'messages are offered to the former address of a moved instance',
+    ROAMING,
+  ),
+  directed(
+    'the source forgets an instance before its subscriptions are readdressed',
+    /^message lost/,
+    'messages are offered to the former address of a moved instance',
+    ROAMING,
+  ),
+  shortcut('the number of the last offer does not move', /^message twice/),
+  shortcut('a frozen instance accepts the outcome of a job', /^job not completed/),
+  directed(
+    'clusters lost drops the messages of the outage',
+    /^message lost/,
+    'a cluster is declared lost while messages are offered to it',
+  ),
+  reported('a former home fires its timers at its start', /^timer twice: a former home/, {
     mistakes: ['formerHomeReturns'],
     outage: 'killed',
   }),
-  reported('a forced home begins its cycles again', 39, /^timer twice: a cycle/, { mistakes: ['formerHomeReturns'], outage: 'killed' }),
-  reported('the target of a released move returns with its copies', 12, /^two copies run/, { ...MOVING, mistakes: ['removedAndAdded'] }),
-  reported('a released instance keeps the keys of its subscriptions', 29, /^message lost/, {
-    ...MOVING,
-    ...{ clusters: 3, founders: 3, mistakes: ['removedAndAdded'] },
-  }),
-  reported('a cluster with another time zone is added', 1, /^two time zones/, { mistakes: ['otherTimeZone'] }),
-  reported('a message overtakes its subscription', 2, /^message lost/, { delayMsMax: 80 }),
-  reported('an answer leaves before the proxies know of a late link', 1, /^message lost/, {}),
-  reported('a cluster believes the clone of another', 30, /^message lost/, CLONED),
+  directed('a forced home begins its cycles again', /^timer twice: a cycle/, 'the home fails late in a cycle'),
+  directed(
+    'the target of a released move returns with its copies',
+    /^two copies run/,
+    'the target of a move is removed before its verdict arrives',
+    { ...ROAMING, clusters: 3, founders: 3 },
+  ),
+  directed(
+    'a released instance keeps the keys of its subscriptions',
+    /^message lost/,
+    'the target of a move is removed before its verdict arrives',
+    { ...ROAMING, clusters: 3, founders: 3 },
+  ),
+  reported('a cluster with another time zone is added', /^two time zones/, { mistakes: ['otherTimeZone'] }),
+  reported('a message overtakes its subscription', /^message lost/, { delayMsMax: 80 }),
+  reported('an answer leaves before the proxies know of a late link', /^message lost/, {}),
+  directed(
+    'a cluster believes the clone of another',
+    /^message lost/,
+    'the instances of a clone are canceled, and those of the original wait',
+  ),
 ];
 
-export function runPlanted({ member, knobs }: PlantedFleetBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, knobs));
+export function runSound({ knobs, scenario }: PlantedFleetBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, knobs, scenario);
+}
+
+export function runPlanted(bug: PlantedFleetBug, seed: number): Promise<Outcome> {
+  return withMember(bug.member, () => runSound(bug, seed));
 }

@@ -39,7 +39,7 @@ export class Roamers {
   async act(): Promise<void> {
     const roamer = this.#known[this.#fleet.anyOf([...Array(ROAMERS_MAX).keys()])];
     const what = this.#fleet.anyOf(['note', 'note', 'note', 'ping', 'mark'] as const);
-    if (roamer === undefined) await this.#create();
+    if (roamer === undefined) await this.create();
     else if (what === 'mark') await this.#mark(roamer);
     else if (what === 'note' || roamer.isPinged) await this.publish('note', roamer.correlationKey);
     else {
@@ -65,6 +65,10 @@ export class Roamers {
     return (await Promise.all(this.#known.map((roamer) => this.#mark(roamer)))).find((problem) => problem !== undefined);
   }
 
+  async publishToAll(name: 'note' | 'ping'): Promise<void> {
+    await Promise.all(this.#known.map(({ correlationKey }) => this.publish(name, correlationKey)));
+  }
+
   async publish(name: 'note' | 'ping' | 'leave', correlationKey: string): Promise<void> {
     const variables = JSON.stringify({ [name]: ++this.#calls });
     if (name === 'ping') this.#pings.set(correlationKey, variables);
@@ -78,7 +82,7 @@ export class Roamers {
     if (name === 'note' && !isProblem(result)) this.notes.push({ correlationKey, variables });
   }
 
-  async #create(): Promise<void> {
+  async create(): Promise<void> {
     const key = `roamer${++this.#calls}`;
     const request = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId: 'roam', version: -1, variables: JSON.stringify({ key }) });
     const result = await this.#told(key, this.#fleet.call(GatewayService.createProcessInstance, request));

@@ -22,8 +22,6 @@ export const CLIENT_HOST = 'client';
 const CALL_MS_MAX = 30_000;
 /** Longest step of work, and the step of a wait, in milliseconds. */
 const STEP_MS_MAX = 200;
-/** Longest wait for something that must happen in a healed fleet, in milliseconds. Repeats between clusters take up to 30 s. */
-const WAIT_MS_MAX = 90_000;
 
 export interface SimCluster {
   readonly id: number;
@@ -60,7 +58,7 @@ export class SimFleet implements Machines {
     const scheduler = createSimScheduler(createSeededRandom(random.uint32()));
     this.scheduler = scheduler;
     const workMs = (): number => Math.ceil(STEP_MS_MAX ** random.fraction());
-    this.world = new World(this, random, { workMs, pollMs: STEP_MS_MAX, waitMsMax: WAIT_MS_MAX });
+    this.world = new World(this, random, { workMs, pollMs: STEP_MS_MAX, waitMsMax: knobs.waitMsMax });
     const isFar = (from: string, to: string): boolean =>
       from !== CLIENT_HOST && to !== CLIENT_HOST && this.siteOf(from) !== this.siteOf(to);
     this.grpc = new SimGrpc(new Lines(scheduler, (from, to) => (isFar(from, to) ? (knobs.delayMsMax * (1 + random.fraction())) / 2 : 0.5)));

@@ -10,15 +10,23 @@ export class StrayCommands {
   /** See `Knobs.strayShare`. */
   share = 0;
   readonly #random: Random;
+  readonly #lost = new Set<string>();
 
   constructor(random: Random) {
     this.#random = random;
   }
 
+  /** Loses all commands of a kind. Returns a function that ends that. */
+  lose(valueType: AnyCommand['valueType'], intent: AnyCommand['intent']): () => void {
+    this.#lost.add(`${valueType} ${intent}`);
+    return () => void this.#lost.delete(`${valueType} ${intent}`);
+  }
+
   /** Returns the options of a partition whose commands may go astray. */
   of(options: OpenPartitionOptions): OpenPartitionOptions {
     const { fleetLink, platform } = options;
-    const pass = ({ valueType }: AnyCommand, send: () => void): void => {
+    const pass = ({ valueType, intent }: AnyCommand, send: () => void): void => {
+      if (this.#lost.has(`${valueType} ${intent}`)) return;
       if (this.share === 0 || !STRAYING.has(valueType) || this.#random.fraction() >= this.share) return send();
       const fate = (['lost', 'late', 'doubled'] as const)[this.#random.integer(3)];
       if (fate === 'doubled') send();

@@ -6,20 +6,21 @@ import type { Knobs } from './knobs.ts';
 import { LogChecks } from './log-checks.ts';
 import { ROAM_MODEL } from './models.ts';
 import { Recovery } from './recovery.ts';
+import { play, type ScenarioName } from './scenarios.ts';
 import { WORKER_KINDS } from './workers.ts';
 
 /** Virtual time with faults, in milliseconds. */
 const FAULTS_MS = 8_000;
 
 /** Equal seeds go the same way. `fixed`: what the seed does not draw. */
-export function runSeed(seed: number, fixed: Partial<Knobs> = {}): Promise<Outcome> {
+export function runSeed(seed: number, fixed: Partial<Knobs> = {}, scenario?: ScenarioName): Promise<Outcome> {
   const actors = createActors(seed, fixed);
   const { world, knobs } = actors;
   const recovery = world.add(new Recovery(actors));
   world.add(new EndChecks(actors, recovery, new LogChecks(actors)));
   return world.run(knobs, async () => {
     await found(actors);
-    await workWithFaults(actors);
+    await (scenario === undefined ? workWithFaults(actors) : play(actors, scenario));
   });
 }
 

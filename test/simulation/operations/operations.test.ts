@@ -14,6 +14,6 @@ for (const [event, title] of [
   ['refusedBySome', 'a foreign folder is kept out although only some brokers can tell'],
   ['gatewayOfFormerCluster', 'a gateway that has known an earlier cluster serves the new one'],
 ] as const)
-  testEvent(title, 1, (seed) => runSeed(seed, 'foreignVolumeAtUpgrade'), event);
+  testEvent(title, 1, (seed) => runSeed(seed, 'foreignVolumeAtUpgrade', { gateways: 1 }), event);
 
 testPlantedBugs(plantedBugs, runPlanted);

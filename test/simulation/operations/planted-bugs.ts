@@ -14,17 +14,27 @@ import { Replica } from '../../../broker/src/shell/partition/replica/replica.ts'
 import { TrustedTime } from '../../../broker/src/shell/platform/trusted-time.ts';
 import { method, type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
+import { CALM } from '../world/faults.ts';
 import { SimBrokers } from '../world/sim-brokers.ts';
+import type { Fixed } from './site.ts';
 import type { StoryName } from './stories.ts';
 import { runSeed } from './world.ts';
 
 export interface PlantedOperationBug extends Bug {
   readonly story: StoryName;
+  readonly knobs?: Fixed;
   readonly member: PlantedMember;
 }
 
-export function runPlanted({ member, story }: PlantedOperationBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, story));
+/** The smallest cluster, in which only the story causes faults. */
+const PLAIN: Fixed = { ...CALM, brokers: 3, gateways: 0, partitions: 1, breakShare: 0, syncMsMax: 5, delayMsMax: 1 };
+
+export function runSound({ story, knobs }: PlantedOperationBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, story, { ...PLAIN, ...knobs });
+}
+
+export function runPlanted(bug: PlantedOperationBug, seed: number): Promise<Outcome> {
+  return withMember(bug.member, () => runSound(bug, seed));
 }
 
 /** Changes the data folder of each broker when it starts. */
@@ -50,14 +60,12 @@ let draws = 0;
 export const plantedBugs: readonly PlantedOperationBug[] = [
   {
     name: 'every installation gets the same identity',
-    seed: 5,
     story: 'foreignVolume',
     breaks: /^foreign volume refused:/,
     member: eachFolder((folder) => folderWith(folder, { id: 'same' })),
   },
   {
     name: 'folders of an earlier release are not compared',
-    seed: 3,
     story: 'foreignVolumeAtUpgrade',
     breaks: /^foreign volume refused:/,
     member: eachFolder(withoutSamples),
@@ -79,6 +87,7 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   },
   {
     name: 'only partition 1 gets the identity',
+    knobs: { partitions: 2 },
     story: 'upgrade',
     breaks: /^identity in every log:/,
     member: method(Replica.prototype, 'changeConfiguration', async function (sound, change) {
@@ -103,7 +112,6 @@ export const plantedBugs: readonly PlantedOperationBug[] = [
   },
   {
     name: 'a restored cluster uses its terms again',
-    seed: 9,
     story: 'restoreInTurn',
     breaks: /^replicas equal:/,
     member: method(RaftNode.prototype, 'becomeCandidate', (sound) => sound(1)),

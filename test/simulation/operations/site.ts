@@ -21,6 +21,9 @@ const WHOLE_MS_MAX = 30_000;
 /** No right clock is further from the virtual time, in milliseconds. */
 const RIGHT_CLOCK_MS_MAX = 10_000;
 
+/** What the seed does not draw. */
+export type Fixed = Partial<Knobs> & { readonly partitions?: number };
+
 export class Site implements Part {
   readonly world: World<SimBrokers>;
   readonly cluster: SimBrokers;
@@ -38,11 +41,11 @@ export class Site implements Part {
   /** Answers to commands from before the cluster was replaced say nothing. */
   #life = 0;
 
-  constructor(seed: number, replicas: number) {
+  constructor(seed: number, replicas: number, fixed: Fixed) {
     this.random = createSeededRandom(seed);
     const others = { losesDisk: false, brokenDiskShare: 0, fullDiskShare: 0, clockStepShare: 0 };
-    this.knobs = { ...drawKnobs(this.random), ...others };
-    const partitions = this.random.integer(3) === 0 ? 3 : 1;
+    this.knobs = { ...drawKnobs(this.random), ...others, ...fixed };
+    const partitions = fixed.partitions ?? (this.random.integer(3) === 0 ? 3 : 1);
     const syncMs = (): number => this.random.integer(this.knobs.syncMsMax);
     this.cluster = new SimBrokers(this.random.uint32(), { ...this.knobs, partitions, replicationFactor: replicas, syncMs });
     this.world = new World(this.cluster, this.random, { workMs: () => STEP_MS, pollMs: STEP_MS, waitMsMax: WHOLE_MS_MAX });

@@ -2,15 +2,19 @@
 import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
 import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
 import { OutputCommit } from '../../../broker/src/shell/gateway/link/output-commit.ts';
-import type { PlantedFleetBug } from '../fleet/planted-bugs.ts';
+import { DIRECTED, type PlantedFleetBug } from '../fleet/planted-bugs.ts';
 import { reportedFaults } from '../fleet/reported-faults.ts';
-import { withMember } from '../planted-member.ts';
+import { method, withMember } from '../planted-member.ts';
 import type { Outcome } from '../simulation.ts';
+import type { ScenarioName } from './scenarios.ts';
+import { SimSite } from './sim-site.ts';
 import { type Occasion, runSeed } from './world.ts';
 
-type PlantedPromotionBug = PlantedFleetBug & { readonly occasion: Occasion };
+type PlantedPromotionBug = Omit<PlantedFleetBug, 'scenario'> & { readonly occasion: Occasion; readonly scenario?: ScenarioName };
 
 const CALM = {
+  clusters: 2,
+  founders: 2,
   isReplicated: false,
   twoPartitionShare: 0,
   proxies: 1,
@@ -27,6 +31,17 @@ const CALM = {
 /** Many calls, and a link on which joining takes a while. */
 export const BUSY = { ...CALM, moveRate: 0, callRate: 20, delayMsMax: 50 };
 
+/** Only the scenario makes calls. */
+const SILENT = { ...DIRECTED, callRate: 0 };
+
+/** The archiver takes eight seconds for one. */
+const slowArchive = method(SimSite.prototype, 'archiverParts', (sound, assembly) => {
+  const parts = sound(assembly);
+  const { clock } = parts.platform;
+  const monotonicMs = (): number => Math.floor(clock.monotonicMs() / 8_000) * 1_000;
+  return { ...parts, platform: { ...parts.platform, clock: { nowMs: () => clock.nowMs(), monotonicMs } } };
+});
+
 const { change } = FleetState.prototype;
 
 function forgetWhileJoining(this: FleetState, value: Parameters<typeof change>[0]): void {
@@ -37,7 +52,6 @@ function forgetWhileJoining(this: FleetState, value: Parameters<typeof change>[0
 export const plantedBugs: readonly PlantedPromotionBug[] = [
   {
     name: 'a move does not wait for the archive',
-    seed: 1,
     breaks: /^(two copies run|instance lost)/,
     occasion: 'isolated',
     knobs: { ...CALM, moveRate: 8 },
@@ -45,7 +59,6 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'a cluster takes commands during a planned promotion',
-    seed: 1,
     breaks: /^(planned loss|create lost|start lost|message lost|wrong answer)/,
     occasion: 'planned',
     knobs: { ...CALM, moveRate: 0, callRate: 20 },
@@ -53,15 +66,14 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'a message that was offered to a destroyed site counts as taken',
-    seed: 9,
     breaks: /^message lost/,
     occasion: 'destroyed',
-    knobs: { ...CALM, moveRate: 0, callRate: 20, isMeetingsOnly: true },
+    scenario: 'messages are offered to the failed site',
+    knobs: SILENT,
     member: reportedFaults['clusters lost drops the messages of the outage'],
   },
   {
     name: 'a broker ignores a later timeline in the list',
-    seed: 1,
     breaks: /^not fenced/,
     occasion: 'isolated',
     knobs: { ...CALM, moveRate: 0, callRate: 1 },
@@ -69,14 +81,26 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
   },
   {
     name: 'nobody asks a promoted cluster about its ids while it joins again',
-    seed: 24,
     breaks: /^text held twice/,
     occasion: 'isolated',
-    knobs: BUSY,
+    scenario: 'calls are repeated while the promoted cluster joins again',
+    knobs: SILENT,
     member: [FleetState.prototype, 'change', { value: forgetWhileJoining }],
+  },
+  {
+    name: 'the archive gets the log every eight seconds',
+    breaks: /^(create lost|wrong answer: job \d+ was completed twice)/,
+    occasion: 'destroyed',
+    scenario: 'the site has long sent nothing to other clusters',
+    knobs: SILENT,
+    member: slowArchive,
   },
 ];
 
-export function runPlanted({ member, knobs, occasion }: PlantedPromotionBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, knobs, occasion));
+export function runSound({ knobs, occasion, scenario }: PlantedPromotionBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, knobs, occasion, scenario);
+}
+
+export function runPlanted(bug: PlantedPromotionBug, seed: number): Promise<Outcome> {
+  return withMember(bug.member, () => runSound(bug, seed));
 }

@@ -1,7 +1,7 @@
 /** Promotes standbys in simulated fleets. All invariants hold, and planted bugs are found. */
 import { expect } from 'vitest';
-import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
-import { BUSY, plantedBugs, runPlanted } from './planted-bugs.ts';
+import { testEvent, testNewSeeds, testPlantedBugs, testScenarios } from '../seed-tests.ts';
+import { BUSY, plantedBugs, runPlanted, runSound } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
 testNewSeeds('promotions', 3, runSeed, (outcomes) =>
@@ -11,9 +11,11 @@ testNewSeeds('promotions', 3, runSeed, (outcomes) =>
 // The former home must have passed on a deployment that its standby lacks, so that another cluster is forced.
 testEvent(
   'a former home that still runs does not get the keys of its standby',
-  9,
-  (seed) => runSeed(seed, BUSY, 'isolated'),
+  1,
+  (seed) => runSeed(seed, BUSY, 'isolated', 'the former home takes a deployment'),
   'forcedOthers',
 );
 
 testPlantedBugs(plantedBugs, runPlanted);
+
+testScenarios(plantedBugs, runSound);

@@ -9,6 +9,7 @@ import { fleetLink } from '../../../broker/src/app/parts/fleet.ts';
 import { markPromoted } from '../../../broker/src/app/restore/standby-folder.ts';
 import { compressAtOnce, SimArchiveStore } from '../../../broker/src/shell/downstream/archive/testing/sim-store.ts';
 import { Archiver } from '../../../broker/src/shell/downstream/archive/writing/archiver.ts';
+import type { ArchiverParts } from '../../../broker/src/shell/downstream/archive/writing/archiver-parts.ts';
 import { Standby } from '../../../broker/src/shell/downstream/standby/standby.ts';
 import type { Promoted } from '../../../broker/src/shell/downstream/standby/standby-parts.ts';
 import type { OpenStore } from '../../../broker/src/shell/partition/replica/state/log-and-state.ts';
@@ -58,15 +59,15 @@ export class SimSite {
     return store;
   }
 
-  readonly #archiver: Part = (assembly) => {
+  readonly #archiver: Part = (assembly) => useArchiver(assembly, new Archiver(this.archiverParts(assembly)));
+
+  /** A planted bug replaces it. */
+  archiverParts(assembly: Assembly): ArchiverParts {
     const { config, platform, log } = assembly.environment;
     const cluster = { clusterId: config.clusterId, firstPartitionCount: config.partitions, build: 'simulated' };
     const archive = { store: this.#store(assembly, this.#archive), settings: ARCHIVE_DEFAULTS, compress: compressAtOnce };
-    useArchiver(
-      assembly,
-      new Archiver({ platform, log, ...cluster, ...archive, identity: () => assembly.get('folder').provenance.identity }),
-    );
-  };
+    return { platform, log, ...cluster, ...archive, identity: () => assembly.get('folder').provenance.identity };
+  }
 
   async #follow(assembly: Assembly, openStore: OpenStore): Promise<void> {
     const { config, platform, log } = assembly.environment;

@@ -1,4 +1,5 @@
 /** Promotes standbys in a simulated fleet, between its other faults and its moves. */
+import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { Promoted } from '../../../broker/src/shell/downstream/standby/standby-parts.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
@@ -13,7 +14,8 @@ import type { SimCluster, SimFleet } from '../fleet/sim-fleet.ts';
 import { found, workWithFaults } from '../fleet/world.ts';
 import type { Outcome } from '../simulation.ts';
 import type { Part } from '../world/world.ts';
-import { Losses } from './losses.ts';
+import { ArchiveDuty, Losses } from './losses.ts';
+import { type Scenario, type ScenarioName, scenarios } from './scenarios.ts';
 import { SimSite } from './sim-site.ts';
 import { Timelines } from './timelines.ts';
 
@@ -46,7 +48,7 @@ const MISTAKES: readonly Mistake[] = [
 ];
 
 /** `occasion`: of the only promotion; by default the seed draws one or two. */
-export function runSeed(seed: number, fixed: Partial<Knobs> = {}, occasion?: Occasion): Promise<Outcome> {
+export function runSeed(seed: number, fixed: Partial<Knobs> = {}, occasion?: Occasion, scenario?: ScenarioName): Promise<Outcome> {
   const clusters = CLUSTERS[seed % CLUSTERS.length] ?? 2;
   // The operator of the fleet would enter former addresses, or remove the only cluster that a proxy still finds.
   const mistakes = drawMistakes(createSeededRandom(~seed), MISTAKES);
@@ -54,7 +56,7 @@ export function runSeed(seed: number, fixed: Partial<Knobs> = {}, occasion?: Occ
   const actors = createActors(seed, knobs);
   const { world } = actors;
   const logChecks = new LogChecks(actors);
-  const promotions = new Promotions(actors, logChecks, occasion);
+  const promotions = new Promotions(actors, logChecks, occasion, scenario && scenarios[scenario]);
   const recovery = world.add(new Recovery(actors, () => promotions.unfinished()));
   world.add(promotions);
   world.add(new EndChecks(actors, recovery, logChecks));
@@ -77,6 +79,8 @@ class Promotions implements Part {
   readonly #random: Random;
   readonly #cluster: SimCluster;
   readonly #occasions: readonly Occasion[];
+  readonly #scenario: Scenario | undefined;
+  readonly #duty = new ArchiveDuty();
   readonly #archive = new Map<string, Uint8Array>();
   readonly #timelines: Timelines;
   /** Of each forced promotion: its losses, the sites that it replaces, and its standby's place among all. */
@@ -88,10 +92,11 @@ class Promotions implements Part {
   #present: readonly SimSite[];
   #waitsFor: string | undefined = 'its turn';
 
-  constructor(actors: Actors, logChecks: LogChecks, occasion: Occasion | undefined) {
+  constructor(actors: Actors, logChecks: LogChecks, occasion: Occasion | undefined, scenario: Scenario | undefined) {
     const { fleet } = actors;
     [this.#actors, this.#fleet, this.#random] = [actors, fleet, actors.world.random];
-    const cluster = fleet.anyOf(fleet.clusters);
+    const cluster = scenario === undefined ? fleet.anyOf(fleet.clusters) : fleet.cluster(0);
+    this.#scenario = scenario;
     this.#cluster = cluster;
     fleet.withStandby.add(cluster);
     this.#occasions = Array.from(
@@ -118,7 +123,7 @@ class Promotions implements Part {
       this.#fleet.world.mark('mistake.wrongClock');
     }
     for (const { process } of this.#standbys) process.start();
-    if (this.#random.integer(3) === 0) void this.#drainAny();
+    if (this.#scenario === undefined && this.#random.integer(3) === 0) void this.#drainAny();
     void this.#observe();
     for (const [index, site] of this.#standbys.entries()) await this.#promote(site, index);
     this.#waitsFor = undefined;
@@ -148,7 +153,7 @@ class Promotions implements Part {
   #judge(evidence: Evidence): void {
     const { logs, roamers } = evidence;
     this.#timelines.checkArrivals(logs);
-    roamers.forget((firstKey, call) => !logs.instances.has(firstKey) && mayMiss(evidence, 'callLost', call));
+    roamers.forget((firstKey, call) => !logs.instances.has(firstKey) && mayMiss(evidence, 'callLost', call, clusterOfKey(firstKey)));
     const [first, second] = this.#standbys.map(({ promoted }) => promoted);
     if (second !== undefined && second.formerTimeline !== first?.promotion.successor)
       throw new Error(`two timelines: a standby has replaced ${second.formerTimeline}, which was no longer the cluster`);
@@ -161,6 +166,7 @@ class Promotions implements Part {
   async #promote(site: SimSite, index: number): Promise<void> {
     const [fleet, formers, occasion] = [this.#fleet, this.#present, this.#occasions[index] as Occasion];
     await this.#awaitTurn(site, index);
+    await this.#scenario?.before?.(this.#actors);
     fleet.tell('promotion', `cluster ${this.#cluster.id}: ${occasion}`);
     const clone = this.#errs('clone') && formers.length === 1 ? this.#cloneOf(formers[0] as SimSite, index) : undefined;
     for (const former of formers) {
@@ -168,7 +174,8 @@ class Promotions implements Part {
       if (occasion === 'destroyed') former.process.kill();
     }
     this.#replaced.push(...formers);
-    const losses = new Losses();
+    const calls = this.#scenario?.during?.(this.#actors);
+    const losses = new Losses(this.#cluster.id, this.#duty.untilMs);
     if (occasion !== 'planned') {
       this.#forced.push({ losses, formers, index });
       await fleet.pause(this.#random.integer(COMMAND_MS_MAX));
@@ -188,6 +195,7 @@ class Promotions implements Part {
     if (this.#errs('replacedBroker')) this.#startAgain(formers, 'replacedBroker');
     if (clone !== undefined) this.#replaced.push(clone);
     if (clone !== undefined) this.#startAgain([clone], 'cloneOfReplacedBroker');
+    await calls;
   }
 
   /** A forgotten standby is down during the first promotion, and gets its command right after its start. */
@@ -254,6 +262,7 @@ class Promotions implements Part {
     const isRunning = ({ process }: SimSite): boolean => process.state !== 'dead';
     const partitions = fleet.clusters.reduce((sum, { partitionCount }) => sum + partitionCount, 0);
     for (let isOver = false; !isOver; await fleet.pause(LOOK_MS)) {
+      this.#duty.observe(fleet.times.nowMs(), this.#leadership());
       const isSettled = fleet.leaders.length === partitions && !this.#isJoining();
       for (const { losses, formers, index } of this.#forced) {
         const isReplaced = this.#isKnownToAll(index);
@@ -264,6 +273,15 @@ class Promotions implements Part {
       for (const { process } of this.#replaced) this.#timelines.noteKeys(process.leaders);
       isOver = this.#waitsFor === undefined && this.#replaced.every(({ isFenced }) => isFenced) && isSettled && this.#isKnownToAll();
     }
+  }
+
+  /** See {@link ArchiveDuty.observe}. */
+  #leadership(): string | undefined {
+    if (this.#present.some((site) => site.process.state !== 'running' || this.#replaced.includes(site))) return undefined;
+    const terms = this.#present.flatMap(({ process: { host, startedAtMs, leaders } }) =>
+      leaders.map(({ partition }) => `${host} ${startedAtMs.length} ${partition.status().term}`),
+    );
+    return terms.length === this.#cluster.partitionCount ? terms.join() : undefined;
   }
 
   #isJoining(): boolean {

@@ -1,5 +1,5 @@
 /**
- * Faults in a replica that the simulation must find, each with a seed that finds it. They replace a
+ * Faults in a replica that the simulation must find. They replace a
  * member of a class while a seed runs.
  */
 import { Log } from '../../../broker/src/shell/partition/log/log.ts';
@@ -7,7 +7,7 @@ import type { Replicate } from '../../../broker/src/shell/partition/replica/stat
 import { StateMachine } from '../../../broker/src/shell/partition/replica/state/state-machine.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
-import { runSeed } from './world.ts';
+import { type Knobs, runSeed } from './world.ts';
 
 /** A fault, and how it is put in place. */
 export interface PlantedReplicaBug extends Bug {
@@ -15,17 +15,26 @@ export interface PlantedReplicaBug extends Bug {
   readonly replicate?: Replicate;
 }
 
+/** All replicas often die at once, right after an answer. */
+const POWER_FAILURES: Partial<Knobs> = {
+  size: 3,
+  fatalAnswerShare: 0.5,
+  powerFailureShare: 0,
+  killShare: 0,
+  cutShare: 0,
+  lostDiskShare: 0,
+  commandsMax: 4,
+};
+
 /** All planted faults. */
 export const plantedBugs: readonly PlantedReplicaBug[] = [
   {
     name: 'nobody waits for the disk',
-    seed: 1,
     breaks: /has 0 open jobs, at least/,
     member: [Log.prototype, 'sync', { value: () => Promise.resolve(undefined), configurable: true }],
   },
   {
     name: 'a new leader forgets the commands that have no events yet',
-    seed: 7,
     breaks: /has 0 open jobs, at least/,
     member: [
       StateMachine.prototype,
@@ -40,7 +49,6 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
   },
   {
     name: 'commands are answered before a majority has them',
-    seed: 7,
     breaks: /was cancelled and is there|has 0 open jobs, at least/,
     replicate: (sound) => ({
       batchBytes: sound.batchBytes,
@@ -55,6 +63,10 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
   },
 ];
 
+export function runSound(_bug: PlantedReplicaBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, POWER_FAILURES);
+}
+
 export function runPlanted({ member, replicate }: PlantedReplicaBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, replicate));
+  return withMember(member, () => runSeed(seed, POWER_FAILURES, replicate));
 }

@@ -37,7 +37,7 @@ const LEASE_MS = 5_000;
 const MANY_JOBS = 130;
 
 /** How often faults happen in {@link SHARE_MS}. */
-interface Knobs {
+export interface Knobs {
   readonly size: number;
   readonly killShare: number;
   readonly powerFailureShare: number;
@@ -45,6 +45,8 @@ interface Knobs {
   readonly handOverShare: number;
   /** How many of the restarts find an empty disk. */
   readonly lostDiskShare: number;
+  /** After how many of the confirmed creations the power fails at once. */
+  readonly fatalAnswerShare: number;
   readonly commandsMax: number;
   /** Whether the others notice at once that a process has ended. */
   readonly areOthersTold: boolean;
@@ -59,14 +61,15 @@ function drawKnobs(random: Random): Knobs {
     cutShare: oneOf(0, 0.01, 0.03),
     handOverShare: oneOf(0, 0.01),
     lostDiskShare: oneOf(0, 0, 0.3),
+    fatalAnswerShare: 0,
     commandsMax: oneOf(1, 4, 12),
     areOthersTold: random.fraction() < 0.7,
   };
 }
 
-/** Runs one seed. `replicate` puts a defect into the replication. */
-export async function runSeed(seed: number, replicate?: Replicate): Promise<RunOutcome> {
-  return new Group(seed, replicate).run();
+/** Runs one seed. `fixed`: what it does not draw. `replicate` puts a defect into the replication. */
+export async function runSeed(seed: number, fixed: Partial<Knobs> = {}, replicate?: Replicate): Promise<RunOutcome> {
+  return new Group(seed, fixed, replicate).run();
 }
 
 /** The faults, the clients and the checker of one group. Its machines are no whole brokers, so it shares only the loop. */
@@ -90,9 +93,9 @@ class Group {
   #lost = 0;
   #isChanging = false;
 
-  constructor(seed: number, replicate: Replicate | undefined) {
+  constructor(seed: number, fixed: Partial<Knobs>, replicate: Replicate | undefined) {
     this.#random = createSeededRandom(seed);
-    this.#knobs = drawKnobs(this.#random);
+    this.#knobs = { ...drawKnobs(this.#random), ...fixed };
     this.#group = new ReplicaGroup(this.#knobs.size, 0, seed, replicate);
     const pace = { workMs: () => this.#stepMs, pollMs: SHARE_MS, waitMsMax: RECOVERY_MS_MAX };
     this.#world = new World({ scheduler: this.#group.scheduler, story: this.#group.messages }, this.#random, pace);
@@ -232,6 +235,7 @@ class Group {
     if (answer === undefined) return done('unknown', [], '');
     const isCreated = answer.kind === 'record' && answer.record.valueType === 'PROCESS_INSTANCE_CREATION';
     done(outcomeOf(answer), jobsOf(answer), isCreated ? String(answer.record.value.processInstanceKey) : '');
+    if (isCreated && this.#random.fraction() < this.#knobs.fatalAnswerShare) for (const id of this.#group.ids) this.#kill(id);
   }
 
   /** Heals everything, and compares what is there with what was answered. Resolves with the digest of the state. */

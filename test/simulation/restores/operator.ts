@@ -1,12 +1,12 @@
 /** The operator who runs a cluster, loses it and restores it, and the mistakes on the way. The product must survive or refuse each. */
 import { readDispute } from '../../../broker/src/shell/downstream/archive/format/disputes.ts';
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
-import { PAST_OF_CLONE, SILENT_FORMER, TWO_PASTS } from '../world/exemptions.ts';
+import { LOSS_MS_MAX, PAST_OF_CLONE, SILENT_FORMER, TWO_PASTS } from '../world/exemptions.ts';
 import type { Faults } from '../world/faults.ts';
 import { SimBrokers, type Volume } from '../world/sim-brokers.ts';
 import type { Exemption, Span, World } from '../world/world.ts';
 import type { Past } from './past.ts';
-import { LOSS_MS_MAX, type Point, type Restored, Restorer } from './restorer.ts';
+import { type Point, type Restored, Restorer } from './restorer.ts';
 import type { SimArchive } from './sim-archive.ts';
 import { Site } from './site.ts';
 
@@ -47,6 +47,10 @@ export interface OperatorKnobs {
   readonly pauseMs: number;
   /** Whether wrong clocks are corrected by a reset of the log's time, and not by a restore. */
   readonly resetsLogTime: boolean;
+  /** Whether each restore goes to a moment at which a command of a partition is under way, and not one in two. */
+  readonly cutsBusy: boolean;
+  /** How long a former cluster that is started too early runs before the resume, in milliseconds. */
+  readonly formerRunsMs: number;
   /** Each is made at its first occasion. */
   readonly mistakes: readonly Mistake[];
 }
@@ -285,6 +289,7 @@ export class Operator {
     const [world, keys, fromMs] = [this.#world, [] as string[], this.#world.nowMs];
     this.#archive.written.set(old, keys);
     await old.deploy();
+    await world.pass(this.#knobs.formerRunsMs);
     const silence = keys.some((key) => /\/(log|marks)\//.test(key)) ? [] : [{ fromMs, untilMs: world.nowMs }];
     if (silence.length > 0) for (const node of old.cluster.nodes) old.formerNodes.add(node);
     const resumedAtMs = world.nowMs;
@@ -367,7 +372,8 @@ export class Operator {
   }
 
   async #drawPoint(): Promise<Point> {
-    const time = this.#world.random.integer(4) === 0 ? undefined : await this.restorer.drawTime();
+    const { cutsBusy } = this.#knobs;
+    const time = !cutsBusy && this.#world.random.integer(4) === 0 ? undefined : await this.restorer.drawTime(0, cutsBusy);
     return time ?? { timeline: this.#present, untilMs: 0 };
   }
 

@@ -99,9 +99,8 @@ export const plantedBugs: readonly PlantedRestoreBug[] = [
   { name: 'no pause', breaks: /^not paused/, knobs: PLAIN, member: [Timeline.prototype, 'isPaused', { get: () => false }] },
   {
     name: 'follow-up commands behind the cut are dropped',
-    seed: 2,
     breaks: /^never ends: wide/,
-    knobs: { ...PLAIN, wideShare: 1 },
+    knobs: { ...PLAIN, wideShare: 1, cutsBusy: true },
     member: [RestoredState.prototype, 'replay', { value: dropFollowUps }],
   },
   {
@@ -113,9 +112,8 @@ export const plantedBugs: readonly PlantedRestoreBug[] = [
   { name: 'a rehearsal is the newest', breaks: /^wrong timeline/, knobs: { ...PLAIN, mistakes: ['rehearsal'] }, member: writtenLast },
   {
     name: 'a resume ignores brokers that still write',
-    seed: 3,
     breaks: /^two clusters/,
-    knobs: { ...PLAIN, mistakes: ['formerClusterEarly'] },
+    knobs: { ...PLAIN, mistakes: ['formerClusterEarly'], formerRunsMs: 2_000 },
     member: method(Archiver.prototype, 'takeOver', (sound) => sound().then(() => undefined)),
   },
   {
@@ -153,13 +151,16 @@ export const plantedBugs: readonly PlantedRestoreBug[] = [
   },
   {
     name: 'the retention counts by the system clock',
-    seed: 2,
     breaks: /^deleted early/,
     knobs: { ...PLAIN, mistakes: ['allClocks'], settings: { ...ONE_BASE, baseIntervalMs: 1_000, keepLogMs: 6_000, keepBasesMs: 6_000 } },
     member: agingByClock,
   },
 ];
 
-export function runPlanted({ member, knobs }: PlantedRestoreBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, knobs));
+export function runSound({ knobs }: PlantedRestoreBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, knobs);
+}
+
+export function runPlanted(bug: PlantedRestoreBug, seed: number): Promise<Outcome> {
+  return withMember(bug.member, () => runSound(bug, seed));
 }

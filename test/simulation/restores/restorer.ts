@@ -18,15 +18,13 @@ import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { createSimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
 import { createSimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
-import { ARCHIVE_BEHIND } from '../world/exemptions.ts';
+import { ARCHIVE_BEHIND, LOSS_MS_MAX } from '../world/exemptions.ts';
 import type { SimBrokers, Volume } from '../world/sim-brokers.ts';
 import type { Span, World } from '../world/world.ts';
 import type { Past } from './past.ts';
 import type { SimArchive } from './sim-archive.ts';
 
 const DATA = '/data';
-/** The design's aim for what the end of a working archive lacks, in milliseconds. */
-export const LOSS_MS_MAX = 2_000;
 /** So near to the ends of a range, the log that a consistent cut needs may be missing. In milliseconds. */
 const EDGE_MS = 1_100;
 /** The former cluster may have run so long after the end of its archive, in milliseconds. */
@@ -75,7 +73,7 @@ export class Restorer {
   }
 
   /** The archive promises each time of its ranges. Resolves with undefined if it has none that is wide enough. */
-  async drawTime(fromMsMin = 0): Promise<Point | undefined> {
+  async drawTime(fromMsMin = 0, isBusy = false): Promise<Point | undefined> {
     const { random, nowMs } = this.#world;
     const margin = EDGE_MS + this.#skewMs;
     const timelines = (await readCatalogue(this.#archive.store)).timelines.filter(({ timeline }) => !this.unwanted.has(timeline));
@@ -89,13 +87,13 @@ export class Restorer {
     const range = this.#world.anyOf(ranges.filter(({ fromMs, untilMs }) => untilMs > fromMs));
     if (range === undefined) return undefined;
     const { timeline, fromMs, untilMs } = range;
-    const any = untilMs - random.integer(untilMs - fromMs);
+    const any = isBusy ? untilMs : untilMs - random.integer(untilMs - fromMs);
     // Most moments are quiet. Right before a follow-up or a command of another partition, something is under way.
     const isCaused = ({ recordType, valueType, sourcePosition }: AnyRecord): boolean =>
       recordType === 'COMMAND' && (sourcePosition > 0 || valueType === 'TIMELINE');
     const records = this.pasts.get(timeline)?.records(1) ?? [];
     const busy = (records.findLast((record) => isCaused(record) && record.timestampMs <= any)?.timestampMs ?? 0) - 1;
-    const to = busy > fromMs && random.integer(3) > 0 ? busy : any;
+    const to = busy > fromMs && (isBusy || random.integer(3) > 0) ? busy : any;
     const isWrong = this.wrongTimes.some((span) => span.fromMs <= to - SIM_EPOCH_MS && to - SIM_EPOCH_MS <= span.untilMs + this.#skewMs);
     return isWrong ? undefined : { timeline, untilMs, to };
   }

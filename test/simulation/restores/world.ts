@@ -41,6 +41,8 @@ function drawRestores(random: Random): Knobs {
     restores: oneOf(1, 2),
     pauseMs: oneOf(0, 0, 6_000),
     resetsLogTime: oneOf(false, true),
+    cutsBusy: false,
+    formerRunsMs: 0,
     mistakes: MISTAKES.filter(() => random.integer(5) === 0),
     settings: { baseIntervalMs: oneOf(2_000, 5_000, 86_400_000), keepLogMs, keepBasesMs: keepLogMs, backlogBytesMax: 2 ** 30 },
   };

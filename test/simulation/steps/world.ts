@@ -6,6 +6,7 @@ import { silentLogger } from '../../../workers/src/log.ts';
 import type { RunningWorker } from '../../../workers/src/running-worker.ts';
 import { pause, type Timing } from '../../../workers/src/timing.ts';
 import { worker } from '../../../workers/src/worker.ts';
+import type { Outcome as SeedOutcome } from '../simulation.ts';
 import { Clock } from '../workers/clock.ts';
 import { pick } from '../workers/plan.ts';
 import { type ChildInput, childResult, DurableLeaves } from './durable-leaves.ts';
@@ -22,13 +23,6 @@ const PLACES = [
   { clusterId: 0, partitionId: 2 },
   { clusterId: 1, partitionId: 1 },
 ];
-
-export interface SeedOutcome {
-  /** Empty if all is well. */
-  readonly failure: string;
-  /** What has happened, by name. */
-  readonly counts: Readonly<Record<string, number>>;
-}
 
 interface Process {
   readonly running: RunningWorker;
@@ -65,6 +59,10 @@ class World {
       for (const event of this.#fleet.newEvents()) this.#read(event);
     });
     this.#processes = [this.#start(0), this.#start(1)];
+  }
+
+  get nowMs(): number {
+    return this.#clock.nowMs;
   }
 
   async run(): Promise<void> {
@@ -148,5 +146,6 @@ class World {
 export async function runSeed(seed: number): Promise<SeedOutcome> {
   const world = new World(seed);
   await world.run();
-  return { failure: world.failure, counts: world.counts };
+  const { failure, counts, nowMs } = world;
+  return { failure, virtualMs: nowMs, hash: JSON.stringify([nowMs, counts]), story: [], marks: counts };
 }

@@ -7,6 +7,7 @@ import { isQueueFull } from '../../../broker/src/core/engine/suspension/holding.
 import type { AnyRecord, RecordOf } from '../../../broker/src/core/protocol/record.ts';
 import { type PlantedMember, replacing, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
+import { CALM } from '../world/faults.ts';
 import { type Fixed, runSeed } from './world.ts';
 
 function newestHeldOf(this: Suspensions, processInstanceKey: number): number | undefined {
@@ -29,6 +30,9 @@ interface PlantedSuspensionBug extends Bug {
   readonly knobs?: Fixed;
   readonly member: PlantedMember;
 }
+
+/** These bugs need many calls that arrive, and no fault. */
+const BUSY: Fixed = { ...CALM, faultsMs: 3_000, addsPartition: false, hasSmallQueues: false };
 
 export const plantedBugs: readonly PlantedSuspensionBug[] = [
   { name: 'a suspended process goes on', breaks: /was suspended/, member: replacing(Suspensions.prototype, 'ofProcess', () => undefined) },
@@ -56,27 +60,28 @@ export const plantedBugs: readonly PlantedSuspensionBug[] = [
   },
   {
     name: 'the end of an instance drops its held messages',
-    seed: 6,
     knobs: { cancelShare: 0.1 },
     breaks: /neither handled nor published/,
     member: replacing(Suspensions.prototype, 'instanceEnded', dropQueue),
   },
   {
     name: 'a full queue drops signals',
-    seed: 4,
     knobs: { hasSmallQueues: true, signalShare: 0.1 },
     breaks: /has handled|do not end/,
     member: replacing(heldCommandEvents, 'HELD', holdUnlessFull),
   },
   {
     name: 'a queue with room still refuses',
-    seed: 4,
     knobs: { hasSmallQueues: true, signalShare: 0.1 },
     breaks: /does not accept a signal/,
     member: replacing(fullQueueCommands, 'ASK', () => undefined),
   },
 ];
 
-export function runPlanted({ member, knobs }: PlantedSuspensionBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => runSeed(seed, knobs));
+export function runSound({ knobs }: PlantedSuspensionBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, { ...BUSY, ...knobs });
+}
+
+export function runPlanted(bug: PlantedSuspensionBug, seed: number): Promise<Outcome> {
+  return withMember(bug.member, () => runSound(bug, seed));
 }

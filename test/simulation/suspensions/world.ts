@@ -26,7 +26,7 @@ import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts
 import { failureOf } from '../broken-promise.ts';
 import { method, withMember } from '../planted-member.ts';
 import type { Outcome } from '../simulation.ts';
-import { drawKnobs, Faults } from '../world/faults.ts';
+import { drawKnobs, type Knobs as FaultKnobs, Faults } from '../world/faults.ts';
 import { PartitionAdder } from '../world/partition-adder.ts';
 import { SimBrokers } from '../world/sim-brokers.ts';
 import { SimCall } from '../world/sim-call.ts';
@@ -46,6 +46,8 @@ const SMALL_QUEUE = 2;
 const PROCESSES = ['order', 'shipping'] as const;
 
 interface Knobs {
+  /** Virtual time with calls and faults, in milliseconds. */
+  readonly faultsMs: number;
   readonly hasSmallQueues: boolean;
   readonly addsPartition: boolean;
   /** Shares of the steps with a burst of signals, and with the cancellation of a suspended instance. */
@@ -54,12 +56,12 @@ interface Knobs {
 }
 
 /** What the seed does not draw. */
-export type Fixed = Partial<Knobs>;
+export type Fixed = Partial<Knobs & FaultKnobs>;
 
 /** Runs a cluster with the calls and faults that a seed draws. */
 export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
   const random = createSeededRandom(seed);
-  const drawn = { ...drawKnobs(random), brokers: 3, gateways: 0, losesDisk: false, delayMsMax: 1, breakShare: 0 };
+  const drawn = { ...drawKnobs(random), brokers: 3, gateways: 0, losesDisk: false, delayMsMax: 1, breakShare: 0, faultsMs: FAULTS_MS };
   const knobs = { ...drawn, hasSmallQueues: seed % 2 === 0, addsPartition: drawn.added > 1, signalShare: 0, cancelShare: 0, ...fixed };
   const cluster = new SimBrokers(random.uint32(), { ...knobs, partitions: 2, syncMs: () => 1 });
   const world = new World(cluster, random, { workMs: () => 1 + random.integer(STEP_MS_MAX), pollMs: ROUND_MS, waitMsMax: WAIT_MS_MAX });
@@ -77,7 +79,7 @@ export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
   const script = async (): Promise<void> => {
     cluster.start(...cluster.members);
     await operators.deploy();
-    await faults.storm(FAULTS_MS);
+    await faults.storm(knobs.faultsMs);
   };
   return withMember(counted, () => withMember(observed, () => world.run(knobs, script)));
 }

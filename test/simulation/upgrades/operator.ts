@@ -10,6 +10,7 @@ import { finalizeUpgrade } from '../../../broker/src/shell/gateway/service/admin
 import type { Faults } from '../world/faults.ts';
 import type { ReplicaChecks } from '../world/replica-checks.ts';
 import type { SimBrokers, Volume } from '../world/sim-brokers.ts';
+import { LEASE_MS } from '../world/sim-clients.ts';
 import type { Part, World } from '../world/world.ts';
 import { NEW, NEW_LEVEL, OLD } from './builds.ts';
 
@@ -38,6 +39,8 @@ export interface OperatorKnobs {
   readonly losesPower: boolean;
   /** Whether the wrong clock is always behind, and not in one of two seeds. */
   readonly setsClockBack: boolean;
+  /** Whether the members are updated in the order of their numbers, so that gateways are last. */
+  readonly isInOrder: boolean;
   readonly mistakes: readonly Mistake[];
 }
 
@@ -104,6 +107,35 @@ export class Operator implements Part {
     if (this.#errs('oldSnapshot')) await this.#startOld(node, before);
   }
 
+  /** In place of an update: after a long power failure, two brokers return first, and the clock of one is behind for a while. */
+  async returnWithClockBehind(): Promise<void> {
+    const [world, cluster] = [this.#world, this.#cluster];
+    await world.work(MISTAKE_MS);
+    cluster.stop(...cluster.members);
+    await world.pass(2 * LEASE_MS);
+    cluster.setClock(0, -MONTH_MS);
+    cluster.start(0, 1);
+    await world.work(LEASE_MS);
+    cluster.setClock(0, 0);
+    cluster.start(...cluster.members);
+    await world.work(LEASE_MS);
+  }
+
+  /** In place of an update: the power fails right after an answer, and a majority with the new build returns first. */
+  async returnWithNewMajority(): Promise<void> {
+    const [world, cluster] = [this.#world, this.#cluster];
+    await this.check();
+    this.afterAnswer = () => cluster.stop(...cluster.members);
+    await world.workUntil(() => cluster.ready.length === 0, this.#replicas.problem('a majority finds a leader'));
+    this.afterAnswer = undefined;
+    for (const node of [0, 1]) cluster.builds.set(node, NEW);
+    cluster.start(0, 1);
+    await world.work(MISTAKE_MS);
+    cluster.start(2);
+    await this.#ready(2);
+    await this.#change({ member: 2, build: NEW });
+  }
+
   /** Each replica is pinned to its build, at the level that the operator has asked for. */
   async check(): Promise<undefined> {
     const isOver = (node: number): boolean =>
@@ -120,7 +152,7 @@ export class Operator implements Part {
 
   #drawChanges(): readonly Change[] {
     const [{ members }, { random }] = [this.#cluster, this.#world];
-    const first = random.integer(members.length);
+    const first = this.#knobs.isInOrder ? 0 : random.integer(members.length);
     const order = [...members.slice(first), ...members.slice(0, first)];
     const to = (build: Build, some: readonly number[]): Change[] => some.map((member) => ({ member, build }));
     const tried = order.slice(0, 1 + random.integer(order.length));

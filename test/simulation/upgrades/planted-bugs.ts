@@ -8,10 +8,11 @@ import { method, type PlantedMember, replacing, withMember } from '../planted-me
 import type { Bug, Outcome } from '../simulation.ts';
 import { CALM } from '../world/faults.ts';
 import { NEW, OLD } from './builds.ts';
-import { type Fixed, runSeed } from './world.ts';
+import { type Fixed, runSeed, type ScenarioName } from './world.ts';
 
 export interface PlantedUpgradeBug extends Bug {
   readonly knobs?: Fixed;
+  readonly scenario?: ScenarioName;
   readonly member: PlantedMember;
   readonly also?: PlantedMember;
 }
@@ -20,10 +21,19 @@ function returning(owner: object, name: string, value: unknown): PlantedMember {
   return replacing(owner, name, () => value);
 }
 
-/** Leaders often die right after an answer, and the operator makes no mistake. */
-const CRASHING: Fixed = { crashShare: 0.15, mistakes: [] };
 /** The shortest way to a finalized cluster. */
-const FORWARD: Fixed = { ...CALM, brokers: 3, gateways: 0, partitions: 1, crashShare: 0, route: 'forward' };
+const FORWARD: Fixed = {
+  ...CALM,
+  brokers: 3,
+  gateways: 0,
+  partitions: 1,
+  crashShare: 0,
+  breakShare: 0,
+  losesDisk: false,
+  route: 'forward',
+};
+/** Leaders often die right after an answer, and the operator makes no mistake. */
+const CRASHING: Fixed = { ...FORWARD, crashShare: 0.3, syncMsMax: 5, delayMsMax: 10, mistakes: [] };
 /** The power fails while a clock is behind. */
 export const CLOCK_BEHIND: Fixed = { ...FORWARD, losesPower: true, setsClockBack: true, mistakes: ['wrongClock'] };
 
@@ -44,7 +54,6 @@ function sendAtOnce(this: Outbox, effect: Effect): void {
 export const plantedBugs: readonly PlantedUpgradeBug[] = [
   {
     name: 'no pin',
-    seed: 2,
     breaks: /^answers agree with the log/,
     knobs: CRASHING,
     member: returning(Pin.prototype, 'wanted', ''),
@@ -52,7 +61,6 @@ export const plantedBugs: readonly PlantedUpgradeBug[] = [
   },
   {
     name: 'early answers while open',
-    seed: 3,
     breaks: /^answers agree with the log/,
     knobs: CRASHING,
     member: [Outbox.prototype, 'answersEarly', { get: alsoWhileOpen }],
@@ -60,7 +68,8 @@ export const plantedBugs: readonly PlantedUpgradeBug[] = [
   {
     name: 'a new leader processes the commands of the pinned build',
     breaks: /^answers agree with the log/,
-    knobs: { ...CRASHING, losesPower: true },
+    knobs: FORWARD,
+    scenario: 'returnWithNewMajority',
     member: returning(Pin.prototype, 'successor', 'lead'),
   },
   { name: 'a partition is never opened', breaks: /^the update goes on/, knobs: FORWARD, member: returning(Pin.prototype, 'wanted', 'old') },
@@ -72,30 +81,27 @@ export const plantedBugs: readonly PlantedUpgradeBug[] = [
   },
   {
     name: 'early commands for other partitions while open',
-    seed: 2,
     breaks: /^sent commands agree with the log/,
-    knobs: { ...CRASHING, partitions: 2 },
+    knobs: { ...CRASHING, partitions: 2, crashShare: 0, sentCrashShare: 1 },
     member: replacing(Outbox.prototype, 'execute', sendAtOnce),
   },
   {
     name: 'finalize takes all members for new ones',
-    seed: 5,
     breaks: /^finalize waits for all members/,
-    knobs: { ...FORWARD, mistakes: ['earlyFinalize'] },
+    knobs: { ...FORWARD, gateways: 1, isInOrder: true, mistakes: ['earlyFinalize'] },
     member: method(FeatureLevel.prototype, 'builds', (sound) => sound().map((build) => ({ ...build, levelMax: NEW.levels.max }))),
   },
   {
     name: 'finalize overlooks gateways',
-    seed: 2,
     breaks: /^finalize waits for all members: .* without replicas/,
-    knobs: { ...FORWARD, gateways: 1, mistakes: ['earlyFinalize'] },
+    knobs: { ...FORWARD, gateways: 1, isInOrder: true, mistakes: ['earlyFinalize'] },
     member: method(FeatureLevel.prototype, 'builds', (sound) => sound().filter(({ member }) => Number(member) < 3)),
   },
   {
     name: 'a new leader whose clock is behind forgets the time without a leader',
-    seed: 10,
     breaks: /went to a second worker \d+ ms too early/,
-    knobs: CLOCK_BEHIND,
+    knobs: FORWARD,
+    scenario: 'returnWithClockBehind',
     member: method(ClockWatch.prototype, 'resumedMs', (_, newestRecordMs) => newestRecordMs),
   },
   {
@@ -120,6 +126,10 @@ export const plantedBugs: readonly PlantedUpgradeBug[] = [
   },
 ];
 
-export function runPlanted({ member, also, knobs }: PlantedUpgradeBug, seed: number): Promise<Outcome> {
-  return withMember(member, () => withMember(also, () => runSeed(seed, knobs)));
+export function runSound({ knobs, scenario }: PlantedUpgradeBug, seed: number): Promise<Outcome> {
+  return runSeed(seed, knobs, scenario);
+}
+
+export function runPlanted(bug: PlantedUpgradeBug, seed: number): Promise<Outcome> {
+  return withMember(bug.member, () => withMember(bug.also, () => runSound(bug, seed)));
 }

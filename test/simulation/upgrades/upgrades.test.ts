@@ -1,8 +1,8 @@
 /** Runs clusters whose members change their builds. The invariants hold, and each planted bug is found. */
 import { expect } from 'vitest';
-import { testEvent, testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
+import { testEvent, testNewSeeds, testPlantedBugs, testScenarios } from '../seed-tests.ts';
 import { MISTAKES } from './operator.ts';
-import { CLOCK_BEHIND, plantedBugs, runPlanted } from './planted-bugs.ts';
+import { CLOCK_BEHIND, plantedBugs, runPlanted, runSound } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
 testNewSeeds('upgrades', 1, runSeed, ([run]) => expect(run?.marks?.answers).toBeGreaterThan(0));
@@ -14,9 +14,14 @@ testEvent(
   ({ marks = {} }) => (marks.answers ?? 0) > 5 && MISTAKES.every((mistake) => `mistake.${mistake}` in marks),
 );
 
-testPlantedBugs(plantedBugs, runPlanted, {
-  async found({ knobs }, seed) {
-    // Few new seeds lose the power while a clock is behind.
-    if (knobs === CLOCK_BEHIND) expect((await runSeed(seed, knobs)).failure).toBe('');
-  },
-});
+// Few seeds lose the power while a clock is behind.
+testEvent(
+  'an upgrade ends well although the power fails while a clock is behind',
+  1,
+  (seed) => runSeed(seed, CLOCK_BEHIND),
+  'mistake.wrongClock',
+);
+
+testPlantedBugs(plantedBugs, runPlanted);
+
+testScenarios(plantedBugs, runSound);

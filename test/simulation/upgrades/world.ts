@@ -26,10 +26,15 @@ interface UpgradeKnobs extends Knobs, OperatorKnobs {
   readonly partitions: number;
   /** Share of the created instances and the sent subscriptions after which the leader dies. */
   readonly crashShare: number;
+  /** Another share for the sent subscriptions. */
+  readonly sentCrashShare?: number;
 }
 
 /** What the seed does not draw. */
 export type Fixed = Partial<UpgradeKnobs>;
+
+/** What the operator does. */
+export type ScenarioName = 'upgrade' | 'returnWithClockBehind' | 'returnWithNewMajority';
 
 function drawUpgrade(random: Random): UpgradeKnobs {
   return {
@@ -41,12 +46,13 @@ function drawUpgrade(random: Random): UpgradeKnobs {
     route: ROUTES[random.integer(ROUTES.length)] ?? 'forward',
     losesPower: false,
     setsClockBack: false,
+    isInOrder: false,
     mistakes: MISTAKES.filter(() => random.integer(2) === 0),
   };
 }
 
 /** Runs a cluster through the update and the faults that a seed draws. Equal seeds go the same way. */
-export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
+export function runSeed(seed: number, fixed: Fixed = {}, scenario: ScenarioName = 'upgrade'): Promise<Outcome> {
   const random = createSeededRandom(seed);
   const knobs = { ...drawUpgrade(random), ...fixed };
   const cluster = new SimBrokers(random.uint32(), { ...knobs, syncMs: () => random.integer(knobs.syncMsMax) });
@@ -59,7 +65,8 @@ export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
   world.add(
     new LogChecks(world, replicas, (node, event) => {
       if (event === 'created') operator.afterAnswer?.();
-      if (faults.areActive && random.fraction() < knobs.crashShare) faults.kill(node);
+      const share = (event === 'sent' ? knobs.sentCrashShare : undefined) ?? knobs.crashShare;
+      if (faults.areActive && random.fraction() < share) faults.kill(node);
     }),
   );
   world.add({ check: () => publishRest(world, clients).then(async () => void (await checkJobs(world, clients))) });
@@ -71,7 +78,7 @@ export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
       cluster.start(...cluster.members);
       await replicas.whole();
       await insist(world, async () => outcomeOf(await clients.deploy()));
-      await operator.upgrade();
+      await operator[scenario]();
     }),
   );
 }

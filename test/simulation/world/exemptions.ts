@@ -1,6 +1,9 @@
 /** Where the docs give up a promise. An exemption covers single calls in a span of time, never a run: see `World.exempts`. */
 import type { Exemption } from './world.ts';
 
+/** What the end of a working archive may lack, in milliseconds: "About the last 2 s". */
+export const LOSS_MS_MAX = 2_000;
+
 export const LEASE_LOST: Exemption = {
   name: 'leaseLost',
   sentence: 'Another worker gets its jobs when their lease ends',
@@ -56,7 +59,8 @@ export type Breach =
   | 'movingLease';
 
 /**
- * - `lostSeconds`: from the cut of a forced promotion until the former site is dead, or refused by all.
+ * - `lostSeconds`: from the cut of a forced promotion until the former site is dead, or refused by all. It belongs to that cluster,
+ *   and leaves out what a working archive must have had.
  * - `outage`: from that cut until the cluster has joined again.
  * - `givenUp`: from `clusters lost` until the cluster has joined again.
  * - `removed`: the part of that in which a list lacks the cluster.

@@ -83,6 +83,8 @@ export class SimBrokers implements Machines {
   replicaOpened: (node: number, replica: Partition) => void = () => undefined;
   /** Called with each command that a running broker has sent to another partition. */
   commandSent: (node: number, command: AnyCommand) => void = () => undefined;
+  /** Whether a command for another partition is lost on its way. */
+  losesCommand: (command: AnyCommand) => boolean = () => false;
   /** Whether brokers start with `--reset-log-time on`. */
   resetsLogTime = false;
   /** Further parts of a member. They start when it has joined, before its replicas open. */
@@ -248,7 +250,7 @@ export class SimBrokers implements Machines {
       openChannel: grpcChannels(platform.timers),
       openPartition: async (options) => {
         const send: typeof options.send = (to, command) => {
-          options.send(to, command);
+          if (!this.losesCommand(command)) options.send(to, command);
           if (isAlive()) this.commandSent(member, command);
         };
         const paged = { ...options, send, segmentBytes: SEGMENT_BYTES, waitingInMemoryMax: 0 };

@@ -35,6 +35,8 @@ import type { SimBrokers } from './sim-brokers.ts';
 import { SimCall } from './sim-call.ts';
 import type { Part, World } from './world.ts';
 
+/** The name of the invariant of this workload. */
+export const CONFIRMED_WORK = 'confirmed work stays';
 /** Time for which a worker gets a job, in milliseconds. */
 export const LEASE_MS = 5_000;
 /** The lease begins when the leader gives the job away. The job arrives at most so much later, in milliseconds. */
@@ -109,6 +111,10 @@ export class SimClients implements Part {
 
   act(): void {
     for (let count = this.#callsOfStep(); count > 0; count--) this.call();
+  }
+
+  watch(): void {
+    if (this.faults.length > 0) throw new Error(`${CONFIRMED_WORK}: ${this.faults[0]}`);
   }
 
   heal(): void {
