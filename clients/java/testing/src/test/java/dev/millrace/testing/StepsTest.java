@@ -403,7 +403,8 @@ class StepsTest {
             .handle(type, parent)
             .start();
     assertEquals(Map.of("value", 12), CLIENT.result(CLIENT.enqueue(NewJob.of(type, null)), WAIT));
-    var sizes = sent(WriteJournalRequest.class).stream().map(one -> one.getSerializedSize());
+    var sizes =
+        sent(WriteJournalRequest.class).stream().map(WriteJournalRequest::getSerializedSize);
     assertTrue(sizes.allMatch(size -> size < 1_100_000));
   }
 
