@@ -183,7 +183,7 @@ test.each<[string, boolean, (signal: AbortSignal, work: Promise<unknown>) => Pro
 
 test('a checkpoint keeps the message of an error', async () => {
   const variables = await secondAttempt({ use: [retry()] }, {}, (_, ctx) => ctx.progress({ last: new Error('busy') }));
-  expect(variables).toEqual({ last: { message: 'busy' } });
+  expect(variables).toEqual({ last: { name: 'Error', message: 'busy' } });
 });
 
 test('runHandler ends a handler that hangs when a virtual clock has reached its time-out', async () => {

@@ -1,5 +1,4 @@
 /** Finds the values that JSON.stringify would empty or alter without an error. */
-import { parseJson, stringifyJson } from './json.ts';
 
 /** A value that JSON cannot hold. */
 export interface LostValue {
@@ -26,28 +25,30 @@ const CURES: ReadonlyMap<string, string> = new Map([
 
 /**
  * Returns the first such value, at any depth. The value must have no cycle. Members that are undefined or functions are left
- * out, and NaN and Infinity are null, as always in JSON. An object with `toJSON` is judged by its result.
+ * out, and NaN and Infinity are null, as always in JSON. An object with `toJSON` is judged by its result, unless
+ * `countsAsError` is true for it.
  */
-export function lostValue(value: unknown, key: string | number = ''): LostValue | undefined {
+export function lostValue(value: unknown, countsAsError?: (value: object) => boolean, key: string | number = ''): LostValue | undefined {
   if (typeof value === 'object') {
     if (value === null) return undefined;
     const { toJSON } = value as { readonly toJSON?: unknown };
-    if (typeof toJSON !== 'function') return lostInObject(value);
+    if (typeof toJSON !== 'function') return lostInObject(value, countsAsError);
+    if (countsAsError?.(value)) return here(ERROR);
     // Bytes cannot hold anything else, and a large Buffer should not be copied once more.
     if (ArrayBuffer.isView(value)) return undefined;
     if (tagOf(value) === 'Date') return Number.isNaN(Number(value)) ? here(INVALID_DATE) : undefined;
     const written: unknown = toJSON.call(value, String(key));
-    return typeof written === 'object' && written !== null ? lostInObject(written) : lostValue(written);
+    return typeof written === 'object' && written !== null ? lostInObject(written, countsAsError) : lostValue(written);
   }
   return typeof value === 'symbol' ? here('a symbol: use a string') : undefined;
 }
 
 /** Each job passes here, so the path is put together only on the way back from a find. */
-function lostInObject(value: object): LostValue | undefined {
+function lostInObject(value: object, countsAsError?: (value: object) => boolean): LostValue | undefined {
   if (Array.isArray(value)) {
     for (let index = 0; index < value.length; index++) {
       const item: unknown = value[index];
-      const lost = typeof item === 'function' ? here('a function: call it') : lostValue(item, index);
+      const lost = typeof item === 'function' ? here('a function: call it') : lostValue(item, countsAsError, index);
       if (lost !== undefined) return { ...lost, path: `[${index}]${lost.path}` };
     }
     return undefined;
@@ -59,15 +60,14 @@ function lostInObject(value: object): LostValue | undefined {
   for (const name in members) {
     const member = members[name];
     if (typeof member === 'string' || !Object.hasOwn(members, name)) continue;
-    const lost = lostValue(member, name);
-    if (lost !== undefined)
-      return { ...lost, path: (/^[\p{L}_$][\p{L}\d_$]*$/u.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`) + lost.path };
+    const lost = lostValue(member, countsAsError, name);
+    if (lost !== undefined) return { ...lost, path: pathOfMember(name) + lost.path };
   }
   return undefined;
 }
 
 /** An instance of a program's own class is written with its members. The built-in classes keep their content elsewhere. */
-function problemOfInstance(value: object): string | undefined {
+export function problemOfInstance(value: object): string | undefined {
   const tag = tagOf(value);
   if (CURES.has(tag)) return CURES.get(tag);
   if (tag === 'Number' || tag === 'String' || tag === 'Boolean' || tag === 'BigInt') return undefined;
@@ -79,27 +79,11 @@ function problemOfInstance(value: object): string | undefined {
   return tag === 'Object' ? undefined : `an object (${tag}) that would be written as {}: use a plain object with its data`;
 }
 
-/** What {@link withStandIns} writes for a lost value; undefined if nothing can stand for it. */
-export function standInOf({ problem }: LostValue): string | undefined {
-  if (problem === INVALID_DATE) return 'an invalid Date, which is sent as null';
-  return problem === ERROR ? 'an Error, which is sent as its members and its message' : undefined;
+export function pathOfMember(name: string): string {
+  return /^[\p{L}_$][\p{L}\d_$]*$/u.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`;
 }
 
-/** A copy with plain objects for errors, and null for invalid dates. Other lost values stay. The value must have no cycle. */
-export function withStandIns(given: unknown, key = ''): unknown {
-  if (typeof given !== 'object' || given === null || ArrayBuffer.isView(given)) return given;
-  const { toJSON } = given as { readonly toJSON?: unknown };
-  const value: unknown = typeof toJSON === 'function' ? toJSON.call(given, key) : given;
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map((item, index) => withStandIns(item, String(index)));
-  const lost = lostInObject(value);
-  if (lost === undefined || standInOf(lost) === undefined) return value;
-  // A library chooses the members of its errors, so they are taken as JSON writes them.
-  if (lost.path === '') return parseJson(stringifyJson({ ...value, message: (value as Error).message }) ?? '{}');
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, withStandIns(member, name)]));
-}
-
-function tagOf(value: object): string {
+export function tagOf(value: object): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 

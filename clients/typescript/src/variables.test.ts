@@ -70,7 +70,7 @@ test('commands send errors with their message and invalid dates as null, and war
   onTestFinished(() => warn.mockRestore());
   const busy = Object.assign(new Error('busy'), { status: 429, headers: new Headers() });
   expect(encodeVariablesLeniently({ id: 2n ** 60n, mails: await Promise.allSettled([Promise.reject(busy)]) })).toBe(
-    '{"id":1152921504606846976,"mails":[{"status":"rejected","reason":{"status":429,"headers":{},"message":"busy"}}]}',
+    '{"id":1152921504606846976,"mails":[{"status":"rejected","reason":{"status":429,"headers":{},"name":"Error","message":"busy"}}]}',
   );
   for (const at of [new Date('soon'), new Date(Number.NaN)])
     expect(encodeVariablesLeniently({ order: new Order(at) })).toBe('{"order":{"content":null}}');

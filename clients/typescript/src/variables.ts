@@ -1,7 +1,8 @@
 /** Converts variables between the objects of programs and the JSON text on the wire. */
 import { invalidArgument, MillraceError, messageOf } from './errors.ts';
 import { parseJson, stringifyJson } from './json.ts';
-import { type LostValue, lostValue, standInOf, withStandIns } from './lost-values.ts';
+import { lostValue } from './lost-values.ts';
+import { withStandIns, writesRequest } from './stand-ins.ts';
 import { describeIssues, type Schema } from './standard-schema.ts';
 
 /** Variables of a process, by name. Integers beyond 2^53 are bigint. */
@@ -20,8 +21,8 @@ export function encodeVariables(variables: object | undefined): string {
 }
 
 /**
- * Writes variables as the commands of a client do: like {@link encodeVariables}, but an `Error` becomes its members and its
- * message, and an invalid `Date` null. The first of each causes the process warning millrace-value-replaced.
+ * Writes variables as the commands of a client do: like {@link encodeVariables}, but an `Error` becomes its name, message,
+ * causes and data members, and an invalid `Date` null. The first of each causes the process warning millrace-value-replaced.
  */
 export function encodeVariablesLeniently(variables: object | undefined): string {
   return encode(variables, true);
@@ -73,35 +74,42 @@ export function decodeValue(text: string): unknown {
 
 function textOf(variables: object, isLenient: boolean): string | undefined {
   try {
-    const text = stringifyJson(variables);
-    const lost = lostValue(variables);
-    if (lost === undefined) return text;
-    const standIn = isLenient && lost.path !== '' ? standInOf(lost) : undefined;
-    if (standIn === undefined) throw refusalOf(lost);
-    const replaced = withStandIns(variables);
-    const other = lostValue(replaced);
-    if (other !== undefined) throw refusalOf(other);
-    warnOnce(lost, standIn);
-    return stringifyJson(replaced);
+    return isLenient ? lenientTextOf(variables) : exactTextOf(variables);
   } catch (error) {
     throw invalidArgument(`Expected variables that can be written as JSON, but ${messageOf(error)}`, error);
   }
 }
 
-function subjectOf({ path }: LostValue): string {
-  return path === '' ? 'they are' : `'${path.replace(/^\./, '')}' is`;
+function exactTextOf(variables: unknown, countsAsError?: (value: object) => boolean): string | undefined {
+  const text = stringifyJson(variables);
+  const lost = lostValue(variables, countsAsError);
+  if (lost !== undefined) throw new TypeError(`${subjectOf(lost.path)} ${lost.problem}`);
+  return text;
 }
 
-function refusalOf(lost: LostValue): TypeError {
-  return new TypeError(`${subjectOf(lost)} ${lost.problem}`);
+/** Most variables need no stand-in, and are not copied. */
+function lenientTextOf(variables: object): string | undefined {
+  try {
+    return exactTextOf(variables, writesRequest);
+  } catch (error) {
+    if (writesRequest(variables)) throw error;
+    const firstPaths = new Map<string, string>();
+    const text = exactTextOf(withStandIns(variables, (path, standIn) => firstPaths.set(standIn, firstPaths.get(standIn) ?? path)));
+    for (const [standIn, path] of firstPaths) warnOnce(path, standIn);
+    return text;
+  }
+}
+
+function subjectOf(path: string): string {
+  return path === '' ? 'they are' : `'${path.replace(/^\./, '')}' is`;
 }
 
 const warnedStandIns = new Set<string>();
 
-function warnOnce(lost: LostValue, standIn: string): void {
+function warnOnce(path: string, standIn: string): void {
   if (warnedStandIns.has(standIn)) return;
   warnedStandIns.add(standIn);
-  const message = `The variable ${subjectOf(lost)} ${standIn}. Convert it yourself to choose what is stored`;
+  const message = `The variable ${subjectOf(path)} ${standIn}. Convert it yourself to choose what is stored`;
   process.emitWarning(message, { code: 'millrace-value-replaced' });
 }
 

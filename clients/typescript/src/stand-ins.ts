@@ -1,0 +1,97 @@
+/** Replaces the errors and invalid dates in variables by what JSON can hold. */
+import { parseJson, stringifyJson } from './json.ts';
+import { pathOfMember, problemOfInstance, tagOf } from './lost-values.ts';
+
+/** Errors inside one error that keep their members. Errors that refer to each other would multiply without a limit. */
+const INNER_ERRORS_MAX = 1_000;
+/** An error that lies inside more objects of another one has only its name and message. */
+const ERROR_DEPTH_MAX = 16;
+const CREDENTIAL_HEADER = /authorization|cookie|api-?key|secret|token$/i;
+const BOXES: ReadonlySet<string> = new Set(['Number', 'String', 'Boolean', 'BigInt']);
+
+type Members = Readonly<Record<string, unknown>>;
+
+interface Place {
+  readonly key: string;
+  readonly path: string;
+  readonly parents: readonly object[];
+  /** Set inside an error, and shared by all that is in it. */
+  readonly outerError?: { readonly depth: number; innerErrors: number };
+  readonly onReplaced: (path: string, standIn: string) => void;
+}
+
+/** A copy with plain objects for errors, and null for invalid dates. Outside of errors, other lost values stay and a cycle throws. */
+export function withStandIns(variables: object, onReplaced: Place['onReplaced']): unknown {
+  return copyOf(variables, { key: '', path: '', parents: [], onReplaced });
+}
+
+/** Whether this is an error of axios whose `toJSON` writes the whole request, with its credentials. */
+export function writesRequest(value: object): boolean {
+  return (value as Members)['isAxiosError'] === true && isObject((jsonOf(value, '') as Members | undefined)?.['config']);
+}
+
+function copyOf(given: unknown, place: Place): unknown {
+  if (!isObject(given) || ArrayBuffer.isView(given) || BOXES.has(tagOf(given))) return given;
+  const isCycle = place.parents.includes(given);
+  if (place.outerError && (isCycle || typeof given['pipe'] === 'function')) throw new TypeError('A cycle or a stream is no data');
+  if (isCycle) throw new TypeError(`'${place.path.replace(/^\./, '')}' is a circular reference: leave it out, or use an id`);
+  if (place.path !== '' && isError(given)) return copyOfError(given, place);
+  const value = jsonOf(given, place.key);
+  if (value === null && tagOf(given) === 'Date') place.onReplaced(place.path, 'an invalid Date, which is sent as null');
+  if (value !== given && isObject(value) && place.path !== '' && isError(value)) return copyOfError(value, place);
+  return copyOfContent(value, { ...place, parents: [...place.parents, given] });
+}
+
+function copyOfContent(value: unknown, place: Place): unknown {
+  if (!isObject(value)) return value;
+  if (Array.isArray(value))
+    return value.map((item, index) => copyOf(item, { ...place, key: String(index), path: `${place.path}[${index}]` }));
+  if (!place.outerError && (typeof value['then'] === 'function' || problemOfInstance(value) !== undefined)) return value;
+  const isHeaders = place.outerError !== undefined && /headers$/i.test(place.key);
+  const kept = Object.entries(value).filter(([key, member]) => typeof member !== 'function' && !(isHeaders && CREDENTIAL_HEADER.test(key)));
+  return Object.fromEntries(kept.map(([key, member]) => [key, copyOf(member, { ...place, key, path: place.path + pathOfMember(key) })]));
+}
+
+function copyOfError(error: Members, place: Place): unknown {
+  const outerError = place.outerError ?? { depth: place.parents.length, innerErrors: 0 };
+  if (outerError.innerErrors++ > INNER_ERRORS_MAX || place.parents.length - outerError.depth > ERROR_DEPTH_MAX)
+    return { name: String(error['name']), message: String(error['message']) };
+  const inside = { ...place, outerError, parents: [...place.parents, error] };
+  const isRequest = writesRequest(error);
+  const written = jsonOf(error, place.key);
+  if (!isObject(written) || Array.isArray(written)) return copyOfContent(written, inside);
+  if (written === error || isRequest) place.onReplaced(place.path, 'an Error, which is sent as its name, message, causes and data members');
+  const source = isRequest ? { ...written, config: targetOf(written['config'] as Members) } : written;
+  const keys = new Set([...Object.keys(source), ...(written === error ? ['name', 'message', 'cause', 'errors'] : [])]);
+  return Object.fromEntries([...keys].map((key) => [key, dataOf(source, { ...inside, key, path: place.path + pathOfMember(key) })]));
+}
+
+/** A library chooses the members of its errors, so none of them may fail the call. */
+function dataOf(error: Members, place: Place): unknown {
+  try {
+    const text = stringifyJson(copyOf(error[place.key], place));
+    return text === undefined ? undefined : parseJson(text);
+  } catch {
+    // The whole member is left out: what remains of a request or a socket without its cycles has credentials.
+    return undefined;
+  }
+}
+
+/** The method of a request, and its URL without user, password and query. */
+function targetOf({ method, url }: Members): Members {
+  return { method, url: typeof url === 'string' ? url.replace(/\/\/[^/?]*@/, '//').split(/[?#]/, 1)[0] : undefined };
+}
+
+function jsonOf(value: object, key: string): unknown {
+  const { toJSON } = value as Members;
+  return typeof toJSON === 'function' ? toJSON.call(value, key) : value;
+}
+
+/** The tag finds errors of another realm, and `instanceof` those that are made without a class. */
+function isError(value: object): boolean {
+  return value instanceof Error || ['Error', 'DOMException'].includes(tagOf(value)) || writesRequest(value);
+}
+
+function isObject(value: unknown): value is Members {
+  return typeof value === 'object' && value !== null;
+}
