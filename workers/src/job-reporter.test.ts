@@ -159,8 +159,12 @@ test('lines are sent before the job is parked, and a replay does not send them a
 });
 
 test.each([
-  ...['token', 'accessToken', 'X-API-Key', 'client_secret', 'PASSWORD', 'basicAuth'].map((name) => [name, 'abc', '[redacted]']),
-  ...['Bearer abc', 'postgres://me:abc@db/shop'].map((value) => ['used', value, '[redacted]']),
+  ...['token', 'accessToken', 'X-API-Key', 'client_secret', 'PASSWORD', 'basicAuth', 'pass', 'DB_PASS', 'authHeader'].map((name) => [
+    name,
+    'abc',
+    '[redacted]',
+  ]),
+  ...['Bearer abc', 'bearer abc', 'postgres://me:abc@db/shop'].map((value) => ['used', value, '[redacted]']),
   ...['inputTokens', 'jobKey', 'author', 'shipping'].map((name) => [name, '7', '7']),
 ])('the field %s with %s is sent as %s', async (name, value, sent) => {
   const { run, messages } = reporting();
@@ -178,4 +182,41 @@ test.each([
     for (const email of ['a', 'b']) ctx.log.info('writing', { email });
   });
   expect(log.warn.mock.calls.map(([, fields]) => fields?.['code'])).toEqual(codes);
+});
+
+test.each([
+  'cannot reach postgres://me:%@db/shop today',
+  'jdbc:mysql://me:%@db',
+  'jdbc:oracle:thin:me/%@db',
+  'jdbc:sqlserver://db;password=%;user=me',
+  'https://shop.example/?access_token=%&page=2',
+  'DB_PASS=% is set',
+  'sent bearer % twice',
+  'X-Api-Key: %',
+])('the credential in %j is redacted in a message, a field and an error', async (form) => {
+  const { run, messages } = reporting();
+  const [text, sent] = [form.replace('%', 's3cr3t'), form.replace('%', '[redacted]')];
+  await run((_job, ctx) => ctx.log.info(text, { text, error: new Error(text) }));
+  expect(messages()).toEqual([`${sent} text=${sent} error=${sent}`]);
+});
+
+test.each([
+  ['AUTHORIZATION: bearer x failed', 'AUTHORIZATION: [redacted] failed'],
+  ['Cookie: a=1; b=2 failed', 'Cookie: [redacted] failed'],
+  [JSON.stringify({ password: 'a "b', id: 1 }), '{"password":[redacted],"id":1}'],
+  [JSON.stringify('{"token":"a b"}'), String.raw`"{\"token\":[redacted]}"`],
+])('the message %s is sent as %s', async (text, sent) => {
+  const { run, messages } = reporting();
+  await run((_job, ctx) => ctx.log.info(text));
+  expect(messages()).toEqual([sent]);
+});
+
+test('a credential is redacted before its line is cut, and ordinary text stays', async () => {
+  const { run, messages } = reporting();
+  const prose = 'invalid token: expired, the bearer of http://shop:80?to=a@b has a basic plan';
+  await run((_job, ctx) => {
+    ctx.log.info(`to redis://:${'a'.repeat(2_000)}@db`);
+    ctx.log.info(prose, { pass: 2, bypass: 'yes', hasToken: true });
+  });
+  expect(messages()).toEqual(['to redis://:[redacted]@db', `${prose} pass=2 bypass=yes hasToken=true`]);
 });

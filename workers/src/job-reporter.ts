@@ -1,10 +1,12 @@
 /** Sends the progress and the log lines of one job to the broker: docs/reference/worker-protocol.md, "Progress and logs". */
+
 import type { JobCodec, ReportProgressRequest } from '@millrace/client';
 import type { ProgressReport } from './context.ts';
 import { failureOf, isError, messageOf } from './errors.ts';
 import { type JobGateway, type RawJob, statusOf } from './gateway.ts';
 import type { Lease } from './lease.ts';
 import type { LogFields, Logger } from './log.ts';
+import { isCredential, REDACTED, withoutCredentials } from './redaction.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 /** Least time between two calls, in milliseconds. Only the last call of an attempt comes earlier. */
@@ -17,11 +19,6 @@ const FLUSH_MS_MAX = 1_000;
 const LINES_MAX = 100;
 /** The broker keeps so many UTF-16 units of a text, and marks one that is longer. */
 const TEXT_LENGTH_MAX = 1_000;
-/** Matches a name in snake case. `tokens` is mostly a count, and a plain `key` an id. */
-const CREDENTIAL_NAME =
-  /token(?!s|_count)|secret|passw(?:or)?d|passphrase|credential|authori[sz]ation|cookie|session_?id|(?:api|access|private|signing|encryption)_?key|(?:^|_)(?:auth|bearer|jwt|pwd|otp|pin|cvv|cvc)$/;
-/** The value of an Authorization header, and a URL with a password. */
-const CREDENTIAL_VALUE = /^(?:Bearer \S+|Basic [\w+/=]{16,})$|^[\w+]+:\/\/[^\s/:@]*:[^\s/@]+@/;
 
 type Line = NonNullable<ReportProgressRequest['lines']>[number];
 export type LogLevel = Line['level'];
@@ -85,7 +82,7 @@ export class JobReporter {
   }
 
   #sendable(text: string): string {
-    return (this.#parts.codec?.redact(text) ?? text).slice(0, TEXT_LENGTH_MAX + 1);
+    return withoutCredentials(this.#parts.codec?.redact(text) ?? text).slice(0, TEXT_LENGTH_MAX + 1);
   }
 
   #hasNews(): boolean {
@@ -167,9 +164,8 @@ function lineOf(message: string, fields: LogFields | undefined): string {
 
 /** The redaction of the program's logger cannot be seen from here, and the history keeps what it gets. */
 function fieldText(name: string, value: unknown): string {
-  const words = name.replace(/(?<=[a-z])(?=[A-Z])|\W/g, '_').toLowerCase();
   const text = textOf(value);
-  return (typeof value !== 'boolean' && CREDENTIAL_NAME.test(words)) || CREDENTIAL_VALUE.test(text) ? '[redacted]' : text;
+  return isCredential(name, value, text) ? REDACTED : text;
 }
 
 /** The content of an object is left out: a request or a response, as in the error of an HTTP client, has credentials. */
