@@ -31,6 +31,8 @@ export interface Relay {
 const NAMES = { pool: true, client: true, table: true, batchSize: true, pollInterval: true, lease: true, onError: true };
 const BATCH_SIZE_MAX = 1_000;
 const LEASE_MS = { min: 1_000, max: 60_000 };
+/** Node fires a timer with a longer time at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 /** After an error of the database, the relay tries again every two seconds until it is stopped. */
 const DATABASE_RETRIES = { retries: Number.POSITIVE_INFINITY, minTimeout: 2_000, factor: 1 };
 
@@ -90,7 +92,7 @@ export function relayOutbox(options: RelayOptions): Relay {
     while (!signal.aborted) {
       // Both reject only when the relay is stopped.
       await pRetry(() => relayBatch().catch(reportAndRetry), { ...DATABASE_RETRIES, signal })
-        .then((pauseMs) => sleep(pauseMs, undefined, { signal }))
+        .then((pauseMs) => sleep(Math.min(pauseMs, TIMER_MS_MAX), undefined, { signal }))
         .catch(() => undefined);
     }
     events.off?.('error', report);

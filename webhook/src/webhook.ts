@@ -64,6 +64,8 @@ const JOB_NAMES = { job: true, id: true, variables: true, attempts: true, backof
 /** A signature with the default tolerance is valid for so long. */
 const KEEP_MS_MIN = 600_000;
 const RETRY_AFTER_SECONDS = 5;
+/** Node fires a timer with a longer time at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /**
  * Returns the handler of a webhook's route. It answers 202 once the broker has stored the event, 200 for a repeat or an ignored
@@ -86,7 +88,7 @@ export function webhook<Body = Variables>(client: Commands, options: WebhookOpti
   async function handle(request: Request): Promise<Response> {
     if (request.method !== 'POST') throw new Refusal(405, 'Use POST');
     const { headers } = request;
-    const sending = { keepMs, signal: AbortSignal.timeout(timeoutMs) };
+    const sending = { keepMs, signal: AbortSignal.timeout(Math.min(timeoutMs, TIMER_MS_MAX)) };
     const bytes = await readBody(request, bodyBytesMax, sending.signal);
     const verdict: unknown = await verify(bytes, headers);
     if (verdict !== true) throw new Refusal(401, 'The signature is missing, wrong or too old');

@@ -19,7 +19,7 @@ export interface Timing {
 }
 
 /** Longest delay Node's timers keep without overflowing, in milliseconds. */
-const TIMER_DELAY_MS_MAX = 2_147_483_647;
+export const TIMER_DELAY_MS_MAX = 2_147_483_647;
 
 /** Node asks native code for `timeOrigin` each time. It is read again only when fake timers replace `performance`. */
 let known = { clock: performance, originMs: performance.timeOrigin };

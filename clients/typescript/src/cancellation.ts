@@ -4,8 +4,13 @@ import { MillraceError } from './errors.ts';
 
 /** Calls that may listen to one signal at the same time. */
 const SIGNAL_LISTENERS_MAX = 10_000;
-/** Longest time of a timer, ms. Node fires one with a longer time at once. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
+/** Longest time of a timer, ms. Node fires one of 2^31 ms at once, and gRPC rounds a deadline up for the timer of the server. */
+const TIMER_MS_MAX = 2 ** 31 - 60_000;
+
+/** Limits a time to what a timer can wait: almost 25 days. */
+export function timerMs(spanMs: number): number {
+  return Math.min(spanMs, TIMER_MS_MAX);
+}
 
 /**
  * Signals whose listener limit is set already. Asking Node for the limit costs a tenth of a call.
@@ -76,7 +81,7 @@ async function raceDeadline<T>(promise: Promise<T>, untilMs: number, signal: Abo
     const fail = (code: 'DEADLINE_EXCEEDED' | 'CANCELLED', reason: string) =>
       reject(new MillraceError(code, reason, { details: { reason, notWritten: true } }));
     const onTimeout = () => fail('DEADLINE_EXCEEDED', 'Expected a connection in time, but there was none');
-    timer = setTimeout(onTimeout, Math.min(TIMER_MS_MAX, Math.max(0, untilMs - Date.now())));
+    timer = setTimeout(onTimeout, timerMs(Math.max(0, untilMs - Date.now())));
     onAbort = () => fail('CANCELLED', 'Expected to finish the call, but its signal was aborted');
     if (signal?.aborted) onAbort();
     signal?.addEventListener('abort', onAbort, { once: true });

@@ -9,6 +9,7 @@ import { createAuthenticator } from './auth.ts';
 import { type BackupCommands, createBackupCommands } from './backup-commands.ts';
 import { withCallDefaults } from './call-defaults.ts';
 import { CallMetadata } from './call-metadata.ts';
+import { timerMs } from './cancellation.ts';
 import { type ClusterCommands, createClusterCommands } from './cluster-commands.ts';
 import type { VariableCodec } from './codec.ts';
 import { Connections } from './connections.ts';
@@ -301,7 +302,7 @@ function channelOptions(options: ClientOptions, keepalive: Duration | undefined,
   return {
     // Nobody reads the statistics of these channels, and keeping them costs time in every call.
     'grpc.enable_channelz': 0,
-    'grpc.keepalive_time_ms': Math.max(KEEPALIVE_MIN_MS, parseDuration(keepalive ?? '45s')),
+    'grpc.keepalive_time_ms': Math.max(KEEPALIVE_MIN_MS, timerMs(parseDuration(keepalive ?? '45s'))),
     'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
     'grpc.initial_reconnect_backoff_ms': RECONNECT_BACKOFF_MIN_MS,
     'grpc.max_reconnect_backoff_ms': RECONNECT_BACKOFF_MAX_MS,

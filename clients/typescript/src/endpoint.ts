@@ -2,6 +2,7 @@
 
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState, status } from '@grpc/grpc-js';
 import { exponentialBackoffMs } from './backoff.ts';
+import { timerMs } from './cancellation.ts';
 import { CommandSender } from './command-sender.ts';
 import { type ErrorDetails, MillraceError } from './errors.ts';
 import { type GatewaySilence, HEALTH_CHECK_PATH } from './gateway-silence.ts';
@@ -133,7 +134,7 @@ export class Endpoint {
     this.#renewCredentials();
     const { connectTimeoutMs } = this.#settings;
     const channel = this.#client.getChannel();
-    const untilMs = Date.now() + connectTimeoutMs;
+    const untilMs = Date.now() + timerMs(connectTimeoutMs);
     return new Promise<void>((resolve, reject) => {
       // A failure that was there before counts only within its backoff; after that the channel
       // tries again.

@@ -7,7 +7,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type ClientDuplexStream, type ClientReadableStream, type Metadata, status } from '@grpc/grpc-js';
 import type { Authenticator } from './authenticator.ts';
 import { CallMetadata, type PreparedMetadata } from './call-metadata.ts';
-import { allowManyListeners, anySignal, withDeadline } from './cancellation.ts';
+import { allowManyListeners, anySignal, timerMs, withDeadline } from './cancellation.ts';
 import type { Connections } from './connections.ts';
 import { parseDuration } from './duration.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -147,7 +147,7 @@ export class GrpcTransport implements Transport {
   async #pause(spanMs: number, callSignal: AbortSignal | undefined): Promise<void> {
     const { signal, release } = anySignal(callSignal, this.#closing.signal);
     try {
-      await wait(spanMs, undefined, { signal });
+      await wait(timerMs(spanMs), undefined, { signal });
     } finally {
       release();
     }
@@ -176,7 +176,7 @@ export class GrpcTransport implements Transport {
    * "not written".
    */
   async #sendTo<Q, A>(gateways: GatewayList, method: Method<Q, A>, call: Call<Q>, isLong: boolean): Promise<Answered<A>> {
-    const untilMs = Date.now() + call.deadlineMs;
+    const untilMs = Date.now() + timerMs(call.deadlineMs);
     const { metadata, authorization } = await withDeadline(this.#metadata.prepare(call.method, call.headers), untilMs, call.signal);
     const endpoint = gateways.nextReady() ?? (await this.#connect(gateways, call.method, untilMs, call.signal));
     const { address } = endpoint;
@@ -240,7 +240,7 @@ export class GrpcTransport implements Transport {
     const name = nameOf(path);
     if (this.#closed !== undefined) throw closedError(name);
     const connectUntilMs = Date.now() + Math.min(deadlineMs ?? this.#options.deadlineMs, this.#options.deadlineMs);
-    const deadline = deadlineMs === undefined ? {} : { deadline: Date.now() + deadlineMs };
+    const deadline = deadlineMs === undefined ? {} : { deadline: Date.now() + timerMs(deadlineMs) };
     const signal = options?.signal;
     if (signal !== undefined) allowManyListeners(signal);
     const headers = await this.#metadata.headersOf(name, options?.headers);

@@ -1,6 +1,7 @@
 /**
  * The calls that are under way. A client that closes waits for some of them and cancels the others.
  */
+import { timerMs } from './cancellation.ts';
 
 interface RunningCall {
   /** Whether closing gives the call time to end by itself. */
@@ -40,7 +41,7 @@ export class RunningCalls {
     for (const call of [...this.#calls]) if (!call.hasGrace) call.cancel?.();
     if (this.#calls.size > 0) {
       await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, graceMs);
+        const timer = setTimeout(resolve, timerMs(graceMs));
         this.#onEmpty = () => {
           clearTimeout(timer);
           resolve();

@@ -1,8 +1,10 @@
 /** HTTP requests with the TLS settings of a client. Node's own `fetch` takes no certificates. */
+
 import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
+import { timerMs } from './cancellation.ts';
 import { parseDuration } from './duration.ts';
 import { certificatesFrom } from './environment.ts';
 import type { ClientOptions } from './options.ts';
@@ -71,7 +73,7 @@ async function send(
   const body = Buffer.from(await request.arrayBuffer());
   return new Promise((resolve, reject) => {
     const call = httpsRequest(request.url, { ...options, method: request.method, headers: Object.fromEntries(request.headers) }, resolve);
-    const timer = setTimeout(() => call.destroy(new Error(`no connection within ${connectMs} ms`)), connectMs);
+    const timer = setTimeout(() => call.destroy(new Error(`no connection within ${connectMs} ms`)), timerMs(connectMs));
     let isConnected = false;
     const connected = (): void => {
       isConnected = true;

@@ -2,6 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { timerMs } from './cancellation.ts';
 import { MillraceError, messageOf } from './errors.ts';
 import { pem } from './tls.ts';
 import { isUntrusted } from './tls-fetch.ts';
@@ -26,7 +27,7 @@ const ANSWER_CHARACTERS_MAX = 1_000_000;
 /** Rejects with UNAVAILABLE when there is no answer. */
 export async function postForm(request: TokenRequest, fetch: typeof globalThis.fetch): Promise<TokenResponse> {
   const { url, headers, body, ca } = request;
-  const signal = AbortSignal.timeout(request.timeoutMs);
+  const signal = AbortSignal.timeout(timerMs(request.timeoutMs));
   try {
     try {
       const response = await fetch(url, { method: 'POST', body, headers, signal });

@@ -3,7 +3,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Authenticator } from '../authenticator.ts';
 import type { CallMetadata } from '../call-metadata.ts';
-import { withDeadline } from '../cancellation.ts';
+import { timerMs, withDeadline } from '../cancellation.ts';
 import { parseDuration } from '../duration.ts';
 import { type ErrorCode, MillraceError, messageOf } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
@@ -97,7 +97,7 @@ export async function askRest(question: RestQuestion, settings: RestSettings): P
     policy: settings.retry,
     deadlineMs: settings.deadlineMs,
     idempotent: question.isCommand !== true,
-    pause: (spanMs: number) => wait(spanMs, undefined, signal === undefined ? {} : { signal }),
+    pause: (spanMs: number) => wait(timerMs(spanMs), undefined, signal === undefined ? {} : { signal }),
   };
   return callWithRetries(() => attempt(request, settings), limits);
 }
@@ -134,7 +134,7 @@ async function send(
   settings: RestSettings,
 ): Promise<RestAnswer> {
   const details = { method: name, address };
-  const timeout = AbortSignal.timeout(settings.deadlineMs);
+  const timeout = AbortSignal.timeout(timerMs(settings.deadlineMs));
   let response: Response;
   let text: string;
   try {

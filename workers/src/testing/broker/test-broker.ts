@@ -8,6 +8,7 @@ import { durationMs } from '../../duration.ts';
 import { copyOf } from '../../job-copy.ts';
 import { silentLogger } from '../../log.ts';
 import type { WorkerOptions } from '../../options.ts';
+import { TIMER_DELAY_MS_MAX } from '../../timing.ts';
 import { worker } from '../../typed-worker.ts';
 import { withoutEnvelopes } from '../../unopened.ts';
 import { type BrokerModule, loadBroker } from './broker-module.ts';
@@ -176,7 +177,7 @@ class InProcessTestBroker implements TestBroker {
 
   readonly untilIdle = async ({ timeout, ignore = [] }: IdleOptions = {}): Promise<void> => {
     const limitMs = timeout === undefined ? this.#timeoutMs : durationMs(timeout);
-    const limit = AbortSignal.timeout(limitMs);
+    const limit = AbortSignal.timeout(Math.min(limitMs, TIMER_DELAY_MS_MAX));
     for (;;) {
       await this.#readRecords();
       const reasons = busyReasons({ engine: this.#engine, waits: this.#waits, workers: this.#workers, nowMs: this.nowMs }, ignore);
@@ -187,7 +188,7 @@ class InProcessTestBroker implements TestBroker {
   };
 
   readonly untilServed = async (...types: readonly string[]): Promise<void> => {
-    const limit = AbortSignal.timeout(this.#timeoutMs);
+    const limit = AbortSignal.timeout(Math.min(this.#timeoutMs, TIMER_DELAY_MS_MAX));
     for (;;) {
       // Unread records would end each wait at once.
       await this.#readRecords();
