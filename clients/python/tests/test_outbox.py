@@ -266,8 +266,9 @@ async def test_no_row_outlives_a_rollback_in_silence(
     asyncpg = importlib.import_module("asyncpg")
     async with asyncpg.create_pool(url, min_size=1) as pool, pool.acquire() as connection:
         with pytest.raises(MillraceError, match="is in none"):
-            await async_outbox(connection).enqueue("refused")
+            await async_outbox(connection, require_transaction=True).enqueue("refused")
+        await async_outbox(connection).enqueue("autocommit")
         async with connection.transaction():
             await async_outbox(connection).enqueue("committed")
     names = run(database, f"DELETE FROM {TABLE} RETURNING name", [])
-    assert sorted(names) == [("committed",), ("meant",), ("warned",)]
+    assert sorted(names) == [("autocommit",), ("committed",), ("meant",), ("warned",)]

@@ -155,7 +155,7 @@ def outbox(
 
     Raises INVALID_ARGUMENT for a pool or an asynchronous connection. With `require_transaction`,
     so does a command outside of a transaction; `False` checks nothing. By default such a command
-    is refused if a transaction of Django or SQLAlchemy may be meant; else the first one is logged.
+    is refused if a transaction of Django may be meant; else the first one is logged.
     """
     if is_async(connection) or not hasattr(connection, "cursor"):
         _refuse(connection, "a DB-API connection", "async_outbox")

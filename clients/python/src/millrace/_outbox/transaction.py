@@ -26,9 +26,6 @@ def refuse_or_warn(connection: Any, is_required: bool | None) -> None:
 
 
 def _may_miss_orm_transaction(connection: Any) -> bool:
-    # A connection of asyncpg does not know that a session of SQLAlchemy has lent it.
-    if hasattr(connection, "fetch"):
-        return "sqlalchemy.ext.asyncio" in sys.modules
     django = sys.modules.get("django.db")
     if django is None or not hasattr(connection, "in_atomic_block"):
         return False
