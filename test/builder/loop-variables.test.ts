@@ -37,7 +37,9 @@ test.each([
   [{ sequential: true }, 60, ['hands on only']],
   [{ sequential: true, shared: ['total'] }, 60, []],
   [{ sequential: true, shared: [] }, 0, []],
-  [{}, 30, ["computes 'total' without the changes of the others"]],
+  [{}, 30, ["compute 'total' without the changes of the others"]],
+  [{ shared: ['total'] }, 30, ['Set sequential: true']],
+  [{ shared: [] }, 0, []],
 ])('a loop with %j sums up to %i', async (options, total, texts) => {
   expect(await run(sum(options), { total: 0 })).toEqual({ total });
   expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
@@ -89,4 +91,10 @@ test('a parallel branch with an error exit runs, with a warning', async () => {
   expect(await run(body, {}, [{ paid: true }])).toEqual({ paid: true });
   expect(warnings).toEqual([expect.stringContaining("one can end at 'unpaid'")]);
   expect(() => define(body, { endlessJoins: true })).toThrow("Expected endlessJoins to be 'warn' or 'refuse'");
+});
+
+test('a total that an inner loop shares with parallel passes causes a warning', async () => {
+  const inner = sum({ sequential: true, shared: ['total'] });
+  await run((flow) => flow.forEach('outer', { collection: '=[1, 2]', element: 'row', shared: ['total'] }, inner), { total: 0 });
+  expect(warnings).toEqual([expect.stringContaining("'outer' is parallel")]);
 });
