@@ -1,4 +1,7 @@
-/** The official MCP client uses `millrace mcp` on a broker with access rules, over standard input and over HTTP. */
+/**
+ * The official MCP client uses `millrace mcp` on a broker with access rules, over standard input and over HTTP.
+ * @isolated because only Vitest can load the sources of `eventsource`.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
