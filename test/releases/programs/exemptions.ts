@@ -63,6 +63,13 @@ export const exemptions: readonly Exemption[] = [
     tests: ['workers/src/rx/rx.test.ts > a job is settled once also when the worker has closed before'],
   },
   {
+    until: '4f4a237c',
+    reason: '323d9dbb fails a job whose response holds a secret as a number, and its own version of this test demands that.',
+    tests: [
+      'http-tasks/src/secrets.test.ts > a secret comes back neither as a number, nor in a later job, nor as the path of a secret URL',
+    ],
+  },
+  {
     until: 'adbfbacb',
     reason: 'It lists all attributes of a span, and 3a0ea5a9 has added `error.type`.',
     tests: [`${INTERCEPTORS} > metrics and traces see begin and end`],
