@@ -143,6 +143,8 @@ export class EngineCluster {
         this.#wire.push(late.sent);
       }
       this.engines.forEach((engine, index) => {
+        // A leader asks this first, too. It is much cheaper, and most seconds have nothing.
+        if ((engine.nextDueAtMs() ?? Number.POSITIVE_INFINITY) > this.nowMs) return;
         for (const command of engine.due(this.nowMs, 100)) this.run(index + 1, command);
       });
       this.deliver();
