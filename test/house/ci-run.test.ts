@@ -43,6 +43,7 @@ test
     'test:integration',
     'test:releases',
     'test:page',
+    'test:seeds',
   ])('it is red if %s fails', (gate) => {
   const { status, stdout } = runCi(gate);
   expect(status).toBe(1);
