@@ -140,7 +140,7 @@ test('GitHub may send a large push, Slack gets an empty 200, and a form keeps re
     expect([response.status, await response.text()]).toEqual([200, '']);
   }
 
-  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const forms: unknown[] = [];
   await post({ message: (form) => void forms.push(form) }, 'a[]=1&b=0&b=1&b=2&a[]=3&a[]=4', {
     'content-type': 'application/x-www-form-urlencoded',

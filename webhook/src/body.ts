@@ -66,7 +66,9 @@ let hasWarned = false;
 function warnOfRepeat(name: string): void {
   if (hasWarned) return;
   hasWarned = true;
-  console.warn(`A form repeats the field ${JSON.stringify(name)}, and only its last value is kept. A name that ends in [] gives a list.`);
+  process.emitWarning(
+    `A form repeats the field ${JSON.stringify(name)}, and only its last value is kept. A name that ends in [] gives a list.`,
+  );
 }
 
 /** GitHub by default, and Slack for interactions, send a JSON object as the only field `payload`. */
