@@ -95,6 +95,6 @@ test('a parallel branch with an error exit runs, with a warning', async () => {
 
 test('a total that an inner loop shares with parallel passes causes a warning', async () => {
   const inner = sum({ sequential: true, shared: ['total'] });
-  await run((flow) => flow.forEach('outer', { collection: '=[1, 2]', element: 'row', shared: ['total'] }, inner), { total: 0 });
+  await run((flow) => flow.forEach('outer', { collection: '=[1, 2]', element: 'row', shared: ['total'] }, inner as never), { total: 0 });
   expect(warnings).toEqual([expect.stringContaining("'outer' is parallel")]);
 });

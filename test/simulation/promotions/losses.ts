@@ -1,7 +1,7 @@
 /** Measures the periods in which one forced promotion may lose something. */
 import type { Period } from '../fleet/excuses.ts';
 import { REOPEN_MS_MAX } from '../fleet/list-log.ts';
-import { LOSS_MS_MAX } from '../world/exemptions.ts';
+import { LOSS_MS_MAX } from '../world/archive-loss.ts';
 
 /** A leader answers before it writes the events, which the archive needs. Milliseconds. */
 const EVENTS_MS_MAX = 300;

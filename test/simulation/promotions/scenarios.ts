@@ -1,7 +1,7 @@
 /** Directed calls around the forced promotion of cluster 0, which is the home. See also `../fleet/scenarios.ts`. */
 import type { Actors } from '../fleet/actors.ts';
 import { CALLS, several } from '../fleet/scenarios.ts';
-import { LOSS_MS_MAX } from '../world/exemptions.ts';
+import { LOSS_MS_MAX } from '../world/archive-loss.ts';
 
 export interface Scenario {
   /** The site fails when this has ended. */

@@ -1,7 +1,8 @@
 /** The operator who runs a cluster, loses it and restores it, and the mistakes on the way. The product must survive or refuse each. */
 import { readDispute } from '../../../broker/src/shell/downstream/archive/format/disputes.ts';
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
-import { LOSS_MS_MAX, PAST_OF_CLONE, SILENT_FORMER, TWO_PASTS } from '../world/exemptions.ts';
+import { LOSS_MS_MAX } from '../world/archive-loss.ts';
+import { PAST_OF_CLONE, SILENT_FORMER, TWO_PASTS } from '../world/exemptions.ts';
 import type { Faults } from '../world/faults.ts';
 import { SimBrokers, type Volume } from '../world/sim-brokers.ts';
 import type { Exemption, Span, World } from '../world/world.ts';

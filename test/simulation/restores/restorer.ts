@@ -18,7 +18,8 @@ import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import { createSimDisk } from '../../../broker/src/shell/platform/simulated/sim-disk.ts';
 import { createSimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
-import { ARCHIVE_BEHIND, LOSS_MS_MAX } from '../world/exemptions.ts';
+import { LOSS_MS_MAX } from '../world/archive-loss.ts';
+import { ARCHIVE_BEHIND } from '../world/exemptions.ts';
 import type { SimBrokers, Volume } from '../world/sim-brokers.ts';
 import type { Span, World } from '../world/world.ts';
 import type { Past } from './past.ts';

@@ -1,9 +1,6 @@
 /** Where the docs give up a promise. An exemption covers single calls in a span of time, never a run: see `World.exempts`. */
 import type { Exemption } from './world.ts';
 
-/** What the end of a working archive may lack, in milliseconds: "About the last 2 s". */
-export const LOSS_MS_MAX = 2_000;
-
 export const LEASE_LOST: Exemption = {
   name: 'leaseLost',
   sentence: 'Another worker gets its jobs when their lease ends',
