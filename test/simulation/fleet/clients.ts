@@ -211,7 +211,7 @@ export class Clients {
       const failure = isProblem<CallFailure>(result) ? result : undefined;
       this.#fleet.tell('client', `${effect} ${ask.label} ${key}${hasId ? ' with id' : ''}: ${failure?.problem ?? 'acknowledged'}`);
       if (failure === undefined) this.#fleet.times.answered(`call ${ask.label}`);
-      ask.clusterId ??= clusterOfAnswer(result as object);
+      if (!isProblem<CallFailure>(result)) ask.clusterId ??= clusterOfAnswer(result);
       if (failure === undefined) ask.outcome = 'acknowledged';
       else if (failure.isUnwritten || REFUSED.has(failure.code)) return ask;
       else if (!UNKNOWN.has(failure.code)) this.faults.push(`${effect} ${ask.label} got the code ${failure.code}: ${failure.problem}`);
