@@ -5,5 +5,6 @@ set -e
 
 [ -z "$FULL" ] || maven spotless:check
 build
-tool pmd net.sourceforge.pmd.cli.PmdCli check --no-progress --no-cache --no-fail-on-violation --rulesets tools/pmd.xml \
+# With several threads, the findings differ from run to run.
+tool pmd net.sourceforge.pmd.cli.PmdCli check --threads 0 --no-progress --no-cache --no-fail-on-violation --rulesets tools/pmd.xml \
   --use-version java-17 --aux-classpath "$(classpath)" "$@"

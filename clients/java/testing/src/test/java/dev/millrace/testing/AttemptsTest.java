@@ -344,7 +344,7 @@ class AttemptsTest {
   @Test
   void aResultAfterTheLeaseIsDroppedWithAWarning() throws InterruptedException {
     var lines = new ByteArrayOutputStream();
-    var before = System.err;
+    var before = System.err; // NOPMD: CloseResource. The stream belongs to the process.
     System.setErr(new PrintStream(lines, true, StandardCharsets.UTF_8));
     JobHandler stopping =
         job -> {
