@@ -224,7 +224,8 @@ test('the clock is moved only when it is controlled', async () => {
   const { url } = await start({}, { clock, clockControl: clock });
   expect(await (await post(url, '{"pin":"2026-01-01T00:00:00Z"}')).json()).toEqual({ now: '2026-01-01T00:00:00.000Z' });
   expect(await (await post(url, '{"advance":"P1DT3H"}')).json()).toEqual({ now: '2026-01-02T03:00:00.000Z' });
-  for (const body of ['', '[]', '{"advance":"3h"}', '{"advance":"P1Y"}', '{"pin":"x"}', `"${'x'.repeat(5000)}"`])
+  expect(await (await post(url, '{"advance":"1h30m"}')).json()).toEqual({ now: '2026-01-02T04:30:00.000Z' });
+  for (const body of ['', '[]', '{"advance":"3"}', '{"advance":"P1Y"}', '{"pin":"x"}', `"${'x'.repeat(5000)}"`])
     expect((await post(url, body)).status).toBe(400);
   expect((await post(url, '{"reset":true}')).status).toBe(200);
   expect(Math.abs(clock.nowMs() - Date.now())).toBeLessThan(60_000);
