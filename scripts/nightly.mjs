@@ -31,7 +31,7 @@ if (!positionals.every((name) => Object.hasOwn(parts, name)) || !(Number(values.
 const summary = [];
 for (const name of positionals.length > 0 ? positionals : Object.keys(parts)) {
   const limitMs = (PART_MINUTES_MAX + Number(values.minutes)) * 60_000;
-  const { code, durationMs } = await run(['npm', 'run', '--silent', ...parts[name]], { show: true, limitMs });
+  const { code, durationMs } = await run(['npm', 'run', '--silent', ...parts[name]], { show: true, limitMs, isKilled: true });
   summary.push(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(10)} ${inWords(durationMs)}`);
   if (code !== 0) process.exitCode = 1;
 }
