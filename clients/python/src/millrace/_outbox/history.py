@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-import ssl
 import time
 import urllib.request
 from datetime import datetime
@@ -13,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import admin_pb2 as pb
-from millrace.settings import TLS
+from millrace._https import open_url
 
 if TYPE_CHECKING:
     from email.message import Message
@@ -88,17 +87,7 @@ async def _search(
         request.add_unredirected_header(name, value)
 
     def ask() -> tuple[list[Any], Message]:
-        context = _context_of(gateway.tls)
-        with urllib.request.urlopen(request, timeout=limit, context=context) as response:
+        with open_url(request, gateway.tls, limit) as response:
             return json.load(response)["items"], response.headers
 
     return await asyncio.to_thread(ask)
-
-
-def _context_of(tls: bool | TLS) -> ssl.SSLContext | None:
-    if not isinstance(tls, TLS):
-        return None
-    context = ssl.create_default_context(cafile=tls.ca)
-    if tls.cert is not None:
-        context.load_cert_chain(tls.cert, tls.key)
-    return context
