@@ -1,7 +1,7 @@
 /** Wraps the commands of a client that carry variables. */
 import { isDeepStrictEqual } from 'node:util';
 import {
-  type Client,
+  type WrappableClient as Commands,
   describeIssues,
   type EnqueueItem,
   type JobDefinition,
@@ -15,7 +15,6 @@ import {
 import { MEMBER, type Members } from './envelope.ts';
 import type { Session } from './session.ts';
 
-type Commands = Omit<Client, 'command'>;
 type Job = string | JobDefinition<unknown, unknown, unknown> | undefined;
 type Send = (request: unknown, options?: unknown) => Promise<unknown>;
 /** Makes a session for one set of variables. */

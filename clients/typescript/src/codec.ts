@@ -1,12 +1,45 @@
 /** Where `@millrace/codec` plugs into the client and the worker. Types only. */
 import type { Client } from './client.ts';
 import type { JournalEntry, NewJournalEntry } from './journal.ts';
+import type { CallOptions } from './options.ts';
+
+/** `T` with only the members `Name` required. */
+type Requiring<T, Name extends keyof T> = Pick<T, Name> & Partial<Omit<T, Name>>;
+
+/** This list must not grow, because programs pass clients of their own. A codec wraps a newer member only if the client has it. */
+type WrappedMember =
+  | 'activateAdHocElements'
+  | 'broadcastSignal'
+  | 'completeJob'
+  | 'completeUserTask'
+  | 'correlateMessage'
+  | 'createInstance'
+  | 'createInstances'
+  | 'enqueue'
+  | 'enqueueAll'
+  | 'evaluateConditional'
+  | 'failJob'
+  | 'modifyInstance'
+  | 'openJobStream'
+  | 'publishMessage'
+  | 'result'
+  | 'saveCheckpoint'
+  | 'schedules'
+  | 'setVariables'
+  | 'throwError';
+
+/** What a codec needs of a client: the commands that carry variables. All else is optional, including members that `Client` gains later. */
+export interface WrappableClient extends Requiring<Omit<Client, 'batchOperations' | 'with'>, WrappedMember> {
+  readonly batchOperations: Requiring<Client['batchOperations'], 'start'>;
+  with?(defaults: CallOptions): WrappableClient;
+}
 
 /** What `createCodec` of `@millrace/codec` returns. Do not implement it: it may get more members. */
 export interface VariableCodec {
   /** Variables that a task fetches beside its own. */
   readonly alsoFetched: readonly string[];
-  wrapClient<C extends Omit<Client, 'command'>>(client: C): C;
+  /** Returns a copy of the client that encodes the variables of its commands and decodes their results. */
+  wrapClient<C extends WrappableClient>(client: C): C;
   /** `declared`: the variables that the task fetches, none for all. Undefined if it does not say what it reads. */
   openJob(declared: readonly string[] | undefined): JobCodec;
 }

@@ -7,7 +7,7 @@ export type { ArchiveHealth, Backup, BackupCommands } from './backup-commands.ts
 export { type Client, createClient } from './client.ts';
 export type { ClockState, ClusterCommands } from './cluster-commands.ts';
 export type { ClusterState, ExporterHealth, Replica, Topology } from './cluster-state.ts';
-export type { JobCodec, VariableCodec } from './codec.ts';
+export type { JobCodec, VariableCodec, WrappableClient } from './codec.ts';
 export { type CommandSpan, type CommandTraceApi, type CommandTracingOptions, commandTracing } from './command-tracing.ts';
 export type { AwaitStep, Command, CommandName, CommandOf, CommandSettings } from './deprecated.ts';
 export { type Duration, parseDuration } from './duration.ts';
