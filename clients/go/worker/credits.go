@@ -58,20 +58,6 @@ func (p *pool) close() {
 	p.isClosed = true
 }
 
-// isShared reports whether other job types use the same credits.
-func (p *pool) isShared() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.sources) > 1
-}
-
-// isScarce reports whether there are fewer credits than sources.
-func (p *pool) isScarce() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.sources) > p.max
-}
-
 // request waits for credits, at most limit. It returns 0 when the context ends.
 func (p *pool) request(ctx context.Context, source *credits, limit int) int {
 	granted := make(chan int, 1)

@@ -38,12 +38,14 @@ func (t *task) askForTokens(ctx context.Context) context.Context {
 func (s *session) poll(ctx context.Context, t *task) {
 	source := s.pool.open(t, nil, nil)
 	defer source.close()
+	// Job types are counted, not open sources: the others may not have opened theirs yet.
+	isShared, isScarce := len(s.worker.tasks) > 1, len(s.worker.tasks) > s.pool.max
 	// Jobs that a poll asks for while other job types use the same credits.
 	window := 1
 	var waits backoff
 	for {
 		limit := pollJobsMax
-		if s.pool.isShared() {
+		if isShared {
 			limit = window
 		}
 		jobs := s.pool.request(ctx, source, limit)
@@ -51,11 +53,11 @@ func (s *session) poll(ctx context.Context, t *task) {
 			return
 		}
 		wait := s.worker.options.LongPoll
-		if s.pool.isScarce() {
+		if isScarce {
 			wait = min(wait, scarcePoll)
 		}
 		// Several credits must not wait at the broker while others need them.
-		if s.pool.isShared() && jobs > 1 {
+		if isShared && jobs > 1 {
 			wait = noWait
 		}
 		beganAt := time.Now()
