@@ -7,8 +7,8 @@ import { delimiter, join } from 'node:path';
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
-/** Names under which Chromium and its relatives are installed. */
-const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge'];
+/** Names under which Chromium and its relatives are installed. The first is the lightest. */
+const names = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge'];
 
 const folders = (process.env.PATH ?? '').split(delimiter).filter(Boolean);
 const browser = names.flatMap((name) => folders.map((folder) => join(folder, name))).find((path) => existsSync(path));

@@ -61,8 +61,8 @@ export async function startOperator(server?: Server): Promise<Operator> {
   const broker = server ?? (await startOwnBroker());
   const browser = await chromium.launch({
     executablePath: process.env['MILLRACE_TEST_BROWSER'] ?? 'chromium',
-    // Containers often run as root, where Chromium has no sandbox.
-    args: ['--no-sandbox'],
+    // Containers often run as root, where Chromium has no sandbox. An emulated GPU only costs time.
+    args: ['--no-sandbox', '--disable-gpu', '--disable-software-rasterizer'],
   });
   const errors: string[] = [];
   const base = `http://${broker.restAddress}`;
@@ -115,7 +115,7 @@ export async function findBarriers(page: Page): Promise<readonly string[]> {
   await page.evaluate(axeSource);
   return await page.evaluate(async () => {
     const { axe } = globalThis as unknown as { readonly axe: typeof import('axe-core') };
-    const { violations } = await axe.run();
+    const { violations } = await axe.run({ resultTypes: ['violations'] });
     return violations.flatMap(({ id, nodes }) =>
       nodes.map(({ html, failureSummary }) => `${id}: ${html.slice(0, 200)} ${failureSummary ?? ''}`),
     );
