@@ -50,6 +50,7 @@ const collides = (shape: Named, other: Named) => (isInside(other.of, shape.of) ?
 
 /** Flows with neither end in common must not run along one line: a reader could not tell where each leads. */
 function shareLine(a: Named, b: Named): boolean {
+  if (a.x !== b.x && a.y !== b.y) return false;
   if (a.of.sourceRef === b.of.sourceRef || a.of.targetRef === b.of.targetRef) return false;
   const along = (at: 'x' | 'y', size: 'width' | 'height') => Math.min(a[at] + a[size], b[at] + b[size]) > Math.max(a[at], b[at]);
   return (

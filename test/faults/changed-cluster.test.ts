@@ -58,12 +58,13 @@ async function publishOnce(client: Client, signal: AbortSignal): Promise<{ reado
 async function completeAll(client: Client): Promise<string[]> {
   const completed: string[] = [];
   for (;;) {
-    const before = completed.length;
+    const completions: Promise<unknown>[] = [];
     for await (const job of client.activateJobs({ type: 'work', lease: LEASE_MS, max: 200, requestTimeout: '2s' })) {
-      await client.completeJob({ jobKey: job.key });
+      completions.push(client.completeJob({ jobKey: job.key }));
       completed.push(job.processInstanceKey);
     }
-    if (completed.length === before) return completed;
+    if (completions.length === 0) return completed;
+    await Promise.all(completions);
   }
 }
 
