@@ -20,8 +20,30 @@ const imports = [
 await generate({ out: join(contract, plugin.out) }, ['--exclude-path', internal]);
 await generate({ out: internalTarget, opt: [...plugin.opt, 'emitImportedFiles=false', ...imports] }, ['--path', internal]);
 // The generator's code does not meet the stricter compiler options of the broker. Its types are checked where they are used.
-for (const file of readdirSync(internalTarget, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts')))
-  writeFileSync(join(internalTarget, file), `// @ts-nocheck\n${readFileSync(join(internalTarget, file), 'utf8')}`);
+rewrite(internalTarget, (code) => `// @ts-nocheck\n${code}`);
+rewrite(join(contract, plugin.out), withLenientEncoders);
+
+/**
+ * Lets encoders take an absent field as its default, because a program does not know the fields that were added after it was written.
+ * The generator does so only with `useOptionals=all`, which would also make each field of a decoded message optional.
+ * @param {string} code
+ * @returns {string}
+ */
+function withLenientEncoders(code) {
+  return code
+    .replace(/if \((message\.\w+)(?=(?:\.length)? !== (?!undefined))/g, 'if ($1 !== undefined && $1')
+    .replace(/for \(const v of message\.\w+/g, '$& ?? []')
+    .replace(/^ {2}encode\(message: T,.*\n/m, (whole) => whole.replace(': T,', ': DeepPartial<T>,') + whole);
+}
+
+/**
+ * @param {string} folder of generated files
+ * @param {(code: string) => string} change
+ */
+function rewrite(folder, change) {
+  for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts')))
+    writeFileSync(join(folder, file), change(readFileSync(join(folder, file), 'utf8')));
+}
 
 /**
  * @param {object} changes of the plugin in buf.gen.yaml

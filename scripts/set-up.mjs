@@ -70,7 +70,7 @@ async function install() {
 }
 
 async function generate() {
-  const inputs = listFiles(['proto'], (path) => /\.(proto|yaml|json)$/.test(path));
+  const inputs = listFiles(['proto', 'scripts/generate-contract.mjs'], (path) => /\.(proto|yaml|json|mjs)$/.test(path));
   if (isFresh('generate', inputs, ['proto/src/gen'])) return true;
   clearStamp('generate');
   if (!(await runStep('generating code from the contract', ['npm', 'run', '--silent', 'generate', '-w', '@millrace/proto']))) return false;
