@@ -12,4 +12,6 @@ export interface Authenticator {
    * another attempt makes sense.
    */
   invalidate(authorization: string | undefined): boolean;
+  /** Ends its own requests and starts no more. Whoever needs one is rejected with CLOSED. */
+  close?(): void;
 }

@@ -194,6 +194,7 @@ export function createClient(options: ClientOptions = {}): Client {
   const close: Client['close'] = async (settings) => {
     checkNamesOfCall('options of close', settings ?? {}, CLOSE_OPTION_NAMES);
     await transport.close(parseDuration(settings?.grace ?? '1s'));
+    authenticator.close?.();
   };
   const rest: RestSettings = {
     address: new RestAddress(options.restAddress ?? env.restAddress, transport, gateways),

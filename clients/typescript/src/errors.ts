@@ -200,3 +200,9 @@ function messageFor(code: ErrorCode, reason: string, details: ErrorDetails): str
   const method = details.method === undefined ? '' : `${details.method} `;
   return `${method}${code}: ${reason}`;
 }
+
+/** The error of a call that `close` has ended or prevented. */
+export function closedError(method: string): MillraceError {
+  const reason = 'Expected an open client, but it was closed';
+  return new MillraceError('CLOSED', reason, { details: { method, reason } });
+}

@@ -11,7 +11,7 @@ import { allowManyListeners, anySignal, timerMs, withDeadline } from './cancella
 import type { Connections } from './connections.ts';
 import { parseDuration } from './duration.ts';
 import type { Endpoint } from './endpoint.ts';
-import { type ErrorDetails, invalidArgument, MillraceError } from './errors.ts';
+import { closedError, type ErrorDetails, invalidArgument, MillraceError } from './errors.ts';
 import type { GatewayList } from './gateway-list.ts';
 import type { Call, Interceptor } from './interceptor.ts';
 import type { CallOptions, Headers } from './options.ts';
@@ -301,11 +301,6 @@ export class GrpcTransport implements Transport {
     if (this.#closing.signal.aborted) throw closedError(method);
     if (signal?.aborted) throw abortedError(method);
   }
-}
-
-function closedError(method: string): MillraceError {
-  const reason = 'Expected an open client, but it was closed';
-  return new MillraceError('CLOSED', reason, { details: { method, reason } });
 }
 
 function abortedError(method: string): MillraceError {

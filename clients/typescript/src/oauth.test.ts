@@ -2,10 +2,11 @@
  * Tokens: one request at a time, replaced in time, failures remembered; and each way to
  * authenticate on the wire.
  */
-import { createServer } from 'node:http';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { authority, serverCertificate, serverKey } from '../test/certificates.ts';
 import { fault, startStubGateway } from '../test/stub-gateway.ts';
 import { createClient } from './client.ts';
@@ -207,5 +208,31 @@ describe('authentication of calls', () => {
     await client.close();
     stub.stop();
     endpoint.close();
+  });
+});
+
+describe('closing', () => {
+  it('ends a request for a token that has no answer', async () => {
+    const tokens = createServer().listen(0, '127.0.0.1');
+    await once(tokens, 'listening');
+    onTestFinished(() => tokens.close().closeAllConnections());
+    const address = `127.0.0.1:${(tokens.address() as AddressInfo).port}`;
+    const auth = { kind: 'oauth', ...options, url: `http://${address}/token`, timeout: '1h' } as const;
+    const client = createClient({ address, env: {}, deadline: '1h', auth });
+    const ended = client.topology().catch((error: unknown) => error);
+    const [, response] = (await once(tokens, 'request')) as [unknown, ServerResponse];
+    await Promise.all([once(response, 'close'), client.close()]);
+    expect(await ended).toMatchObject({ code: 'CLOSED' });
+  });
+
+  it('neither repeats a failed request nor starts another', async () => {
+    const outside = endpoint(refusal(503));
+    const oauth = new OAuthAuthenticator(options, outside);
+    const pending = oauth.authorization();
+    oauth.close();
+    await expect(pending).rejects.toMatchObject({ code: 'CLOSED' });
+    outside.now += 60_000;
+    await expect(oauth.authorization()).rejects.toMatchObject({ code: 'CLOSED' });
+    expect(outside.fetch).toHaveBeenCalledTimes(1);
   });
 });

@@ -7,8 +7,8 @@ import pRetry from 'p-retry';
 import type { Authenticator } from './authenticator.ts';
 import { exponentialBackoffMs } from './backoff.ts';
 import { type Duration, parseDuration } from './duration.ts';
-import { invalidArgument, MillraceError } from './errors.ts';
-import { postForm, type TokenResponse } from './token-request.ts';
+import { closedError, invalidArgument, MillraceError } from './errors.ts';
+import { postForm, type TokenRequest, type TokenResponse } from './token-request.ts';
 
 /** The token endpoint, and the credentials for it. */
 export interface OAuthOptions {
@@ -86,6 +86,7 @@ export class OAuthAuthenticator implements Authenticator {
   readonly #platform: OAuthPlatform;
   readonly #refreshAheadMs: number;
   readonly #failureMemoryMs: number;
+  readonly #closed = new AbortController();
   /** The way of sending the secret that is tried first. */
   #clientAuth: 'post' | 'basic';
   #token: Token | undefined;
@@ -126,10 +127,15 @@ export class OAuthAuthenticator implements Authenticator {
     return true;
   }
 
+  close(): void {
+    this.#closed.abort(closedError('token'));
+  }
+
   async #renew(): Promise<string> {
     try {
       this.#token = await pRetry(() => this.#fetchToken(), {
         ...QUICK_RETRIES,
+        signal: this.#closed.signal,
         // An endpoint that is known to be down is asked once for each `failureMemory`.
         shouldRetry: ({ error }) => this.#failure === undefined && error instanceof MillraceError && error.retryable,
       });
@@ -159,10 +165,10 @@ export class OAuthAuthenticator implements Authenticator {
 
   /** Sends the secret in the way that worked last, and in the other one if that is refused. */
   async #authenticate(): Promise<TokenResponse> {
-    const first = await requestToken(this.#options, this.#clientAuth, this.#platform.fetch);
+    const first = await postForm(tokenRequest(this.#options, this.#clientAuth), this.#platform.fetch, this.#closed.signal);
     if (this.#options.clientAuth !== undefined || (first.status !== 400 && first.status !== 401)) return first;
     const other = this.#clientAuth === 'post' ? 'basic' : 'post';
-    const second = await requestToken(this.#options, other, this.#platform.fetch);
+    const second = await postForm(tokenRequest(this.#options, other), this.#platform.fetch, this.#closed.signal);
     if (isSuccess(second.status)) this.#clientAuth = other;
     // A 400 says more than a 401: it names what is wrong besides the secret, such as the scope.
     return second.status === 401 || second.status === first.status ? first : second;
@@ -171,7 +177,7 @@ export class OAuthAuthenticator implements Authenticator {
 
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
-function requestToken(options: OAuthOptions, clientAuth: 'post' | 'basic', fetch: typeof globalThis.fetch): Promise<TokenResponse> {
+function tokenRequest(options: OAuthOptions, clientAuth: 'post' | 'basic'): TokenRequest {
   const { url, clientId, clientSecret, ca } = options;
   const form = new URLSearchParams({ grant_type: 'client_credentials' });
   const headers: Record<string, string> = { 'content-type': 'application/x-www-form-urlencoded', accept: 'application/json' };
@@ -183,7 +189,7 @@ function requestToken(options: OAuthOptions, clientAuth: 'post' | 'basic', fetch
     form.set('client_secret', clientSecret);
   }
   for (const name of ['audience', 'scope', 'resource'] as const) if (options[name] !== undefined) form.set(name, options[name]);
-  return postForm({ url, headers, body: form.toString(), ca, timeoutMs: parseDuration(options.timeout ?? '10s') }, fetch);
+  return { url, headers, body: form.toString(), ca, timeoutMs: parseDuration(options.timeout ?? '10s') };
 }
 
 function endpointError(httpStatus: number, text: string): MillraceError {

@@ -24,10 +24,11 @@ export interface TokenResponse {
 /** Largest answer that is read, in characters. */
 const ANSWER_CHARACTERS_MAX = 1_000_000;
 
-/** Rejects with UNAVAILABLE when there is no answer. */
-export async function postForm(request: TokenRequest, fetch: typeof globalThis.fetch): Promise<TokenResponse> {
+/** Rejects with UNAVAILABLE when there is no answer, and with the reason of `stop` when that aborts. */
+export async function postForm(request: TokenRequest, fetch: typeof globalThis.fetch, stop: AbortSignal): Promise<TokenResponse> {
   const { url, headers, body, ca } = request;
-  const signal = AbortSignal.timeout(timerMs(request.timeoutMs));
+  const timeout = AbortSignal.timeout(timerMs(request.timeoutMs));
+  const signal = AbortSignal.any([timeout, stop]);
   try {
     try {
       const response = await fetch(url, { method: 'POST', body, headers, signal });
@@ -38,9 +39,12 @@ export async function postForm(request: TokenRequest, fetch: typeof globalThis.f
       return await postTrusting(request, signal);
     }
   } catch (error) {
+    stop.throwIfAborted();
+    // Reading `timeout` here also keeps it alive: `AbortSignal.any` holds its sources weakly.
+    const problem = messageOf(timeout.aborted ? timeout.reason : error);
     const { message } = causeOf(error);
     const cure = isUntrusted(error) ? '. Name its certificate authority in auth.ca or MILLRACE_TLS_CA' : '';
-    const reason = `Expected the token endpoint to answer, but ${messageOf(error)}${message ? `: ${message}` : ''}${cure}`;
+    const reason = `Expected the token endpoint to answer, but ${problem}${message ? `: ${message}` : ''}${cure}`;
     throw new MillraceError('UNAVAILABLE', reason, { retryable: true, details: { reason, notWritten: true }, cause: error });
   }
 }
