@@ -21,6 +21,8 @@ export interface AttemptScope {
   readonly timing: Timing;
   /** Why no attempt decides any more; undefined while one does. */
   readonly lost: LeaseLost | undefined;
+  /** A test has aborted the signal beforehand, to see how its handler reacts. Otherwise no handler begins a lost job. */
+  readonly beginsLost?: boolean;
   /** Code of the user can have learnt that `ctx.signal` has aborted. */
   readonly isWatched: boolean;
   /** The worker stops, so no further step begins. */

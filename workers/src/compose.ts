@@ -33,7 +33,8 @@ export function compose(
   };
   if (interceptors.length === 0) return handle;
   // The attempt may have ended while an interceptor waited.
-  const begin: Work = (job, ctx, scope) => clockOf(ctx)?.verdict ?? (scope.lost ? outcome.giveBack() : handle(job, ctx, scope));
+  const begin: Work = (job, ctx, scope) =>
+    clockOf(ctx)?.verdict ?? (scope.lost && !scope.beginsLost ? outcome.giveBack() : handle(job, ctx, scope));
   return inLayerOrder(interceptors).reduceRight((next, interceptor, index, all) => layerOf(interceptor, all.slice(0, index), next), begin);
 }
 

@@ -224,6 +224,14 @@ test('time-out passes on a signal that has aborted before', async () => {
   expect(isAborted).toBe(true);
 });
 
+test('runHandler calls a handler whose job was lost beforehand, with interceptors as without', async () => {
+  const ctx = { signal: AbortSignal.abort(new LeaseLost('gone', 'The broker took the job away')) };
+  const seen: unknown[] = [];
+  for (const use of [[], [timeOut({ limit: '5s' })]])
+    expect(await runHandler((_, { signal }) => void seen.push(signal.reason), {}, { ctx, use })).toEqual({ kind: 'giveBack' });
+  expect(seen).toEqual([ctx.signal.reason, ctx.signal.reason]);
+});
+
 describe('dead letter', () => {
   const failing = () => {
     throw new Error('no use');

@@ -106,6 +106,7 @@ async function replayed(run: Run, first: Job, options: RunHandlerOptions): Promi
       get lost() {
         return LeaseLost.is(ctx.signal.reason) ? ctx.signal.reason : undefined;
       },
+      beginsLost: ctx.signal.aborted,
       isWatched: true,
       isDraining: false,
       latestRun: undefined,
