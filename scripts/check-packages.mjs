@@ -1,7 +1,8 @@
-/** Packs the published packages, checks them with publint and attw, and checks the size limits. */
+/** Packs the published packages, checks them with publint and attw, and checks their sizes and kinds of files. */
 
 import { dualPackages } from './build-cjs.mjs';
 import { packAll } from './pack.mjs';
+import { strayFileProblems } from './packed-kinds.mjs';
 import { root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 import { sizeProblems } from './size-limits.mjs';
@@ -9,7 +10,10 @@ import { sizeProblems } from './size-limits.mjs';
 await setUp();
 const problems = await sizeProblems();
 const tool = (path, ...args) => ['node', `node_modules/${path}`, ...args];
-for (const packed of await packAll()) if (dualPackages.includes(packed.folder)) await checkPackage(packed);
+for (const packed of await packAll()) {
+  problems.push(...strayFileProblems(packed));
+  if (dualPackages.includes(packed.folder)) await checkPackage(packed);
+}
 await checkCommonJs();
 for (const problem of problems) console.log(problem);
 process.exitCode = problems.length === 0 ? 0 : 1;

@@ -13,7 +13,7 @@ const target = join(root, 'dist', 'packages');
 /** What npm said about the archives. */
 const REPORT = '.cache/packed.json';
 
-/** @typedef {{ folder: string, file: string, bytes: number, unpackedBytes: number }} Packed */
+/** @typedef {{ folder: string, file: string, bytes: number, unpackedBytes: number, paths: string[] }} Packed */
 
 /**
  * Packs all published packages of a built clone, unless their files are the same as last time. Concurrent callers share one
@@ -47,11 +47,12 @@ async function pack() {
 
 /** @returns {Packed[]} */
 function readReport() {
-  return JSON.parse(readFileSync(join(root, REPORT), 'utf8')).map(({ filename, size, unpackedSize }, index) => ({
+  return JSON.parse(readFileSync(join(root, REPORT), 'utf8')).map(({ filename, size, unpackedSize, files }, index) => ({
     folder: publicPackages[index],
     file: join(target, filename),
     bytes: size,
     unpackedBytes: unpackedSize,
+    paths: files.map(({ path }) => path),
   }));
 }
 
