@@ -67,15 +67,20 @@ export interface TestFile {
   readonly isIsolated: boolean;
 }
 
+/** Whether a test file must run alone. The others share a process, because loading the packages takes longer than most tests. */
+export function needsOwnProcess(file: string): boolean {
+  const text = readFileSync(file, 'utf8');
+  // Only Vitest's module runner reads JSX.
+  return file.endsWith('.tsx') || SIGNS_OF_ISOLATION.some((sign) => sign.test(text));
+}
+
 /** Finds every test file below `top`. */
 export function testFiles(top: string, folder = ''): TestFile[] {
   return readdirSync(join(top, folder), { withFileTypes: true }).flatMap((entry): TestFile[] => {
     const path = folder + entry.name;
     if (entry.isDirectory()) return GENERATED.test(entry.name) ? [] : testFiles(top, `${path}/`);
     if (!/\.test\.(tsx?|m?js)$/.test(path)) return [];
-    const text = readFileSync(join(top, path), 'utf8');
     const tier = RULES.find(([, patterns]) => patterns.some((pattern) => pattern.test(path)))?.[0] ?? 'unit';
-    // Only Vitest's module runner reads JSX.
-    return [{ path, tier, isIsolated: path.endsWith('.tsx') || SIGNS_OF_ISOLATION.some((sign) => sign.test(text)) }];
+    return [{ path, tier, isIsolated: needsOwnProcess(join(top, path)) }];
   });
 }

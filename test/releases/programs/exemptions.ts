@@ -53,7 +53,6 @@ export const exemptions: readonly Exemption[] = [
       `${WORKER} > leases a handler that never ends is told as a leak`,
       `${INTERCEPTORS} > dead letter of a job whose lease is ended: 1`,
       'workers/src/drain.test.ts > at the deadline a handler may still complete its job, raise an error, or choose its retries',
-      'workers/src/drain.test.ts > the report names handlers that go on, and answers the broker never confirmed',
       'workers/src/rx/rx.test.ts > jobs that wait for their turn are not begun after the worker has closed',
     ],
   },
@@ -68,6 +67,32 @@ export const exemptions: readonly Exemption[] = [
     tests: [
       'http-tasks/src/secrets.test.ts > a secret comes back neither as a number, nor in a later job, nor as the path of a secret URL',
     ],
+  },
+  {
+    until: '4f4a237c',
+    reason: '323d9dbb fails a job whose raw result is not UTF-8, and its own version of this test demands that.',
+    // Go also fails the tests around a subtest.
+    tests: ['', '/a_handler_fails_only_its_job', '/a_handler_fails_only_its_job/cut-raw-result'].map(
+      (subtest) => `release/clients/go/worker > TestJobsDoNotHarmEachOther${subtest}`,
+    ),
+  },
+  {
+    until: '4f4a237c',
+    reason: 'It pins the order of `left`. The version of this test in 323d9dbb demands the same jobs in the other order.',
+    tests: ['workers/src/drain.test.ts > the report names handlers that go on, and answers the broker never confirmed'],
+  },
+  {
+    until: '4f4a237c',
+    reason: 'It expects a rate limit of the model to cost a retry. The tests of 323d9dbb demand that the job keeps its retries.',
+    tests: ['agent/src/agent.test.ts > failures of the model are repeated by the broker alone, when the provider allows it'],
+  },
+  {
+    until: '4f4a237c',
+    reason:
+      'The tests of acknowledgements ignore the promise of `report`. If closing overtakes the answer, it rejects during the next test.',
+    tests: ['acknowledges a batch at once if a job still runs', 'subscribes, takes jobs, acknowledges them and grants credits'].map(
+      (title) => `clients/typescript/src/job-stream.test.ts > job stream ${title}`,
+    ),
   },
   {
     until: 'adbfbacb',
@@ -101,11 +126,5 @@ export const exemptions: readonly Exemption[] = [
       (source) =>
         `workers/src/testing/fault-gateway/faults.test.ts > source ${source} unanswered completion: close returns within its deadline`,
     ),
-  },
-  {
-    until: 'e6c3c09e',
-    reason:
-      'A break since adbfbacb: its stub server writes a response without `fromPartial`, and the encoder needs the new list `warnings`.',
-    tests: ['clients/typescript/src/client.test.ts > client deploys files and contents, and sorts what comes back'],
   },
 ];

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { JsonTestResults } from 'vitest/node';
 import { root, run } from '../../../scripts/run.mjs';
+import { needsOwnProcess } from '../../tiers.ts';
 import { filesIn } from './checkout.ts';
 import { publicEntries } from './public-entries.ts';
 import { PublicOnly } from './public-only.ts';
@@ -18,9 +19,6 @@ const FOLDERS = [
 /** The tests of a release cannot be mended, and some of them fail when the machine is busy. */
 const RETRIES = 2;
 const SLOW = /(\.long|\/(agent|day|faults|layout|meeting|model-call|restraints|stored-context|test-broker))\.test\.ts$/;
-/** Other files share a process, because loading the packages takes longer than most tests. */
-const NEEDS_OWN_PROCESS =
-  /vi\.(mock|doMock|stubEnv|stubGlobal|useFakeTimers|resetModules)\(|process\.(emit|getActiveResourcesInfo|memoryUsage)|SIGTERM/;
 
 export const runTypeScript: Runner = async (tree, isQuick) => {
   const entries = publicEntries(tree);
@@ -41,7 +39,7 @@ export const runTypeScript: Runner = async (tree, isQuick) => {
 
 async function runVitest(tree: string, files: readonly string[]): Promise<readonly TestResult[]> {
   const projects = [true, false].map((isolate) => {
-    const include = files.filter((file) => NEEDS_OWN_PROCESS.test(readFileSync(join(tree, file), 'utf8')) === isolate);
+    const include = files.filter((file) => needsOwnProcess(join(tree, file)) === isolate);
     return { extends: true, test: { name: isolate ? 'alone' : 'together', include, isolate } };
   });
   // A `describe` may have lost all its tests.
