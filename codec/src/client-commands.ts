@@ -18,7 +18,7 @@ import type { Session } from './session.ts';
 type Job = string | JobDefinition<unknown, unknown, unknown> | undefined;
 type Send = (request: unknown, options?: unknown) => Promise<unknown>;
 /** Makes a session for one set of variables. */
-type Open = () => Session;
+type Open = (tenantId?: string) => Session;
 /** Finishes the work on a copy that was made during the call, since a caller may change its objects as soon as it has the promise. */
 type Prepared<T> = () => Promise<T>;
 
@@ -83,10 +83,10 @@ function prepareRequest<R>(request: R, open: Open): Prepared<R> {
     if (typeof part !== 'object' || part === null) return part;
     if (Array.isArray(part)) return part.map(copyPart);
     const copy: Record<string, unknown> = { ...(part as Members) };
-    const { variables } = part as Members;
+    const { variables, tenantId } = part as Members & { readonly tenantId?: string };
     // In a modification, `variables` is a list of instructions.
     if (Array.isArray(variables)) copy['variables'] = copyPart(variables);
-    else if (typeof variables === 'object' && variables !== null) writes.push([copy, open().prepare(variables)]);
+    else if (typeof variables === 'object' && variables !== null) writes.push([copy, open(tenantId).prepare(variables)]);
     for (const name of HOLDERS) if (name in copy) copy[name] = copyPart(copy[name]);
     return copy;
   };
@@ -140,7 +140,11 @@ function enqueueCommands(client: Commands, open: Open): Pick<Commands, 'enqueue'
   return {
     async enqueue(job, variables, options) {
       const copied = copyOf(options);
-      const item = await prepareItem({ job, variables } as EnqueueItem, variables as object | undefined, open)();
+      const item = await prepareItem(
+        { job, variables, tenantId: copied?.tenantId } as EnqueueItem,
+        variables as object | undefined,
+        open,
+      )();
       return client.enqueue(item.job as never, item.variables, copied);
     },
     async enqueueAll(items, options) {

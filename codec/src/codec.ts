@@ -3,6 +3,7 @@ import type { VariableCodec, Variables } from '@millrace/client';
 import { wrapCommands } from './client-commands.ts';
 import { Session } from './session.ts';
 import { type CodecOptions, settingsOf } from './settings.ts';
+import { StoreMarks } from './store-marks.ts';
 
 /** Pass it as the option `codec` of `createClient` and `worker`. */
 export interface Codec extends VariableCodec {
@@ -24,11 +25,12 @@ export interface Codec extends VariableCodec {
  */
 export function createCodec(options: CodecOptions = {}): Codec {
   const settings = settingsOf(options);
-  const open = (): Session => new Session(settings, []);
+  const marks = new StoreMarks(settings);
+  const open = (): Session => new Session(marks.settingsFor(), []);
   return {
     alsoFetched: settings.subjectName === undefined ? [] : [settings.subjectName],
-    wrapClient: (client) => wrapCommands(client, open),
-    openJob: (declared) => new Session(settings, declared),
+    wrapClient: (client) => wrapCommands(client, (tenantId) => new Session(marks.settingsFor(tenantId, client), [])),
+    openJob: (declared, tenantId) => new Session(marks.settingsFor(tenantId), declared),
     encode: (variables) => open().encode(variables),
     decode: (variables) => open().open(variables),
   };

@@ -1,14 +1,17 @@
 /** A key store in a folder. Programs in other languages share it: see "Key stores" in docs/reference/codec-format.md. */
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
-import { link, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { link, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { checkNames, type Duration, parseDuration } from '@millrace/client';
 import { KEY_BYTES } from './cipher.ts';
 import { CodecError } from './errors.ts';
 import { codeOf, expectFolder, syncFolder, unlessMissing, writeDurably } from './files.ts';
-import type { KeyStore, SubjectKey } from './stores.ts';
+import type { KeyStore, KeyUse, SubjectKey } from './stores.ts';
 
 const DELETED = 'deleted';
+const USE = '.use';
+/** A key folder that tests share sees a new cluster with each run. Further uses are noted as unknown. */
+const USES_MAX = 64;
 const KEY_FILE = /^[1-9]\d{0,14}\.key$/;
 
 /** Options of `folderKeys`. */
@@ -35,7 +38,13 @@ export function folderKeys(path: string, options: FolderKeysOptions = {}): KeySt
     get: async (subject, id) => (await of(subject)).get(id),
     rotate: async (subject) => (await of(subject)).rotate(),
     delete: async (subject) => (await of(subject)).delete(),
+    noteKeyUse: async (subject, use) => (await of(subject)).note(use),
+    keyUses: async (subject) => (await of(subject)).uses(),
   };
+}
+
+function useFileOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex') + USE;
 }
 
 class SubjectFolder {
@@ -74,13 +83,45 @@ class SubjectFolder {
     return names.filter((name) => KEY_FILE.test(name)).length;
   }
 
+  async note({ subjectName, tenantId, clusterIdentity }: KeyUse): Promise<void> {
+    const names = await this.#names();
+    const text = JSON.stringify({ subjectName, tenantId, clusterIdentity });
+    if (names.includes(DELETED) || names.includes(useFileOf(text))) return;
+    const count = names.filter((name) => name.endsWith(USE)).length;
+    const isIncomplete = count >= USES_MAX || (count === 0 && names.some((name) => KEY_FILE.test(name)));
+    try {
+      if (isIncomplete && !names.includes(useFileOf('{}'))) await this.#writeUse('{}');
+      if (count < USES_MAX) await this.#writeUse(text);
+    } catch (error) {
+      // A program that may only read keys can still seal, and a deletion removes drafts.
+      if (!['EROFS', 'EACCES', 'EPERM', 'ENOENT'].includes(codeOf(error) ?? '')) throw error;
+    }
+  }
+
+  async uses(): Promise<readonly KeyUse[]> {
+    const names = (await this.#names()).filter((name) => name.endsWith(USE));
+    return Promise.all(names.map(async (name) => JSON.parse(await readFile(join(this.#folder, name), 'utf8')) as KeyUse));
+  }
+
+  async #writeUse(text: string): Promise<void> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    const draft = join(this.#folder, `${randomUUID()}.tmp`);
+    await writeDurably(draft, Buffer.from(text), 0o600);
+    await rename(draft, join(this.#folder, useFileOf(text)));
+    await syncFolder(this.#folder);
+  }
+
+  async #names(): Promise<readonly string[]> {
+    return (await unlessMissing(readdir(this.#folder))) ?? [];
+  }
+
   #fileOf(id: string | number): string {
     return join(this.#folder, `${id}.key`);
   }
 
   /** 0 if there is no key. */
   async #newest(): Promise<number> {
-    const names = (await unlessMissing(readdir(this.#folder))) ?? [];
+    const names = await this.#names();
     if (names.includes(DELETED)) throw this.#deleted();
     return names.reduce((most, name) => (KEY_FILE.test(name) ? Math.max(most, Number.parseInt(name, 10)) : most), 0);
   }

@@ -1,14 +1,19 @@
 /** An object store in a folder. */
-import { opendir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, opendir, readFile, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { checkedObjectId, OBJECT_ID } from './envelope.ts';
 import { expectFolder, syncFolder, unlessMissing, writeDurably } from './files.ts';
+import { checkedIdentity } from './store-marks.ts';
 import type { SweepableStore } from './stores.ts';
+
+/** Begins the name of an empty folder for each cluster. In a common subfolder, only the first writer's user might be allowed to add one. */
+const MARK = '.cluster-';
 
 /** Keeps objects as files of a folder, which must exist and be shared by all clients and workers. */
 export function folderStore(path: string): SweepableStore {
   const folder = resolve(path);
   const fileOf = (id: string): string => join(folder, checkedObjectId(id));
+  const markOf = (identity: string): string => join(folder, MARK + checkedIdentity(identity));
   return {
     async put(id, content) {
       await expectFolder(folder);
@@ -28,5 +33,19 @@ export function folderStore(path: string): SweepableStore {
       }
     },
     delete: async (id) => rm(fileOf(id), { force: true }),
+    clusterMarks: {
+      async list() {
+        await expectFolder(folder);
+        const identities: string[] = [];
+        for await (const { name } of await opendir(folder)) if (name.startsWith(MARK)) identities.push(name.slice(MARK.length));
+        return identities;
+      },
+      async add(identity) {
+        await expectFolder(folder);
+        await mkdir(markOf(identity), { recursive: true });
+        await syncFolder(folder);
+      },
+      remove: async (identity) => rm(markOf(identity), { force: true, recursive: true }),
+    },
   };
 }

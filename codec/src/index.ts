@@ -9,5 +9,5 @@ export { type FolderKeysOptions, folderKeys } from './folder-keys.ts';
 export { folderStore } from './folder-store.ts';
 export { load } from './reference.ts';
 export type { CodecOptions, EncryptOptions, OffloadOptions } from './settings.ts';
-export type { KeyStore, ListedObject, ObjectStore, SubjectKey, SweepableStore } from './stores.ts';
+export type { ClusterMarks, KeyStore, KeyUse, ListedObject, ObjectStore, SubjectKey, SweepableStore } from './stores.ts';
 export { type SweepOptions, type SweepResult, sweep } from './sweep.ts';

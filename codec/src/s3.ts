@@ -13,6 +13,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { checkNames } from '@millrace/client';
 import { checkedObjectId, OBJECT_ID } from './envelope.ts';
+import { checkedIdentity } from './store-marks.ts';
 import type { SweepableStore } from './stores.ts';
 
 /** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */
@@ -43,6 +44,8 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
     ...config,
   });
   const objectOf = (id: string) => ({ Bucket: bucket, Key: prefix + checkedObjectId(id) });
+  const marks = `${prefix}.cluster-`;
+  const markOf = (identity: string) => ({ Bucket: bucket, Key: marks + checkedIdentity(identity) });
   const limit = () => ({ abortSignal: AbortSignal.timeout(CALL_MS_MAX) });
   return {
     put: async (id, content) => void (await client.send(new PutObjectCommand({ ...objectOf(id), Body: content }), limit())),
@@ -62,5 +65,15 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
         }
     },
     delete: async (id) => void (await client.send(new DeleteObjectCommand(objectOf(id)), limit())),
+    clusterMarks: {
+      async list() {
+        const identities: string[] = [];
+        for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: marks }))
+          identities.push(...Contents.map(({ Key = '' }) => Key.slice(marks.length)));
+        return identities;
+      },
+      add: async (identity) => void (await client.send(new PutObjectCommand({ ...markOf(identity), Body: new Uint8Array() }), limit())),
+      remove: async (identity) => void (await client.send(new DeleteObjectCommand(markOf(identity)), limit())),
+    },
   };
 }

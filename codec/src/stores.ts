@@ -6,6 +6,16 @@ export interface ObjectStore {
   put(id: string, content: Uint8Array): Promise<void>;
   /** Resolves with undefined if there is no such object. */
   get(id: string): Promise<Uint8Array | undefined>;
+  /** Without it, `sweep` cannot tell that another cluster uses the store, too. */
+  readonly clusterMarks?: ClusterMarks | undefined;
+}
+
+/** The identities of the clusters that use an object store. Each has 1 to 64 letters, digits, hyphens and underscores. */
+export interface ClusterMarks {
+  list(): Promise<readonly string[]>;
+  /** It is safe to repeat, as is `remove`. */
+  add(identity: string): Promise<void>;
+  remove(identity: string): Promise<void>;
 }
 
 /** An object store that `sweep` can clean. */
@@ -32,6 +42,14 @@ export interface SubjectKey {
   readonly key: Uint8Array;
 }
 
+/** For whom a subject's key has sealed values. What the writer did not know is absent. */
+export interface KeyUse {
+  /** The codec's option `subject`, such as `customerId`. */
+  readonly subjectName?: string | undefined;
+  readonly tenantId?: string | undefined;
+  readonly clusterIdentity?: string | undefined;
+}
+
 /**
  * Keeps the keys of subjects. After `delete`, the other methods reject with a `CodecError` of the failure `key-deleted`. A subject
  * and an id can come from any variable, so do not put them into a path or a query as they are.
@@ -45,4 +63,8 @@ export interface KeyStore {
   rotate(subject: string): Promise<SubjectKey>;
   /** Destroys all keys of the subject for good, and resolves with their number. It is safe to repeat. */
   delete(subject: string): Promise<number>;
+  /** If it exists, the codec calls it before each `current`. It keeps each distinct use until the subject is deleted. */
+  noteKeyUse?(subject: string, use: KeyUse): Promise<void>;
+  /** The noted uses. An empty one stands for all that were made before the first note. */
+  keyUses?(subject: string): Promise<readonly KeyUse[]>;
 }

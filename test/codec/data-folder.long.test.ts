@@ -66,6 +66,7 @@ test('a sealed file of 100 MB adds less than 10 KB to the log, and no file has a
 
 test('sweep deletes only old objects that no variable, message, step or schedule refers to', { timeout }, async () => {
   const { client, codec, objectFolder, millrace } = await begin();
+  const objects = () => readdirSync(objectFolder).filter((name) => !name.startsWith('.cluster-'));
   const sweep = (...flags: string[]) => millrace('sweep', objectFolder, '--older-than', '1d', ...flags);
   expect(await sweep()).toMatch(/^1 .*it has no instance/s);
   const scan = Buffer.alloc(10_001);
@@ -81,9 +82,9 @@ test('sweep deletes only old objects that no variable, message, step or schedule
   await client.schedules.set({ id: 's', process: 'p', every: '1d', variables: { scan } });
   await client.createInstance({ processId: 'p', variables: { scan }, awaitResult: true });
   await running.drain();
-  const referenced = readdirSync(objectFolder);
+  const referenced = objects();
   await codec.encode({ scan });
-  for (const id of readdirSync(objectFolder)) utimesSync(join(objectFolder, id), 0, 0);
+  for (const id of objects()) utimesSync(join(objectFolder, id), 0, 0);
   await codec.encode({ scan });
   const history = () =>
     client.instances
@@ -92,10 +93,10 @@ test('sweep deletes only old objects that no variable, message, step or schedule
       .next();
   await expect.poll(async () => (await history()).value?.totalItems, PATIENT).toBe(1);
   expect(await sweep('--dry-run')).toMatch(/^0 Would delete 1 object with 10,?001 bytes.\nKept 4 .* and 1 younger/);
-  expect([await millrace('sweep', objectFolder, '--older-than', '1m'), readdirSync(objectFolder).length]).toEqual([
+  expect([await millrace('sweep', objectFolder, '--older-than', '1m'), objects().length]).toEqual([
     expect.stringContaining('at least 1h'),
     6,
   ]);
   expect(await sweep()).toMatch(/^0 Deleted 1 object/);
-  expect([readdirSync(objectFolder), readdirSync(objectFolder).length]).toEqual([expect.arrayContaining(referenced), 5]);
+  expect([objects(), objects().length]).toEqual([expect.arrayContaining(referenced), 5]);
 });

@@ -17,6 +17,9 @@ test.skipIf(!hasS3Server())('writes, reads, lists and deletes below its prefix o
   await expect(createCodec({ offload: { store: inner } }).decode(wire)).rejects.toMatchObject({ failure: 'object-missing' });
   await expect(createCodec({ offload: { store: storeAt('', 'absent') } }).decode(wire)).rejects.toMatchObject({ failure: 'unavailable' });
   await inner.put('0'.repeat(32), new Uint8Array(1));
+  for (const identity of ['a', 'b', 'b']) await store.clusterMarks?.add(identity);
+  await store.clusterMarks?.remove('a');
+  expect([await store.clusterMarks?.list(), await inner.clusterMarks?.list()]).toEqual([['b'], []]);
   const sizes: number[] = [];
   for await (const { id, bytes } of store.list()) {
     sizes.push(bytes);

@@ -70,6 +70,7 @@ test('keys go only when the variable, the folder and the tenant are theirs', SLO
   for (const id of [6, 40, 900]) expect(await erase('north', `orderId=${id}`, { keys })).toMatch(/^failed: .*is not the codec's subject/);
   expect(await erase('north', 'customerId=5', { keys })).toMatch(/^failed: .*north and south share/);
   expect(await erase('north', 'customerId=5', { keys }, 'north')).toMatch(/^failed: .*another tenant may/);
+  expect(await erase('north', 'customerId=40', { keys }, 'north')).toMatch(/^failed: .*another tenant may/);
   for (const id of [6, 7])
     expect(await erase('north', `customerId=${id}`, { keys: separate.keyFolder })).toMatch(/^failed: .*(does not have the key|share)/);
   expect(await keysOf(north, { tenantId: 'north', state: 'ACTIVE' })).toHaveLength(4);
@@ -159,7 +160,7 @@ test("sweep refuses a narrow caller, and a store that may be another cluster's",
   await expect.poll(() => keysOf(root), PATIENT).not.toEqual([]);
   await codec.encode({ scan });
   age(objectFolder);
-  const forced = { ...old, allowUnrelated: true };
+  const forced = { ...old, adopt: true };
   for (const name of ['north', 'clerk']) await expect(sweep(clientIn('north', name), store, forced)).rejects.toThrow('--access hide');
   await expect(sweep(root, store, old)).rejects.toThrow("another cluster's");
   expect(await sweep(root, store, forced)).toMatchObject({ deleted: 1 });
@@ -180,7 +181,67 @@ test('sweep keeps what only the state of some broker has, and refuses without a 
   const { positions } = await client.setVariables({ elementInstanceKey: key, variables: { scan: null } });
   await client.variables.search({ after: positions }).pages().next();
   age(objectFolder);
-  expect(await sweep(client, store, old)).toMatchObject({ deleted: 1, referenced: 4 });
+  expect(await sweep(client, store, old)).toMatchObject({ deleted: 0, referenced: 4, young: 1 });
   await pair.stopBroker(1);
   await expect(sweep(client.with({ retry: false }), store, old)).rejects.toThrow('does not say which objects it needs');
+});
+
+test('the noted uses of a key prove its owner without a history, and to the operator of one tenant', SLOW, async () => {
+  const { codec, keys: store, keyFolder: keys } = temporaryCodec();
+  const north = clientIn('north', 'root', codec);
+  await store.current('earlier');
+  for (const userId of ['own', 'earlier', 'twin', 'abroad']) await north.enqueue('pay', { customerId: userId, iban: IBAN });
+  await north.enqueue('pay', { customerId: 'twin', iban: IBAN }, { tenantId: 'east' });
+  await store.noteKeyUse?.('abroad', { subjectName: 'customerId', tenantId: 'north', clusterIdentity: 'elsewhere' });
+  for (const id of ['earlier', 'twin'])
+    expect(await erase('north', `customerId=${id}`, { keys }, 'north')).toMatch(/^failed: .*another tenant may/);
+  expect(await erase('north', 'customerId=abroad', { keys })).toMatch(/^failed: .*another cluster/);
+  await north.erase({ variable: 'customerId', value: 'own' });
+  expect(await erase('north', 'customerId=own', { keys }, 'north')).toMatch(/^ok: .*Deleted 1 key/s);
+});
+
+test('a long step is searched to its end, and an id that the history cuts is no match', SLOW, async () => {
+  const client = clientIn('long');
+  const handlers = workerOf(client).task<{ length: number; n: number }>('load', async ({ variables: { length, n } }, ctx) => {
+    await ctx.step('read', () => ({ text: 'x'.repeat(length), customerId: n + 1 }));
+  });
+  stopLater(handlers.run());
+  const [long, cut] = [await client.enqueue('load', { length: 5_000, n: 16 }), await client.enqueue('load', { length: 974, n: 169 })];
+  const mixed = await client.enqueue('load', { customerId: 17, length: 5_000, n: 17 });
+  for (const { key } of [long, cut, mixed]) await client.result(key);
+  expect(await client.erase({ variable: 'customerId', value: 17, includesMentions: true, isDryRun: true })).toMatchObject({
+    instances: [{ processInstanceKey: long.key }],
+    sharedInstanceKeys: [mixed.key],
+    unsearched: [],
+  });
+});
+
+test('an answer says when rules have narrowed it', async () => {
+  const pages = await Promise.all(['root', 'north', 'clerk'].map((name) => clientIn('north', name).instances.search({}).pages().next()));
+  expect(pages.map(({ value }) => value?.isNarrowed)).toEqual([undefined, true, true]);
+});
+
+test('a store that another cluster or timeline uses, too, is swept only after its adoption', SLOW, async () => {
+  const { codec, store, objectFolder } = temporaryCodec();
+  const client = clientIn('marks', 'root', codec);
+  const own = await client.clusterIdentity();
+  // A writer does not wait long for the identity.
+  await expect
+    .poll(
+      () =>
+        clientIn('marks', 'root', codec)
+          .enqueue('render', { scan })
+          .then(() => store.clusterMarks?.list()),
+      PATIENT,
+    )
+    .toEqual([own]);
+  await codec.encode({ scan });
+  age(objectFolder);
+  await store.clusterMarks?.add(`${own}-r1`);
+  await expect(sweep(client, store, old)).rejects.toThrow('a restore has split');
+  await store.clusterMarks?.add('other');
+  await sweep(client, store, { ...old, adopt: true, dryRun: true });
+  await expect(sweep(client, store, old)).rejects.toThrow("another cluster's mark: other");
+  expect(await sweep(client, store, { olderThan: '500d', adopt: true })).toMatchObject({ deleted: 0, unproven: 1 });
+  expect(await sweep(client, store, old)).toMatchObject({ deleted: 1, young: 0 });
 });

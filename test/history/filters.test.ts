@@ -12,6 +12,7 @@ import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
 import { isProblem } from '../../broker/src/core/protocol/problem.ts';
 import { type CollectionName, collections } from '../../broker/src/shell/downstream/read-model/collections.ts';
 import { HAS_CAUSES, HAS_SUSPENSIONS, remember } from '../../broker/src/shell/downstream/read-model/meta.ts';
+import { ANY_OBJECT, noteReleases } from '../../broker/src/shell/downstream/read-model/object-releases.ts';
 import type { ReadModel } from '../../broker/src/shell/downstream/read-model/questions.ts';
 import { prepareSchema } from '../../broker/src/shell/downstream/read-model/schema.ts';
 import type { Database } from '../../broker/src/shell/downstream/read-model/statements.ts';
@@ -57,6 +58,8 @@ async function filled(kind: typeof sqlite, seed: number): Promise<ReadonlyMap<nu
     const rows = partitionRows(random, number, PARTITIONS);
     const causes = number === 1 ? causeRows(createSeededRandom(seed), rows) : {};
     await database.transaction(inOrder(...insertionsOf({ ...deployed, ...rows }), ...insertionsOf(causes)));
+    const releases = [2, 1, 3].map((atMs) => noteReleases(database.dialect, [ANY_OBJECT, atMs, 2 ** 48 - number], atMs));
+    await database.transaction(inOrder(...releases));
     databases.set(number, database);
   }
   // The other partition has none, and answers with other SQL.

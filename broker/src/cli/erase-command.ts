@@ -110,7 +110,7 @@ function printReport(erasure: Erasure, isDryRun: boolean, searched: string): voi
   else if (uncovered.length > 0) printError('Repeat the command when that is resolved.');
   else printWhatIsGone(erasure);
   print(searched);
-  print('Not searched: other names, free text, sealed and offloaded values, and steps beyond their first 1,000 characters.');
+  print(`Not searched: ${['other names', 'free text', ...(erasure.unsearched ?? ['sealed and offloaded values'])].join('; ')}.`);
   print(isDryRun ? 'These would keep copies:' : 'These still have copies:');
   printTable(['WHERE', 'UNTIL'], copyRows(copies), { isCompact: true });
 }
@@ -147,7 +147,17 @@ function printMatches(erasure: Erasure, verb: string): void {
   printLeftOut(erasure);
 }
 
-function printLeftOut({ sharedInstanceKeys: shared, sameIdCount, otherPaths, similarValuePaths = [] }: Erasure): void {
+function printLeftOut({
+  sharedInstanceKeys: shared,
+  sameIdCount,
+  otherPaths,
+  similarValuePaths = [],
+  sealedInstanceKeys: sealed = [],
+}: Erasure): void {
+  if (sealed.length > 0)
+    printError(
+      `Left out: ${count(sealed.length, 'instance')} with values that are sealed for this id: ${sealed.slice(0, NAMES_SHOWN).join(', ')}`,
+    );
   if (shared.length > 0) {
     const keys = `${shared.slice(0, NAMES_SHOWN).join(', ')}${shared.length > NAMES_SHOWN ? ', ...' : ''}`;
     printError(

@@ -38,7 +38,7 @@ import type { CallOptions, ClientOptions, CloseOptions } from './options.ts';
 import { createPartitionCommands, type PartitionCommands } from './partition-commands.ts';
 import { type Erasure, type ErasureRequest, erase } from './questions/erasure.ts';
 import { createQuestions, type Questions } from './questions/questions.ts';
-import { referencedObjects } from './questions/referenced-objects.ts';
+import { clusterIdentity, type ReferencedObjects, referencedObjects } from './questions/referenced-objects.ts';
 import { RestAddress } from './questions/rest-address.ts';
 import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.ts';
 import { CALL_OPTION_NAMES, withCheckedRequests } from './request-fields.ts';
@@ -93,11 +93,16 @@ export interface Client
    */
   erase(request: ErasureRequest): Promise<Erasure>;
   /**
-   * Yields the ids of the codec's objects that running instances, buffered messages and schedules refer to. Each partition reads its
-   * whole state for it. Millrace only. It never gives a part: PERMISSION_DENIED unless the caller may read everything,
+   * Finds the codec's objects that running work refers to, or has referred to `within` the past time. Each partition reads its
+   * whole state for it. Millrace only, from feature level 4. It never gives a part: PERMISSION_DENIED unless the caller may read everything,
    * FAILED_PRECONDITION without all clusters of a fleet, and UNAVAILABLE without all partitions.
    */
-  referencedObjects(): AsyncIterable<string>;
+  referencedObjects(within: Duration): Promise<ReferencedObjects>;
+  /**
+   * The random text that tells this cluster, or a proxy's fleet, from all others; undefined until it has one. A restore keeps the part
+   * before the first hyphen. Millrace only.
+   */
+  clusterIdentity(): Promise<string | undefined>;
   /**
    * Returns a client with defaults for the options of its calls. It shares the connections of this one,
    * so closing either closes both. A deadline applies to long polls and awaited results, too, but not to streams
@@ -239,7 +244,8 @@ function clientOver(
     schedules: scheduleCalls(transport),
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
     openJobStream: (options) => openJobStream(transport, options ?? {}),
-    referencedObjects: () => referencedObjects(rest),
+    referencedObjects: (within) => referencedObjects(within, rest),
+    clusterIdentity: () => clusterIdentity(rest),
     with(defaults) {
       checkNames('options of a call', defaults, CALL_OPTION_NAMES);
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);

@@ -121,6 +121,7 @@ export type {
   Variable,
 } from './questions/items.ts';
 export type { Collection, InstanceFilter, Questions, Searchable } from './questions/questions.ts';
+export type { ReferencedObjects } from './questions/referenced-objects.ts';
 export type {
   Comparison,
   FieldFilter,

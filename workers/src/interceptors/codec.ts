@@ -25,7 +25,7 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
   return builtIn(
     'crash-barrier',
     async (job, ctx, next, scope) => {
-      const own = codec.openJob(declared);
+      const own = codec.openJob(declared, job.tenantId);
       Object.assign(scope ?? {}, { codec: own, sealedVariables: job.variables });
       // The variables come first, since the journal is sealed for their subject.
       const refusal = (await convert(job, scope)) ?? (await scope?.readJournal?.());

@@ -4,13 +4,22 @@ import { loadAddOn } from '../add-on.ts';
 import { UsageError } from '../exit.ts';
 import { pathArgument } from '../path-argument.ts';
 
+/** See `KeyUse` of the codec. */
+export type KeyUse = Readonly<Partial<Record<'subjectName' | 'tenantId' | 'clusterIdentity', string>>>;
+
 interface CodecPackage {
-  folderKeys(path: string): { get(subject: string, id: string): Promise<unknown>; delete(subject: string): Promise<number> };
+  folderKeys(path: string): {
+    get(subject: string, id: string): Promise<unknown>;
+    delete(subject: string): Promise<number>;
+    /** An earlier package lacks it. */
+    keyUses?(subject: string): Promise<readonly KeyUse[]>;
+  };
   createCodec(options: object): { decode(variables: object): Promise<unknown> };
 }
 
 export interface KeyFolder {
   stateOf(subject: string): Promise<'present' | 'absent' | 'deleted'>;
+  usesOf(subject: string): Promise<readonly KeyUse[]>;
   /** Whether a key of this folder has sealed the envelope, which is JSON text. */
   opens(envelope: string): Promise<boolean>;
   delete(subject: string): Promise<number>;
@@ -28,6 +37,7 @@ export async function openKeyFolder(given: string): Promise<KeyFolder> {
     // A rotation keeps the first key.
     stateOf: (subject) =>
       keys.get(subject, '1').then((key) => (key === undefined ? 'absent' : 'present'), byFailure({ 'key-deleted': 'deleted' as const })),
+    usesOf: async (subject) => (await keys.keyUses?.(subject)) ?? [],
     opens: (envelope) =>
       codec
         .decode({ value: JSON.parse(envelope) as unknown })

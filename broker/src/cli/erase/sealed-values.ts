@@ -2,6 +2,7 @@
 import { type Client, type SearchResult, stringifyJson, type Variable } from '@millrace/client';
 import { ENVELOPE_MEMBER } from '../../core/feel/envelope.ts';
 import type { JsonId } from '../../shell/downstream/read-model/json-ids.ts';
+import { sealPattern } from '../../shell/gateway/service/erasure/find-sealed.ts';
 import { idsOf } from '../../shell/gateway/service/erasure/subject.ts';
 import { type Seal, sealsIn } from '../../summaries/envelopes.ts';
 
@@ -15,7 +16,8 @@ export interface Holder {
   readonly id: string;
   readonly tenantId: string;
   readonly seals: readonly Seal[];
-  readonly isStep: boolean;
+  /** Whether it is a schedule or a buffered message. */
+  readonly isWaiting: boolean;
   /** Reads the plain ids of the whole instance, message or schedule. */
   ids(): Promise<readonly JsonId[]>;
 }
@@ -30,19 +32,18 @@ export async function* holdersOf(client: Client, subject?: string): AsyncGenerat
 }
 
 async function* candidates(client: Client, subject: string | undefined): AsyncGenerator<Omit<Holder, 'seals' | 'ids'> & { json: string }> {
-  // The SDKs escape other characters in different ways.
-  const like = { $like: `*${ENVELOPE_MEMBER}*"subject"*"${subject?.replace(/[^\w-]+/g, '*') ?? '*'}"*` };
+  const like = { $like: sealPattern(subject) };
   for await (const one of whole(client.variables.search({ filter: { value: like }, sort: [{ field: 'variableKey', order: 'DESC' }] })))
-    yield { kind: 'instance', id: one.processInstanceKey, tenantId: one.tenantId, isStep: false, json: await uncut(client, one) };
-  for await (const { processInstanceKey: id, kind, value } of whole(client.journalEntries.search({ filter: { value: like } })))
-    yield { kind: 'instance', id, tenantId: (await client.instances.get(id)).tenantId, isStep: kind === 'STEP', json: value ?? '' };
+    yield { kind: 'instance', id: one.processInstanceKey, tenantId: one.tenantId, isWaiting: false, json: await uncut(client, one) };
+  for await (const { processInstanceKey: id, value } of whole(client.journalEntries.search({ filter: { value: like } })))
+    yield { kind: 'instance', id, tenantId: (await client.instances.get(id)).tenantId, isWaiting: false, json: value ?? '' };
   for await (const one of whole(client.messages.search({ filter: { variables: like }, pageSize: MESSAGES_PER_PAGE })))
-    yield { kind: 'message', id: one.messageKey, tenantId: one.tenantId, isStep: false, json: one.variables };
+    yield { kind: 'message', id: one.messageKey, tenantId: one.tenantId, isWaiting: one.state === 'BUFFERED', json: one.variables };
   const { schedules, gaps } = await client.schedules.list({ tenantId: '' });
   if (gaps.length > 0) throw new PartialView(gaps.join('; '));
   for (const { id, tenantId } of schedules) {
     const { variables } = await client.schedules.get({ id, tenantId });
-    yield { kind: 'schedule', id, tenantId, isStep: false, json: stringifyJson(variables) ?? '' };
+    yield { kind: 'schedule', id, tenantId, isWaiting: true, json: stringifyJson(variables) ?? '' };
   }
 }
 

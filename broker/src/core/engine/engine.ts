@@ -13,6 +13,7 @@ import { Models } from './models.ts';
 import { postponeMoves } from './move/follow-ups.ts';
 import { callerObstacle } from './move/obstacles.ts';
 import { markedIfMoved } from './move/old-keys.ts';
+import { releaseObjects } from './object-references.ts';
 import { missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
 import { DueSchedules } from './schedules/placement.ts';
@@ -68,6 +69,7 @@ export class Engine {
       this.state.residency.check();
       announcePermits(p);
       noticeOutcomes(p);
+      releaseObjects(p);
       this.state.partition.commitKeys();
       this.state.undoLog.commit();
       return { records: p.records, followUps, answers: p.answers, effects: p.effects, missing: undefined };

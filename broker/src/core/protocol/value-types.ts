@@ -28,6 +28,7 @@ import {
   messageTransfer,
   processMessageSubscription,
 } from './values/message.ts';
+import { objectReference } from './values/object-reference.ts';
 import { clock, commandDistribution, partition, partitionAddition, partitionRemoval, requestBatch, routing } from './values/partition.ts';
 import {
   adHocSubProcessInstruction,
@@ -96,6 +97,7 @@ export const valueTypes = {
   INSTANCE_MOVE: instanceMove,
   KEY_LOOKUP: keyLookup,
   INSTANCE_WATCH: instanceWatch,
+  OBJECT_REFERENCE: objectReference,
   RESOURCE: resource,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstruction,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscription,

@@ -52,6 +52,14 @@ export interface Erasure {
   readonly similarValuePaths?: readonly string[] | undefined;
   /** Whether the access rules let the caller read all tenants. Absent with earlier brokers. */
   readonly seesAllTenants?: boolean | undefined;
+  /** The tenant that was named, or else the one that had the matches. */
+  readonly tenantId?: string | undefined;
+  /** What `clusterIdentity` gives for the searched clusters and their fleet. Absent with earlier brokers. */
+  readonly clusterIdentities?: readonly string[] | undefined;
+  /** Instances that stay, and have a value that the codec has sealed for this id. Absent with earlier brokers. */
+  readonly sealedInstanceKeys?: readonly ProcessInstanceKey[] | undefined;
+  /** Names each kind of data that exists and could not be searched, such as offloaded values. Absent with earlier brokers. */
+  readonly unsearched?: readonly string[] | undefined;
   /** A sentence for each history that may still have the data, and for the shared messages, shared schedules and mentions that stay. */
   readonly uncovered: readonly string[];
   /** What keeps copies, and for how long. `logKeptMs` covers the state store, too. `archiveKeptMs`: null if it is not known. */
@@ -117,6 +125,10 @@ function joined(earlier: Erasure, { sharedInstanceKeys, sameIdCount, otherPaths,
     otherPaths,
     similarValuePaths: step.similarValuePaths,
     seesAllTenants: step.seesAllTenants,
+    tenantId: earlier.tenantId ?? step.tenantId,
+    clusterIdentities: step.clusterIdentities,
+    sealedInstanceKeys: step.sealedInstanceKeys,
+    unsearched: step.unsearched,
     uncovered,
     copies,
   };

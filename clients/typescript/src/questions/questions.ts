@@ -191,6 +191,7 @@ function freshnessOf(headers: Headers): Freshness {
     .map(([id, cause]) => ({ clusterId: Number(id), cause: cause as MissingCluster['cause'] }));
   return {
     ...(missingClusters && { missingClusters }),
+    ...(headers.has('millrace-narrowed') && { isNarrowed: true }),
     behindMs: behind === null ? undefined : Number(behind),
     completeSince: headers.get('millrace-complete-since') ?? undefined,
   };

@@ -62,6 +62,8 @@ export interface Freshness {
   readonly completeSince: string | undefined;
   /** The clusters behind a proxy that the answer does not cover. Absent if there are none. */
   readonly missingClusters?: readonly MissingCluster[];
+  /** The access rules limit the caller to some tenants or processes, so more may match. Absent if they do not. */
+  readonly isNarrowed?: true;
 }
 
 /** A cluster that is not in an answer. */

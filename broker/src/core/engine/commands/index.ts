@@ -77,6 +77,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   DECISION_EVALUATION: decisionEvaluationCommands,
   PROCESS_INSTANCE_MODIFICATION: processInstanceModificationCommands,
   ESCALATION: {},
+  OBJECT_REFERENCE: {},
   SIGNAL_SUBSCRIPTION: {},
   SIGNAL: signalCommands,
   RESOURCE_DELETION: resourceDeletionCommands,

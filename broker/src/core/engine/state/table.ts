@@ -2,6 +2,7 @@
 
 import { PagedMap } from './paged-map.ts';
 import { rowBytes } from './row-bytes.ts';
+import { type Payload, ROW_PAYLOADS } from './row-payloads.ts';
 import { completeRow } from './stored-rows.ts';
 import { TABLES, type TableName } from './tables.ts';
 import type { Undoable, UndoLog } from './undo-log.ts';
@@ -51,6 +52,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   readonly id: number;
   readonly name: TableName;
   readonly #undoLog: UndoLog;
+  readonly #payloadOf: ((row: R) => Payload) | undefined;
   readonly #cells = new PagedMap<K, OwnCell<K, R>>();
   readonly #watchers: Watcher<K, R>[] = [];
   /** Cells that have changed since the last `takeDirty`. Most are deleted before it, and then leave no trace. */
@@ -66,6 +68,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
     this.id = TABLES[name];
     this.name = name;
     this.#undoLog = undoLog;
+    this.#payloadOf = ROW_PAYLOADS[name] as ((row: R) => Payload) | undefined;
     undoLog.register(this);
   }
 
@@ -110,6 +113,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   put(key: K, row: R): void {
     const before = this.#set(key, row);
+    if (before !== undefined && this.#payloadOf) this.#undoLog.drop(this.#payloadOf(before), this.#payloadOf(row));
     this.#undoLog.record(this, key, before);
     this.#tell(key, before, row);
   }
@@ -117,6 +121,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   delete(key: K): void {
     const before = this.#remove(key);
     if (before === undefined) return;
+    if (this.#payloadOf) this.#undoLog.drop(this.#payloadOf(before), '');
     this.#undoLog.record(this, key, before);
     this.#tell(key, before, undefined);
   }

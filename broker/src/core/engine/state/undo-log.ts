@@ -1,4 +1,5 @@
 /** The undo log: makes each step of the engine a transaction on the state. */
+import type { Payload } from './row-payloads.ts';
 
 /** What can take back its changes. */
 export interface Restorable {
@@ -14,6 +15,8 @@ export interface Undoable extends Restorable {
 
 /** Steps with more changes are rare. Their lists are not kept. */
 const KEPT_CHANGES_MAX = 1_000;
+/** A reference to an object has an id, a digest and their names, so it is longer. */
+const REFERENCE_LENGTH_MIN = 128;
 
 /**
  * The changes of the current step. Rows are immutable, so the row before a change is all that is
@@ -22,6 +25,8 @@ const KEPT_CHANGES_MAX = 1_000;
 export class UndoLog {
   /** Every table of the state, by its number. */
   readonly tables = new Map<number, Undoable>();
+  /** What the step has overwritten or deleted, if it is long enough to refer to an object. */
+  readonly dropped: Payload[] = [];
   /**
    * Of each change, at one index: which table, which key, which row before. Three lists cost less
    * than an object a change, and all steps use the same ones.
@@ -52,6 +57,10 @@ export class UndoLog {
     this.#before[index] = before;
   }
 
+  drop(before: Payload, after: Payload): void {
+    if (this.#recording && before.length >= REFERENCE_LENGTH_MIN && before !== after) this.dropped.push(before);
+  }
+
   /** Ends a step and keeps its changes. */
   commit(): void {
     this.#recording = false;
@@ -69,6 +78,7 @@ export class UndoLog {
   }
 
   #clear(): void {
+    if (this.dropped.length > 0) this.dropped.length = 0;
     if (this.#count > KEPT_CHANGES_MAX) {
       this.#changed = [];
       this.#keys = [];

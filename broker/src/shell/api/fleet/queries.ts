@@ -65,10 +65,9 @@ export function addFleetQueries(server: ServiceHost, context: GatewayContext): v
       async ({ awaited, searchedTenant }, requester) =>
         erasureDenial(requester, searchedTenant) ?? (await context.repairs.inspectErasure(awaited, requester)),
     ),
-    findReferencedObjects: unaryHandler(async ({ after }, requester) => {
-      const ids = partialViewDenial(requester) ?? (await context.repairs.referencedObjects(after, requester));
-      return isProblem<Refusal>(ids) ? ids : { ids: [...ids] };
-    }),
+    findReferencedObjects: unaryHandler(
+      async (search, requester) => partialViewDenial(requester) ?? (await context.repairs.referencedObjects(search, requester)),
+    ),
     readInstanceRecords: (call) =>
       void sendJson(call, (signal) => recordsForProxy(call.request.processInstanceKey, context, { caller: callerOf(call) }, signal)),
   });

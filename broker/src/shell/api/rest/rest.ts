@@ -59,6 +59,8 @@ const TIME_HEADER = 'millrace-time';
 const COMPLETE_SINCE_HEADER = 'millrace-complete-since';
 /** Header of a proxy's answer: the clusters that are not in it, as `id=cause` with commas between them. */
 const MISSING_HEADER = 'millrace-missing-clusters';
+/** `true` if the access rules limit the caller to some tenants or processes. */
+const NARROWED_HEADER = 'millrace-narrowed';
 
 /** A running REST server. */
 export interface Rest {
@@ -221,10 +223,11 @@ async function answerOperation({ request, response, url, caller }: Asked, option
 }
 
 /** Sets the headers about the age of an answer. Several answers are as old as the oldest one. */
-function tellFreshness(response: ServerResponse, { behindMs, completeSince, missingClusters = [] }: Freshness): void {
+function tellFreshness(response: ServerResponse, { behindMs, completeSince, missingClusters = [], isNarrowed }: Freshness): void {
   if (response.headersSent) return;
   response.setHeader(BEHIND_HEADER, Math.max(Math.round(behindMs), Number(response.getHeader(BEHIND_HEADER) ?? 0)));
   if (completeSince !== null) response.setHeader(COMPLETE_SINCE_HEADER, completeSince);
+  if (isNarrowed) response.setHeader(NARROWED_HEADER, 'true');
   const known = response.getHeader(MISSING_HEADER)?.toString().split(',') ?? [];
   const missing = new Set([...known, ...missingClusters.map(({ clusterId, cause }) => `${clusterId}=${cause}`)]);
   if (missing.size > 0) response.setHeader(MISSING_HEADER, [...missing].join(','));

@@ -14,7 +14,8 @@ import { ELEMENT_TYPES } from '../../../core/protocol/values/process-instance.ts
 import { SUSPENSION_KINDS } from '../../../core/protocol/values/suspension.ts';
 import { date, filterOnly, flag, type ItemField, integer, json, key, nullable, text, textList, textMap, word } from './field.ts';
 import { JOB_PHASES, jobPhases } from './job-phase-collection.ts';
-import { journalEntries } from './journal-collection.ts';
+import { cutEntries, journalEntries } from './journal-collection.ts';
+import { objectReleases } from './object-releases.ts';
 
 /** The log of a job keeps so many lines: the latest ones. */
 export const JOB_LOG_LINES_MAX = 1_000;
@@ -209,6 +210,8 @@ export const collections = {
   },
   /** Ours. Filter by the job or the instance. */
   jobPhases,
+  cutEntries,
+  objectReleases,
   /** Ours: the steps, sleeps, waits and calls of handlers. Filter by the job or the instance. */
   journalEntries,
   /** Ours: the latest progress of a job that has reported its progress or a log line. Filter by the job or the instance. */

@@ -33,3 +33,6 @@ export const journalEntries = {
   processInstanceKey: key,
   tenantId: text,
 } as const;
+
+/** The entries whose value is cut. `outline`: the whole JSON with its long strings emptied; null if it is from before feature level 4. */
+export const cutEntries = { entryKey: key, outline: nullable(text), processInstanceKey: key, tenantId: text } as const;

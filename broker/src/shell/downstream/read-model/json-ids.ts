@@ -5,6 +5,10 @@ import { comparedForms } from './json-value.ts';
 /** A string, with its colon if it is a name; a number; or a brace. */
 const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|-?\d[\d.eE+-]*|[{}]/g;
 
+const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
+/** The longest string that an outline keeps, as JSON writes it. It is that of the codec's subjects. */
+export const OUTLINED_LENGTH_MAX = 256;
+
 /** Hexadecimal digits of a fingerprint. The first ones depend only on the path. */
 const FINGERPRINT_DIGITS = 20;
 export const PATH_DIGITS = 4;
@@ -30,6 +34,11 @@ export function* idsIn(json: string): Iterable<JsonId> {
       else if (text !== '') yield { path, text };
     }
   }
+}
+
+/** Empties the strings of a JSON text that are too long for an id. */
+export function outlineOf(json: string): string {
+  return json.replace(STRING, (quoted) => (quoted.length - 2 > OUTLINED_LENGTH_MAX ? '""' : quoted));
 }
 
 /** It is stored, so it must never change. */

@@ -29,6 +29,8 @@ export const HAS_FORMER_VALUES = 'has-former-values';
 export const HAS_VARIABLE_PACKS = 'has-variable-packs';
 /** There from the upgrade that adds the columns of `variable-checksums.ts`. */
 export const HAS_CHECKSUMS = 'has-checksums';
+/** There from the upgrade that adds the table `object_release`, and the column for the outline of a journal entry. */
+export const HAS_REFERENCES = 'has-references';
 /** There from an erasure until the history is in new files. */
 export const NEEDS_REWRITE = 'needs-rewrite';
 

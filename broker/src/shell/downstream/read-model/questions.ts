@@ -121,6 +121,8 @@ export interface Freshness {
   readonly completeSince: string | null;
   /** Only from a proxy, and only if there are some. */
   readonly missingClusters?: readonly MissingCluster[];
+  /** The access rules limit the caller to some tenants or processes. */
+  readonly isNarrowed?: true;
 }
 
 /** What to search. Everything is optional: an empty search returns the first 100 items. */

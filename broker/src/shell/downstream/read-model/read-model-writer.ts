@@ -12,6 +12,7 @@ import {
   HAS_FORMER_VALUES,
   HAS_JOB_PROGRESS,
   HAS_LONG_VALUES,
+  HAS_REFERENCES,
   HAS_TIME_SUMS,
   HAS_VARIABLE_PACKS,
   NEEDS_REWRITE,
@@ -20,6 +21,7 @@ import {
   remember,
   remembered,
 } from './meta.ts';
+import { ANY_OBJECT, noteReleases } from './object-releases.ts';
 import { project } from './projection/all-projections.ts';
 import { FORMER_VALUES_LEVEL } from './projection/former-values.ts';
 import { Tables } from './projection/tables.ts';
@@ -216,6 +218,7 @@ export class ReadModelWriter {
       yield* endSnapshot(nowMs);
       yield remember(COMPLETE_SINCE, nowMs);
       yield* noteSumsIncomplete(nowMs);
+      if (this.#tables.marks.has(HAS_REFERENCES)) yield noteReleases(dialect, [ANY_OBJECT], nowMs);
       this.#completeSinceMs = nowMs;
     }
     if (snapshot !== 'part') yield remember(POSITION, lastPosition);

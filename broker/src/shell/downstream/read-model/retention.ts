@@ -4,7 +4,8 @@
  */
 import { type Dialect, isAmong } from './dialect.ts';
 import { releaseLongValues } from './long-values.ts';
-import { COMPLETE_SINCE, HAS_LONG_VALUES, readNumber, remember, remembered } from './meta.ts';
+import { COMPLETE_SINCE, HAS_LONG_VALUES, HAS_REFERENCES, readNumber, remember, remembered } from './meta.ts';
+import { RELEASES_KEPT_MS } from './object-releases.ts';
 import { tablesOfInstance } from './schema.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from './statements.ts';
 import { deletePacks, hasPacks } from './variable-packs.ts';
@@ -27,6 +28,8 @@ const EVALUATIONS_PER_SLICE = 1000;
 const FAILURES_PER_SLICE = 1000;
 /** Items of batch operations, the same. */
 const BATCH_ITEMS_PER_SLICE = 1000;
+/** Ends of references to objects, the same. */
+const RELEASES_PER_SLICE = 1000;
 
 /**
  * Deletes some of what is too old or too much, in one transaction. Returns whether there may be more: then
@@ -42,7 +45,15 @@ export function* deleteSlice(dialect: Dialect, { keepMs, keepBytes }: Retention,
   const hasBatches = yield* deleteBatchItems(dialect, nowMs - keepMs);
   const hasInstances = yield* deleteInstances(dialect, until);
   const hasFailures = yield* deleteJobFailures(dialect, until);
-  return hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances;
+  const hasReleases = yield* deleteReleases(dialect, nowMs - RELEASES_KEPT_MS);
+  return hasReleases || hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances;
+}
+
+function* deleteReleases(dialect: Dialect, until: number): Statements<boolean> {
+  if ((yield* readNumber(HAS_REFERENCES)) === undefined) return false;
+  const found = yield query('SELECT key FROM object_release WHERE at < ? LIMIT ?', [until, RELEASES_PER_SLICE]);
+  if (found.length > 0) yield deleteRows(dialect, 'object_release', 'key', keysOf(found));
+  return found.length > 0;
 }
 
 /** Deletes the oldest messages that have expired and were published before a time. */

@@ -15,6 +15,7 @@ import {
   HAS_JOB_PROGRESS,
   HAS_JOURNALS,
   HAS_LONG_VALUES,
+  HAS_REFERENCES,
   HAS_TIME_SUMS,
   HAS_VARIABLE_PACKS,
 } from './meta.ts';
@@ -242,6 +243,13 @@ ${[0, 1, 2, 3, 4, 5, 6, 7].map((slot) => `ALTER TABLE variable_pack ADD COLUMN c
 INSERT INTO meta VALUES ('${HAS_CHECKSUMS}', '1');
 `;
 
+const REFERENCES_SCRIPT = `
+CREATE TABLE object_release (key INTEGER PRIMARY KEY, at INTEGER);
+CREATE INDEX object_release_at ON object_release (at);
+ALTER TABLE journal_entry ADD COLUMN outline TEXT;
+INSERT INTO meta VALUES ('${HAS_REFERENCES}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -266,6 +274,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 3, script: TIME_SUMS_SCRIPT },
   { level: 3, script: VARIABLE_PACKS_SCRIPT },
   { level: 4, script: CHECKSUMS_SCRIPT },
+  { level: 4, script: REFERENCES_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

@@ -43,6 +43,10 @@ export class FleetTopology implements TopologyView {
     return this.#clusters.list?.keyClusterId ?? 0;
   }
 
+  get storeOwner(): string | undefined {
+    return this.#clusters.list?.fleetId;
+  }
+
   get clusterSize(): number {
     return this.#known.reduce((sum, { clusterSize }) => sum + clusterSize, 0);
   }

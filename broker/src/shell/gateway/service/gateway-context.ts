@@ -102,6 +102,8 @@ export interface ClusterView {
   readonly clusterId: number;
   /** Made when the cluster was founded. Undefined for a single broker, and until it is known. */
   readonly identity?: string | undefined;
+  /** The name by which the stores of the codec know it: the identity, also that of a single broker, or the id of a proxy's fleet. */
+  readonly storeOwner?: string | undefined;
   readonly nodeId: number;
   readonly clusterSize: number;
   readonly partitionCount: number;

@@ -321,6 +321,7 @@ const rows = {
   questions: QUERY,
   changes: QUERY,
   listReferencedObjects: QUERY,
+  getClusterIdentity: { permission: ['anyRule'], routing: 'local', fleet: 'proxy', askedBy: 'client' },
   searchBatchOperations: QUERY,
   getBatchOperation: QUERY,
   searchBatchOperationItems: QUERY,

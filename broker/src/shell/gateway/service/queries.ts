@@ -11,6 +11,8 @@ import type { Requester } from './submit.ts';
 
 /** Longest wait until the history has what the partition of an instance has processed, ms. */
 const WAIT_MS = 10_000;
+/** Longest wait until a history that lags has all that the partitions have processed, ms. */
+export const CATCH_UP_MS_MAX = 60_000;
 
 export const NO_HISTORY = refuse(
   status.UNIMPLEMENTED,

@@ -25,7 +25,7 @@ import { latestPosition } from './latest-position.ts';
 import { type Locate, locateInCluster, locateInFleet } from './moved-keys.ts';
 import { type FollowCall, follow } from './records/follow.ts';
 import { type InstanceRecords, recordsOfInstance } from './records/instance-records.ts';
-import { objectsOfCluster } from './referenced-objects.ts';
+import { type ObjectPage, type ObjectSearch, objectsOfCluster } from './referenced-objects.ts';
 import { type Refusal, refuse } from './refusal.ts';
 import { type Requester, submitCommand, type WrittenCommand } from './submit.ts';
 
@@ -51,7 +51,7 @@ export interface Repairs {
   /** `searchedTenant`: see `InspectErasureRequest`. */
   inspectErasure(awaited: readonly PositionToken[], requester: Requester, searchedTenant?: string): Promise<ErasureView | Refusal>;
   /** Returns the lowest ids above `after` of the codec's objects that the state refers to. */
-  referencedObjects(after: string, requester: Requester): Promise<readonly string[] | Refusal>;
+  referencedObjects(search: ObjectSearch, requester: Requester): Promise<ObjectPage | Refusal>;
   recordsOf(instance: Item<'processInstances'>, requester: Requester, signal: AbortSignal): Promise<InstanceRecords | Refusal>;
   /** Sends records until the requested end. Resolves with a refusal if it stops earlier, unless the reader has gone. */
   follow(call: FollowCall, requester: Requester): Promise<Refusal | undefined>;
@@ -107,7 +107,7 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
     deleteHistory: (request, requester) => submitCommand(deleteHistory, request, context(), { actor: actorName(requester) }),
     eraseHistory: (step, requester) => writeErasure(step, context(), actorName(requester)),
     inspectErasure: (awaited, requester) => inspectErasure(awaited, context(), requester),
-    referencedObjects: (after) => objectsOfCluster(after, context()),
+    referencedObjects: (search) => objectsOfCluster(search, context()),
     recordsOf: (instance, _requester, signal) => recordsOfInstance(instance, context(), signal),
     follow: (call) => follow(call, context()),
   };

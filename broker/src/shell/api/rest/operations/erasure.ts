@@ -38,6 +38,10 @@ const stepAnswer = object({
   otherPaths: list(text),
   similarValuePaths: list(text),
   seesAllTenants: flag,
+  tenantId: optional(text),
+  clusterIdentities: list(text),
+  sealedInstanceKeys: list(key),
+  unsearched: list(text),
   uncovered: list(text),
   copies: object({ logKeptMs: integer, hasPostgres: flag, hasArchive: flag, archiveKeptMs: nullable(integer), exporters: list(text) }),
 });
@@ -53,6 +57,9 @@ function findingsOf({
   sameIdCount,
   otherPaths,
   similarValuePaths,
+  tenantId,
+  sealedKeys,
+  unsearched,
   uncovered,
   view,
 }: Findings): object {
@@ -71,6 +78,10 @@ function findingsOf({
     otherPaths,
     similarValuePaths,
     seesAllTenants: view.seesAllTenants,
+    tenantId,
+    clusterIdentities: view.identities,
+    sealedInstanceKeys: sealedKeys,
+    unsearched,
     uncovered,
     copies: {
       logKeptMs: LOG_KEPT_MS,

@@ -1,28 +1,39 @@
-/** Tells `millrace sweep` which objects of the codec running work needs. */
+/** Tells `millrace sweep` which objects of the codec are needed, and the codec which cluster it works for. */
 import { status } from '../../../../core/protocol/status.ts';
 import { partialViewDenial } from '../../../gateway/service/referenced-objects.ts';
 import { refuse } from '../../../gateway/service/refusal.ts';
-import { OBJECT_IDS_MAX } from '../../../partition/replica/state/referenced-objects.ts';
 import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
-import { flag, list, object, optional, text } from '../shape.ts';
+import { flag, integer, list, object, optional, text } from '../shape.ts';
 
-const body = object({ after: optional(text) });
+const body = object({ after: optional(text), releasedWithinMs: optional(integer) });
 
 export const listReferencedObjects: Operation = {
   id: 'listReferencedObjects',
   method: 'POST',
   path: '/referenced-objects',
-  summary: "Lists the ids of the codec's objects that running work needs. With hasMore, repeat it with the last id as after.",
+  summary:
+    "Lists the ids of the codec's objects that running work needs, or with releasedWithinMs the prefixes of those that it has needed. With hasMore, repeat it with the last id as after.",
   body: body.schema,
-  answer: object({ ids: list(text), hasMore: flag }).schema,
+  answer: object({ ids: list(text), hasMore: flag, recordedMs: integer, identities: list(text) }).schema,
   run: async (request, bytes, { gateway, otherClusters }) => {
-    const { after = '' } = readBody(body, bytes);
-    if (!/^([0-9a-f]{32})?$/.test(after)) throw invalidRequest("'after' must be the last id of the previous answer");
+    const { after = '', releasedWithinMs = 0 } = readBody(body, bytes);
+    if (releasedWithinMs < 0) throw invalidRequest("'releasedWithinMs' must not be negative");
+    if (!/^([0-9a-f]{12}|[0-9a-f]{32})?$/.test(after)) throw invalidRequest("'after' must be the last id of the previous answer");
     if (((await otherClusters?.())?.size ?? 0) > 0)
       throw refusedRequest(refuse(status.FAILED_PRECONDITION, 'other clusters of the fleet may need objects, too: send this to a proxy'));
     const requester = requesterOf(request);
-    const ids = accepted(partialViewDenial(requester) ?? (await gateway.repairs.referencedObjects(after, requester)));
-    return { body: writeJson({ ids, hasMore: ids.length === OBJECT_IDS_MAX }) };
+    const search = { after, releasedWithinMs: BigInt(releasedWithinMs) };
+    const page = accepted(partialViewDenial(requester) ?? (await gateway.repairs.referencedObjects(search, requester)));
+    return { body: writeJson({ ...page, recordedMs: Number(page.recordedMs) }) };
   },
+};
+
+export const getClusterIdentity: Operation = {
+  id: 'getClusterIdentity',
+  method: 'GET',
+  path: '/identity',
+  summary: "Returns the random text that tells this cluster, or a proxy's fleet, from all others.",
+  answer: object({ identity: optional(text) }).schema,
+  run: async (_request, _bytes, { gateway }) => ({ body: writeJson({ identity: gateway.cluster.storeOwner }) }),
 };

@@ -91,6 +91,8 @@ export async function read<T extends object>(
   const onMissing: QuestionOptions['onMissing'] = (missingClusters) =>
     request.answeredWith({ behindMs: 0, completeSince: null, missingClusters });
   const common = { ...queryOptionsOf(request), isPartial, onMissing };
+  if (common.visible?.every(({ tenantIds, processIds }) => (tenantIds ?? processIds) !== undefined) === true)
+    request.answeredWith({ behindMs: 0, completeSince: null, isNarrowed: true });
   const header = request.header(AFTER_HEADER);
   if (header !== undefined) {
     const after = positionsFrom(header);

@@ -4,9 +4,11 @@ import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { ENTRY_KINDS, JOURNAL_LEVEL } from '../../../../core/protocol/values/journal.ts';
 import { ENTRY_STATES, ENTRY_TEXT_LENGTH_MAX } from '../journal-collection.ts';
-import { HAS_JOURNALS } from '../meta.ts';
+import { outlineOf } from '../json-ids.ts';
+import { HAS_JOURNALS, HAS_REFERENCES } from '../meta.ts';
+import { change } from '../statements.ts';
 import type { Project, Projection } from './projection.ts';
-import { keyOrNull, textOrNull } from './tables.ts';
+import { keyOrNull, type Tables, textOrNull } from './tables.ts';
 
 type Entry = Value<'JOURNAL_ENTRY'>;
 
@@ -28,6 +30,7 @@ const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
     called: keyOrNull(entry.calledInstanceKey),
     ...outcomeOf(entry),
   });
+  noteOutline(tables, key, entry);
 };
 
 export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
@@ -35,8 +38,9 @@ export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
   SETTLED(tables, record) {
     const { kind, startTime, endTime } = record.value;
     // Only steps and sleeps without a length have never been open.
-    if (kind === 'STEP' || (kind === 'SLEEP' && endTime === startTime)) create(tables, record);
-    else tables.journalEntries.change(record.key, outcomeOf(record.value));
+    if (kind === 'STEP' || (kind === 'SLEEP' && endTime === startTime)) return create(tables, record);
+    tables.journalEntries.change(record.key, outcomeOf(record.value));
+    noteOutline(tables, record.key, record.value);
   },
   WITHDRAWN: (tables, { key, value }) =>
     tables.journalEntries.change(key, { state: ENTRY_STATES.indexOf('WITHDRAWN'), ended: value.endTime }),
@@ -44,6 +48,12 @@ export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
 
 /** A snapshot or an arrival tells each entry once. */
 export const foundEntries: Projection<'JOURNAL_ENTRY'> = { SETTLED: create };
+
+/** An erasure must find an id behind the cut, too. */
+function noteOutline(tables: Tables, key: number, { value }: Entry): void {
+  if (value.length > ENTRY_TEXT_LENGTH_MAX && tables.marks.has(HAS_REFERENCES))
+    tables.add(change('UPDATE journal_entry SET outline = ? WHERE key = ?', [outlineOf(value), key]));
+}
 
 function outcomeOf(entry: Entry) {
   return {

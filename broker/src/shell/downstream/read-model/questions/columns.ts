@@ -2,11 +2,12 @@
 
 import { BATCH_OPERATION_STATES } from '../../../../core/protocol/values/batch-operation.ts';
 import { BATCH_ITEM_STATES, type CollectionName, type Fields } from '../collections.ts';
+import { objectReleaseSource } from '../object-releases.ts';
 import { batchPlaceSql, partKeySql } from '../part-keys.ts';
 import { causeSources } from './cause-sql.ts';
 import { jobPhaseColumns, jobPhaseSource } from './job-phase-sql.ts';
 import { jobProgressSources } from './job-progress-sql.ts';
-import { journalSource } from './journal-sql.ts';
+import { cutEntrySource, journalSource } from './journal-sql.ts';
 import { suspensionSource } from './suspension-sql.ts';
 
 /** How a collection is read from the tables. */
@@ -300,6 +301,8 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
   ...jobProgressSources,
   journalEntries: journalSource,
   jobPhases: jobPhaseSource,
+  cutEntries: cutEntrySource,
+  objectReleases: objectReleaseSource,
   timers: {
     ...ofInstance('timer'),
     columns: { ...place, timerKey: 'x.key', dueDate: 'x.due', repetitions: 'x.repetitions' },

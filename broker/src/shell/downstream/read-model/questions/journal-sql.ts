@@ -28,3 +28,10 @@ export const journalSource = {
     tenantId: 'd.tenant',
   },
 };
+
+export const cutEntrySource = {
+  from: ':cutEntries x LEFT JOIN instance i ON i.key = x.instance LEFT JOIN definition d ON d.key = i.definition',
+  key: 'x.key',
+  tenant: 'd.tenant',
+  columns: { entryKey: 'x.key', outline: ':outline', processInstanceKey: 'x.instance', tenantId: 'd.tenant' },
+};

@@ -1,6 +1,15 @@
 /** Columns that a database below their feature level lacks. Questions name placeholders for them. */
 import { wholeValueSql } from '../long-values.ts';
-import { HAS_CAUSES, HAS_FORMER_VALUES, HAS_JOB_PHASES, HAS_JOB_PROGRESS, HAS_JOURNALS, HAS_LONG_VALUES, HAS_MOVES } from '../meta.ts';
+import {
+  HAS_CAUSES,
+  HAS_FORMER_VALUES,
+  HAS_JOB_PHASES,
+  HAS_JOB_PROGRESS,
+  HAS_JOURNALS,
+  HAS_LONG_VALUES,
+  HAS_MOVES,
+  HAS_REFERENCES,
+} from '../meta.ts';
 import type { Statements } from '../statements.ts';
 
 const NO_TEXT = 'CAST(NULL AS TEXT)';
@@ -37,6 +46,9 @@ const PLACEHOLDERS = [
     ),
     'journal_entry',
   ],
+  [':cutEntries', HAS_JOURNALS, noRows('key, instance', 'outline'), '(SELECT * FROM journal_entry WHERE is_cut = 1)'],
+  [':outline', HAS_REFERENCES, NO_TEXT, 'x.outline'],
+  [':objectReleases', HAS_REFERENCES, `(SELECT ${NO_NUMBER} AS key, ${NO_NUMBER} AS at WHERE FALSE)`, 'object_release'],
   [':touched', HAS_JOB_PHASES, NO_NUMBER, 'x.touched'],
   [
     ':jobPhases',

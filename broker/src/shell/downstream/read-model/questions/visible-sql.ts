@@ -21,6 +21,8 @@ const processes: { readonly [C in CollectionName]: string } = {
   jobLogs: 'd.process',
   jobPhases: 'd.process',
   journalEntries: 'd.process',
+  cutEntries: 'd.process',
+  objectReleases: 'NULL',
   stackTraces: 'd.process',
   gatewayConditions: 'd.process',
   userTasks: 'd.process',

@@ -38,6 +38,7 @@ export function fleetErasure(clusters: Clusters): Pick<Repairs, 'eraseHistory' |
         problems: views.flatMap(({ problems }) => problems),
         hasPostgres: views.some(({ hasPostgres }) => hasPostgres),
         seesAllTenants: seesAllTenants({ caller }) && views.every((view) => view.seesAllTenants),
+        identities: [clusters.list?.fleetId ?? [], ...views.map(({ identities }) => identities)].flat(),
         archiveKeptMs: BigInt(kept.includes(-1) ? -1 : Math.max(...kept)),
         exporters: [...new Set(views.flatMap(({ exporters }) => exporters))],
       };

@@ -2,22 +2,31 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
-import { firstObjectIds, STATE_SEARCH_MS_MAX } from '../../../partition/replica/state/referenced-objects.ts';
+import { firstObjectIds, OBJECT_IDS_MAX, STATE_SEARCH_MS_MAX } from '../../../partition/replica/state/referenced-objects.ts';
+import type { ObjectPage, ObjectSearch } from '../../service/referenced-objects.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { Requester } from '../../service/submit.ts';
 import type { Clusters } from '../clusters.ts';
 import { missingNow, naming } from './coverage.ts';
 
-/** Returns the lowest ids above `after`. A cluster that is down, lost or foreign may need any object, so it causes a refusal. */
-export async function objectsOfFleet(after: string, clusters: Clusters, { caller }: Requester): Promise<readonly string[] | Refusal> {
+/** Returns one page. A cluster that is down, lost or foreign may need any object, so it causes a refusal. */
+export async function objectsOfFleet(search: ObjectSearch, clusters: Clusters, { caller }: Requester): Promise<ObjectPage | Refusal> {
   if (clusters.all.length === 0) return clusters.noneAvailable();
-  let ids: readonly string[] = [];
+  const pages: ObjectPage[] = [];
   for (const cluster of clusters.all) {
     const missing = missingNow(cluster);
     if (missing !== undefined) return refuse(status.FAILED_PRECONDITION, missing.reason);
-    const more = await cluster.channel.call(RepairsService.findReferencedObjects, { after }, { caller, timeoutMs: STATE_SEARCH_MS_MAX });
+    const more = await cluster.channel.call(RepairsService.findReferencedObjects, search, { caller, timeoutMs: STATE_SEARCH_MS_MAX });
     if (isProblem<Refusal>(more)) return refuse(more.code, naming(cluster, more.problem));
-    ids = firstObjectIds([...ids, ...more.ids]);
+    pages.push(more);
   }
-  return ids;
+  // Behind the end of one cluster's page, its ids would be skipped.
+  const [end] = pages.flatMap((page) => (page.hasMore ? page.ids.slice(-1) : [])).sort();
+  const ids = firstObjectIds(pages.flatMap((page) => page.ids).filter((id) => end === undefined || id <= end));
+  return {
+    ids,
+    hasMore: end !== undefined || ids.length === OBJECT_IDS_MAX,
+    recordedMs: BigInt(Math.min(...pages.map(({ recordedMs }) => Number(recordedMs)))),
+    identities: [clusters.list?.fleetId ?? [], ...pages.map(({ identities }) => identities)].flat(),
+  };
 }

@@ -47,7 +47,7 @@ export function fleetQueries(clusters: Clusters, context: FollowContext): { read
       return isProblem<Refusal>(written) ? written : { partitionNumber: written.partitionId, position: Number(written.position) };
     },
     ...fleetErasure(clusters),
-    referencedObjects: (after, requester) => objectsOfFleet(after, clusters, requester),
+    referencedObjects: (search, requester) => objectsOfFleet(search, clusters, requester),
     async recordsOf(instance, { caller }, signal) {
       const processInstanceKey = BigInt(instance.processInstanceKey);
       const cluster = await ofKey(processInstanceKey);

@@ -68,6 +68,10 @@ export class LocalClusterView implements ClusterView {
     return wantedReplicas(this.members(), this.#settings.replicationFactor);
   }
 
+  get storeOwner(): string | undefined {
+    return this.identity ?? this.#member.replicas.folder?.provenance.identity;
+  }
+
   get identity(): string | undefined {
     return this.#member.clusterIdentity;
   }

@@ -8,7 +8,7 @@ import type { PositionToken, QuestionOptions, QuestionProblem } from '../../../d
 import { startBatch } from '../batch-operations/start-batch.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
-import { NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
+import { CATCH_UP_MS_MAX, NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { removeSchedule } from '../schedules/schedule-commands.ts';
 import { type Requester, submitCommand } from '../submit.ts';
@@ -19,8 +19,6 @@ import { isRunning } from './history-search.ts';
 import type { ErasureView } from './inspect-erasure.ts';
 import { NearMatches, type NearReport } from './near-matches.ts';
 
-/** Longest wait until a history that lags has all that the partitions have processed, ms. */
-const CATCH_UP_MS_MAX = 60_000;
 /** Most keys or ids in one sentence. */
 const NAMES_SHOWN = 10;
 
@@ -30,6 +28,8 @@ export interface Findings extends Matches, NearReport {
   /** A sentence for each cluster behind a proxy that is foreign or lost, and for each kind of match that stays. */
   readonly uncovered: readonly string[];
   readonly view: ErasureView;
+  /** The one that was named, or else the one that has the matches. */
+  readonly tenantId: string | undefined;
 }
 
 /** What a step has done. */
@@ -80,7 +80,7 @@ export async function findErasable(
   const tenants = new Set(
     [...matches.instances, ...matches.messages, ...matches.evaluations, ...schedules].map(({ tenantId }) => tenantId),
   );
-  if (tenants.size <= 1) return { ...matches, ...near.report(), schedules, uncovered, view };
+  if (tenants.size <= 1) return { ...matches, ...near.report(), schedules, uncovered, view, tenantId: wanted.tenantId ?? [...tenants][0] };
   const names = [...tenants].sort().join(', ');
   return refuse(
     status.INVALID_ARGUMENT,

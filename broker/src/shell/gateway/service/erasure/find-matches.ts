@@ -4,6 +4,7 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
 import { inPieces } from '../batch-operations/items.ts';
 import { findMentions } from './find-mentions.ts';
+import { findSealed } from './find-sealed.ts';
 import { HistorySearch, keysOf, ofInstances, tooMany, Unanswered } from './history-search.ts';
 import type { NearMatches } from './near-matches.ts';
 import { sharedAmong } from './shared-work.ts';
@@ -11,6 +12,7 @@ import {
   formerValue,
   hasSubject,
   idsAtPath,
+  idsOf,
   literal,
   memberPattern,
   namesOthers,
@@ -18,6 +20,7 @@ import {
   valuePattern,
   variableNames,
 } from './subject.ts';
+import { findUnsearched } from './unsearched.ts';
 
 type Instance = Item<'processInstances'>;
 type Message = Item<'messages'>;
@@ -53,6 +56,10 @@ export interface Matches {
   readonly sharedMessageKeys: readonly string[];
   /** Instances that stay, and that `includesMentions` would add. */
   readonly mentionKeys: readonly string[];
+  /** Instances that stay, and have a value that is sealed for this id. */
+  readonly sealedKeys: readonly string[];
+  /** What the tenant has, and the search cannot look into. */
+  readonly unsearched: readonly string[];
 }
 
 /** Only a dry run and the last step look for near matches, and for the mentions that stay. */
@@ -97,10 +104,11 @@ class Finder {
     const evaluations = await this.#evaluationsWithValue();
     const sameIds = [...keysOf(byId).filter((key) => !known.has(key)), ...sameKey.filter((one) => !messages.has(one.messageKey))];
     const isShared = ({ variables }: Message): boolean =>
-      !includesShared && hasSubject(variables, subject) === true && namesOthers(subject, variables);
+      !includesShared && hasSubject(variables, subject) === true && namesOthers(subject, idsOf(variables));
     const isReported = isDryRun || instances.length === 0;
     if (isReported) await near.search(this.#history, new Set([...known, ...messages.keys()]));
     const mentions = isReported && !includesMentions ? await findMentions(this.#history, subject) : [];
+    const sealed = isReported ? await findSealed(this.#history, text) : [];
     return {
       instances,
       evaluations: includesIds ? evaluations : [],
@@ -110,6 +118,8 @@ class Finder {
       sharedKeys: keysOf(shared.filter((one) => one.parentProcessInstanceKey === null && !one.movedToKey)),
       sameIdCount: sameIds.length + (includesIds ? 0 : evaluations.length),
       mentionKeys: mentions.filter((key) => !known.has(key)),
+      sealedKeys: sealed.filter((key) => sharedKeys.has(key) || !known.has(key)),
+      unsearched: isReported ? await findUnsearched(this.#history, subject) : [],
     };
   }
 

@@ -12,8 +12,10 @@ const TEXTS = [
   ['jobLogs', 'message'],
   ['jobProgress', 'message'],
   ['jobs', 'errorMessage'],
+  ['jobPhases', 'errorMessage'],
   ['incidents', 'errorMessage'],
   ['journalEntries', 'failureMessage'],
+  ['journalEntries', 'name'],
 ] as const;
 
 /** Returns the keys of the instances that mention the subject. */
@@ -22,8 +24,8 @@ export async function findMentions(history: HistorySearch, subject: Subject): Pr
   const add = (key: string): void => {
     if (keys.add(key).size > BATCH_ITEMS_MAX) throw tooMany('instances');
   };
-  await history.each('journalEntries', [{ ...history.ofTenant, value: { $like: valuePattern(subject) } }], (entry) => {
-    if (idsInStep(subject, entry.value).includes(subject.text)) add(entry.processInstanceKey);
+  await history.eachStep([history.ofTenant], valuePattern(subject), (json, key) => {
+    if (idsOf(json).some(({ path, text }) => text === subject.text && isAlike(subject, path))) add(key);
   });
   const mention = new RegExp(nameSource(subject) + valueSource(subject), 'u');
   const like = { $like: `${namePattern(subject)}${literal(subject.text)}*` };
@@ -34,25 +36,14 @@ export async function findMentions(history: HistorySearch, subject: Subject): Pr
   return [...keys];
 }
 
-/** Returns those of some instances whose steps or log lines have another value under the subject's name. */
-export async function mentioningOthers(
-  history: HistorySearch,
-  subject: Subject,
-  instanceKeys: readonly string[],
-): Promise<readonly string[]> {
+/** Returns those of some instances whose log lines have another value under the subject's name. */
+export async function loggingOthers(history: HistorySearch, subject: Subject, instanceKeys: readonly string[]): Promise<readonly string[]> {
   const keys = new Set<string>();
-  await history.each('journalEntries', ofInstances(instanceKeys, {}), ({ value, processInstanceKey }) => {
-    if (idsInStep(subject, value).some((id) => id !== subject.text)) keys.add(processInstanceKey);
-  });
   const other = new RegExp(`${nameSource(subject)}(?!${valueSource(subject)})${ID_CHARACTER}`, 'u');
   await history.each('jobLogs', ofInstances(instanceKeys, { message: { $like: namePattern(subject) } }), (line) => {
     if (other.test(line.message)) keys.add(line.processInstanceKey);
   });
   return [...keys];
-}
-
-function idsInStep(subject: Subject, value: string | null): readonly string[] {
-  return idsOf(value ?? '').flatMap(({ path, text }) => (isAlike(subject, path) ? text : []));
 }
 
 function namePattern({ name }: Subject): string {

@@ -9,7 +9,7 @@ import { getSchedule } from '../schedules/schedule-commands.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import type { Wanted } from './find-matches.ts';
 import type { NearMatches } from './near-matches.ts';
-import { hasSubject, namesOthers } from './subject.ts';
+import { hasSubject, idsOf, namesOthers } from './subject.ts';
 
 /** Schedules that are read at the same time. The list has no variables, so each one is asked for. */
 const PAGE_SIZE = 100;
@@ -28,7 +28,7 @@ export async function findSchedules(
   const sharedIds: string[] = [];
   const judge = (name: ScheduleName, variables = ''): void => {
     if (hasSubject(variables, subject) !== true) near.note(variables);
-    else if (includesShared || !namesOthers(subject, variables)) schedules.push(name);
+    else if (includesShared || !namesOthers(subject, idsOf(variables))) schedules.push(name);
     else sharedIds.push(name.id);
   };
   let pageToken = '';

@@ -52,6 +52,32 @@ export class HistorySearch {
       return false;
     });
   }
+
+  /** Visits the JSON of the journal entries that fit a pattern. One that is cut comes as its beginning, and as its outline. */
+  async eachStep(
+    places: readonly Pick<Filter<'cutEntries'>, 'tenantId' | 'processInstanceKey'>[],
+    $like: string,
+    visit: (json: string, instanceKey: string) => void,
+  ): Promise<void> {
+    for (const place of places) {
+      await this.each('journalEntries', [{ ...place, value: { $like } }], ({ value, isValueCut, processInstanceKey }) =>
+        visit(isValueCut ? wholeTokensOf(value ?? '') : (value ?? ''), processInstanceKey),
+      );
+      await this.each('cutEntries', [{ ...place, outline: { $like } }], (one) => visit(one.outline ?? '', one.processInstanceKey));
+    }
+  }
+
+  /** Whether the tenant has an item that fits. */
+  async has<C extends CollectionName>(collection: C, filter: Filter<C>): Promise<boolean> {
+    const some = await allItems(this.#readModel, collection, { filter: { ...this.ofTenant, ...filter } }, 1, this.#options);
+    if (isProblem<QuestionProblem>(some)) throw new Unanswered(some);
+    return some.length > 0;
+  }
+}
+
+/** Drops the string or number in which a JSON text is cut: `17` may be the beginning of `170`. */
+function wholeTokensOf(beginning: string): string {
+  return (/^(?:[^"]|"(?:[^"\\]|\\.)*")*/.exec(beginning)?.[0] ?? '').replace(/[\d.eE+-]+$/, '');
 }
 
 export function keysOf(items: readonly { readonly processInstanceKey: string }[]): readonly string[] {

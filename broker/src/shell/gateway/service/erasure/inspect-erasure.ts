@@ -45,6 +45,7 @@ export async function inspectErasure(
     problems: progress.flatMap(({ problems }) => problems),
     hasPostgres,
     seesAllTenants: seesAllTenants(requester),
+    identities: [context.cluster.storeOwner ?? []].flat(),
     archiveKeptMs: BigInt(archive.length === 0 ? 0 : Math.max(...archive.map(({ keptMs = -1 }) => keptMs))),
     exporters: [...new Set(exporters.map(({ name }) => name))].filter((name) => name !== READ_MODEL),
   };

@@ -1,10 +1,14 @@
-/** Decides which of the matching instances serve, or may yet serve, other customers. In doubt they do. */
+/**
+ * Decides which of the matching instances serve, or may yet serve, other customers. A family is the customer's alone if nothing in it
+ * names another one, and if it either belongs to the customer as a whole or has ended.
+ */
 import { isJobDefinition } from '../../../../core/protocol/job-definition.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import { PATH_DIGITS } from '../../../downstream/read-model/json-ids.ts';
-import { mentioningOthers } from './find-mentions.ts';
+import { type JsonId, PATH_DIGITS } from '../../../downstream/read-model/json-ids.ts';
+import { loggingOthers } from './find-mentions.ts';
+import { sealedFor } from './find-sealed.ts';
 import { type HistorySearch, isRunning, keysOf, ofInstances } from './history-search.ts';
-import { formerValue, idsOf, isAlike, listPaths, namesOthers, type Subject, valuePattern, variableNames } from './subject.ts';
+import { formerValue, idsOf, isAlike, isSpecific, listPaths, namesOthers, type Subject, variableNames } from './subject.ts';
 
 type Instance = Item<'processInstances'>;
 
@@ -16,10 +20,14 @@ export async function sharedAmong(history: HistorySearch, subject: Subject, inst
   const owners = new Set([...formerOwners, ...keysOf(instances.filter(({ businessId }) => businessId === subject.text))]);
   const jobs = new Set(keysOf(instances.filter((one) => isJobDefinition({ versionTag: one.processDefinitionVersionTag }))));
   const listing = new Set<string>();
-  const relevant = { $or: [{ name: { $in: variableNames(subject) } }, { value: { $like: valuePattern(subject) } }] };
-  await history.each('variables', ofInstances(keys, relevant), ({ name, value, scopeKey, processInstanceKey }) => {
-    if (namesOthers(subject, value, name)) shared.add(processInstanceKey);
+  const sealing = { own: new Set<string>(), others: new Set<string>() };
+  const noteSeals = (ids: readonly JsonId[], key: string): void => {
+    for (const id of sealedFor(ids)) sealing[id === subject.text ? 'own' : 'others'].add(key);
+  };
+  await history.each('variables', ofInstances(keys, {}), ({ name, value, scopeKey, processInstanceKey }) => {
     const ids = idsOf(value, name);
+    if (namesOthers(subject, ids)) shared.add(processInstanceKey);
+    noteSeals(ids, processInstanceKey);
     const lists = new Set(listPaths(subject, ids));
     if (lists.size > 0) listing.add(processInstanceKey);
     const single = ids.filter(({ path, text }) => text === subject.text && !lists.has(path));
@@ -28,7 +36,21 @@ export async function sharedAmong(history: HistorySearch, subject: Subject, inst
   });
   const passing = instances.filter(({ rootProcessInstanceKey }) => !owners.has(rootProcessInstanceKey));
   for (const key of keysOf(passing.filter((one) => isRunning(one) || listing.has(one.processInstanceKey)))) shared.add(key);
-  for (const key of await mentioningOthers(history, subject, keysOf(passing))) shared.add(key);
+  const passingKeys = new Set(keysOf(passing));
+  await history.eachStep(ofInstances(keys, {}), '*', (json, key) => {
+    const ids = idsOf(json);
+    noteSeals(ids, key);
+    // In the customer's own work, a similar name is rather another system's id of the same customer.
+    const hasOthers = passingKeys.has(key)
+      ? listPaths(subject, ids).length > 0 || ids.some(({ path, text }) => text !== subject.text && isAlike(subject, path))
+      : isSpecific(subject) && namesOthers(subject, ids);
+    if (hasOthers) shared.add(key);
+  });
+  for (const key of await loggingOthers(history, subject, [...passingKeys])) shared.add(key);
+  // Only a value that is sealed for this id suggests that the subjects beside it are of the same kind.
+  const sealedRoots = new Set(instances.flatMap((one) => (sealing.own.has(one.processInstanceKey) ? one.rootProcessInstanceKey : [])));
+  for (const { processInstanceKey: key, rootProcessInstanceKey } of instances)
+    if (sealing.others.has(key) && sealedRoots.has(rootProcessInstanceKey)) shared.add(key);
   return instances.filter(({ processInstanceKey }) => shared.has(processInstanceKey));
 }
 

@@ -9,6 +9,7 @@ const TEXT_LENGTH_MAX = 1_000;
 /** Most dots in the name of a variable that has the rest of a path. */
 const DEPTH_MAX = 16;
 const NUMBER = /^-?\d+(\.\d+)?$/;
+const SEVERAL_WORDS = /\p{Ll}\p{Lu}|\p{L}[\s._-]\p{L}/u;
 
 export interface Subject {
   /** A variable, or a path into one, such as `customer.id`. */
@@ -63,10 +64,16 @@ export function listPaths(subject: Subject, ids: readonly JsonId[]): readonly st
   return [...new Set(ids.filter(({ path, text }) => text !== subject.text && paths.has(path)).map(({ path }) => path))];
 }
 
-/** Whether a text as for {@link idsOf} has another value at the subject's path, or the value among others in a list like `customerIds`. */
-export function namesOthers(subject: Subject, json: string, variable?: string): boolean {
-  const ids = idsOf(json, variable);
-  if (ids.some(({ path, text }) => path === `.${subject.name}` && text !== subject.text)) return true;
+/** Whether the name means the same wherever it stands. One word, such as `id`, means something else in each object. */
+export function isSpecific({ name }: Subject): boolean {
+  return SEVERAL_WORDS.test(name);
+}
+
+/** Whether some ids have another value under the subject's name, or the value among others in a list like `customerIds`. */
+export function namesOthers(subject: Subject, ids: readonly JsonId[]): boolean {
+  const own = `.${subject.name}`;
+  const countsNested = isSpecific(subject);
+  if (ids.some(({ path, text }) => text !== subject.text && (countsNested ? path.endsWith(own) : path === own))) return true;
   return listPaths(subject, ids).some((path) => isAlike(subject, path));
 }
 

@@ -1,7 +1,8 @@
 /** Finds the objects of the codec that a state refers to. It reads every row, so a new table or field needs no change here. */
+
+import { objectIdsIn } from '../../../../core/engine/object-references.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { TableName } from '../../../../core/engine/state/tables.ts';
-import { ENVELOPE_MEMBER } from '../../../../core/feel/envelope.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import type { PageStore } from './page-store.ts';
@@ -14,8 +15,6 @@ export const STATE_SEARCH_MS_MAX = 300_000;
 const ROWS_PER_TURN = 1_000;
 /** Answers to repeated requests, which only echo what the caller has sent or the history has. */
 const ANSWER_TABLES: ReadonlySet<TableName> = new Set(['requests', 'create-requests']);
-/** Also in JSON that is quoted in JSON. */
-const REFERENCE = /"object\\*"\s*:\s*\\*"([0-9a-f]{32})/g;
 
 /** A search holds a list of all rows, so a state has one at a time. */
 const searched = new WeakSet<State>();
@@ -57,10 +56,8 @@ export async function referencedObjects(state: State, store: Pick<PageStore, 'sc
 }
 
 function visitIds(value: unknown, visit: (id: string) => void): void {
-  if (typeof value === 'string') {
-    if (!value.includes(ENVELOPE_MEMBER)) return;
-    // A part of a string would keep the whole text in memory.
-    for (const [, id = ''] of value.matchAll(REFERENCE)) visit(Buffer.from(id, 'hex').toString('hex'));
-  } else if (value instanceof Uint8Array) visitIds(Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1'), visit);
+  // A part of a string would keep the whole text in memory.
+  if (typeof value === 'string' || value instanceof Uint8Array)
+    for (const id of objectIdsIn(value)) visit(Buffer.from(id, 'hex').toString('hex'));
   else if (typeof value === 'object' && value !== null) for (const member of Object.values(value)) visitIds(member, visit);
 }
