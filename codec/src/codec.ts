@@ -1,9 +1,11 @@
 /** Makes the codec that a client and a worker take. */
 import type { VariableCodec, Variables } from '@millrace/client';
 import { wrapCommands } from './client-commands.ts';
+import { INHERITED } from './envelope.ts';
 import { Session } from './session.ts';
 import { type CodecOptions, settingsOf } from './settings.ts';
 import { StoreMarks } from './store-marks.ts';
+import { openTexts } from './texts.ts';
 
 /** Pass it as the option `codec` of `createClient` and `worker`. */
 export interface Codec extends VariableCodec {
@@ -11,6 +13,12 @@ export interface Codec extends VariableCodec {
   encode(variables: object): Promise<object>;
   /** Opens and loads variables that have come in another way, such as from a search. Rejects with a `CodecError`. */
   decode(variables: object): Promise<Variables>;
+}
+
+/** What `createCodec` returns. It is apart from `Codec`, which programs may implement. */
+export interface CodecWithTexts extends Codec {
+  /** Opens what `encrypt.texts` has sealed in a text, such as the message of an incident. Rejects with a `CodecError`. */
+  decodeText(text: string): Promise<string>;
 }
 
 /**
@@ -23,15 +31,16 @@ export interface Codec extends VariableCodec {
  * });
  * const client = createClient({ codec });
  */
-export function createCodec(options: CodecOptions = {}): Codec {
+export function createCodec(options: CodecOptions = {}): CodecWithTexts {
   const settings = settingsOf(options);
   const marks = new StoreMarks(settings);
   const open = (): Session => new Session(marks.settingsFor(), []);
   return {
-    alsoFetched: settings.subjectName === undefined ? [] : [settings.subjectName],
     wrapClient: (client) => wrapCommands(client, (tenantId) => new Session(marks.settingsFor(tenantId, client), [])),
     openJob: (declared, tenantId) => new Session(marks.settingsFor(tenantId), declared),
+    alsoFetched: settings.subjectName === undefined ? [] : [settings.subjectName, INHERITED],
     encode: (variables) => open().encode(variables),
     decode: (variables) => open().open(variables),
+    decodeText: (text) => openTexts(settings, text),
   };
 }

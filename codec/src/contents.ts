@@ -44,6 +44,13 @@ export class Contents {
     return { ...fields, object, size: content.length, sha256: digestOf(content) };
   }
 
+  /** Returns a function that seals bytes without asking a store. */
+  async sealer(subject: string): Promise<(bytes: Buffer) => Fields> {
+    const { id, key } = await this.#currentKey(subject);
+    const seal = { type: 'bytes', subject, key: id } as const;
+    return (bytes) => ({ v: 1, ...seal, data: encrypt(bytes, key, seal).toString('base64') });
+  }
+
   async read(fields: Fields): Promise<Buffer> {
     const { type, subject, key, object, data = '' } = fields;
     const contentOf = async () => (object === undefined ? Buffer.from(data, 'base64') : this.#load(object, fields));

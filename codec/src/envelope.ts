@@ -2,6 +2,8 @@
 import { CodecError } from './errors.ts';
 
 export const MEMBER = 'millrace:codec';
+/** The variable in which a call passes its subject on. No handler sees it. */
+export const INHERITED = 'millrace:subject';
 export const OBJECT_ID = /^[0-9a-f]{32}$/;
 export const KEY_ID = /^[\w.-]{1,64}$/;
 export const CONTENT_BYTES_MAX = 256 * 1024 * 1024;
@@ -47,6 +49,10 @@ export function fieldsOf(envelope: Members): Fields {
   const problem = Object.keys(envelope).length > 1 ? `it has more members than '${MEMBER}'` : problemOf(fields);
   if (problem !== undefined) throw malformed(problem);
   return fields as unknown as Fields;
+}
+
+export function isEnvelopeFields(fields: unknown): fields is Fields {
+  return problemOf(Object(fields) as Members) === undefined;
 }
 
 const matches = (form: RegExp, text: unknown): boolean => typeof text === 'string' && form.test(text);

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { type Codec, createCodec } from './codec.ts';
+export { type Codec, type CodecWithTexts, createCodec } from './codec.ts';
 export { CodecError, type CodecFailure } from './errors.ts';
 export { type FolderKeysOptions, folderKeys } from './folder-keys.ts';
 export { folderStore } from './folder-store.ts';

@@ -1,8 +1,9 @@
 /** Opens the envelopes in one set of values. See "Reading" in docs/reference/codec-format.md. */
 import { parseJson } from '@millrace/client';
 import { Contents } from './contents.ts';
-import { type Fields, fieldsOf, MEMBER, type Members, malformed, unescaped } from './envelope.ts';
+import { type Fields, fieldsOf, INHERITED, MEMBER, type Members, malformed, unescaped } from './envelope.ts';
 import { CodecError, ofVariable } from './errors.ts';
+import { Binary, Written } from './pack.ts';
 import { leaveUnopened, standInFor } from './reference.ts';
 import type { Settings } from './settings.ts';
 import type { Subjects } from './subjects.ts';
@@ -35,7 +36,7 @@ export class Reader {
   async variables(variables: object, references: References, skipsErased = false): Promise<Record<string, unknown>> {
     const read: [string, unknown][] = [];
     for (const [name, value] of Object.entries(variables))
-      read.push([unescaped(name), await ofVariable(name, () => this.value(value, name, references, skipsErased))]);
+      if (name !== INHERITED) read.push([unescaped(name), await ofVariable(name, () => this.value(value, name, references, skipsErased))]);
     return Object.fromEntries(read);
   }
 
@@ -98,6 +99,8 @@ function copyWithPlaces(given: unknown, ownName: string): { root: { value: unkno
   const root = { value: given };
   const visit = (holder: object, key: string | number, value: unknown, name: string, isInList: boolean): void => {
     if (typeof value !== 'object' || value === null) return;
+    // The result of `encode` has these until it is written as JSON.
+    if (value instanceof Written || value instanceof Binary) return visit(holder, key, value.toJSON(), name, isInList);
     // A member named `__proto__` exists already, so this sets no prototype.
     const put = (part: unknown): void => void Reflect.set(holder, key, part);
     if (Object.hasOwn(value, MEMBER)) return void places.push({ fields: fieldsOf(value as Members), name, isInList, holder, key, put });

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+import { createHash, getFips } from 'node:crypto';
 import {
   DeleteObjectCommand,
   GetObjectCommand,
@@ -48,7 +49,8 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
   const markOf = (identity: string) => ({ Bucket: bucket, Key: marks + checkedIdentity(identity) });
   const limit = () => ({ abortSignal: AbortSignal.timeout(CALL_MS_MAX) });
   return {
-    put: async (id, content) => void (await client.send(new PutObjectCommand({ ...objectOf(id), Body: content }), limit())),
+    put: async (id, content) =>
+      void (await client.send(new PutObjectCommand({ ...objectOf(id), Body: content, ...checksumOf(content) }), limit())),
     async get(id) {
       try {
         return await (await client.send(new GetObjectCommand(objectOf(id)), limit())).Body?.transformToByteArray();
@@ -76,4 +78,10 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
       remove: async (identity) => void (await client.send(new DeleteObjectCommand(markOf(identity)), limit())),
     },
   };
+}
+
+/** A bucket with Object Lock refuses an upload without one. All compatible services know MD5, which FIPS mode lacks. */
+function checksumOf(content: Uint8Array): { ContentMD5: string } | { ChecksumSHA256: string } {
+  const digest = (algorithm: string): string => createHash(algorithm).update(content).digest('base64');
+  return getFips() ? { ChecksumSHA256: digest('sha256') } : { ContentMD5: digest('md5') };
 }

@@ -1,7 +1,7 @@
 /** Keeps the sealed values that a job has opened out of its texts. See "Texts" in docs/reference/codec-format.md. */
 import { MEMBER } from './envelope.ts';
+import { Fragments, MARK } from './fragments.ts';
 
-const MARK = '<sealed>';
 /** Shorter values would match by chance. The result of a step has no name that says it is secret, and often has common words. */
 const LENGTH_MIN = 4;
 const RESULT_LENGTH_MIN = 8;
@@ -13,12 +13,23 @@ const ESCAPED = /["'\\\p{Cc}]/u;
 export class Secrets {
   readonly #texts = new Set<string>();
   #longestFirst: readonly string[] = [];
+  readonly #fragments = new Fragments();
+  /** The values that keep a name out of the journal, although they have no fragments. */
+  readonly #whole = new Set<string>();
+  readonly #includesResults: boolean;
+
+  /** `includesResults`: the results of steps count like the values of sealed names. */
+  constructor(includesResults: boolean) {
+    this.#includesResults = includesResults;
+  }
 
   /** A value without a name is the result of a step. */
   add(value: unknown, name: string): void {
     if (typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint') {
       for (const text of [`${value}`, ...`${value}`.split(ESCAPED)])
         if (text.length >= (name === '' ? RESULT_LENGTH_MIN : LENGTH_MIN)) this.#texts.add(text);
+      const isPersonal = (name !== '' || this.#includesResults) && this.#texts.has(`${value}`);
+      if (isPersonal && !this.#fragments.add(`${value}`)) this.#whole.add(`${value}`);
     } else if (typeof value === 'object' && value !== null && !Object.hasOwn(value, MEMBER))
       for (const part of Object.values(value)) this.add(part, name);
   }
@@ -26,7 +37,12 @@ export class Secrets {
   redact(given: string): string {
     if (this.#longestFirst.length < this.#texts.size) this.#longestFirst = [...this.#texts].sort((a, b) => b.length - a.length);
     const whole = this.#longestFirst.reduce((text, secret) => text.replaceAll(secret, MARK), given);
-    return this.#longestFirst.reduce(withoutBeginnings, whole);
+    return this.#fragments.redact(this.#longestFirst.reduce(withoutBeginnings, whole));
+  }
+
+  /** Whether a name or a key has a sealed value. */
+  areIn(name: string): boolean {
+    return this.#fragments.redact(name) !== name || [...this.#whole].some((value) => name.includes(value));
   }
 }
 

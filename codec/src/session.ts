@@ -1,12 +1,15 @@
 /** Reads and writes the values of one job, or of one call of the client. */
 import { checkVariables, type JobCodec, type JournalEntry, type NewJournalEntry, parseJson, stringifyJson } from '@millrace/client';
-import { MEMBER } from './envelope.ts';
+import { asEncoded } from './encoded-input.ts';
+import { EntryNames } from './entry-names.ts';
+import { INHERITED, MEMBER, type Members } from './envelope.ts';
 import { CodecError, ofVariable } from './errors.ts';
 import { isMembers, pack } from './pack.ts';
 import { Reader } from './reader.ts';
 import { load } from './reference.ts';
 import type { Settings } from './settings.ts';
 import { Subjects } from './subjects.ts';
+import { openTexts, type SealText, textSealer } from './texts.ts';
 import { Writer } from './writer.ts';
 
 /** What has been written already, as by a worker that passes it to a client with a codec. Shared by all copies of the package. */
@@ -18,11 +21,15 @@ export class Session implements JobCodec {
   readonly #isLazy: boolean;
   readonly #hidesSubject: boolean;
   readonly #fetchesAll: boolean;
+  readonly #names: EntryNames;
+  #hasJob = false;
+  #sealText: SealText | undefined;
 
   /** `declared`: the variables that a task fetches, none for all. Undefined if it does not say what it reads. */
   constructor(settings: Settings, declared: readonly string[] | undefined) {
     this.#settings = settings;
     this.#subjects = new Subjects(settings);
+    this.#names = new EntryNames(settings, this.#subjects.secrets);
     this.#isLazy = declared === undefined;
     this.#fetchesAll = !declared?.length;
     this.#hidesSubject = declared !== undefined && declared.length > 0 && !declared.includes(settings.subjectName ?? '');
@@ -31,9 +38,13 @@ export class Session implements JobCodec {
   /** Reads the variables of the job, and notes its subject. */
   async decode(variables: object): Promise<Record<string, unknown>> {
     const read = await this.#reader().variables(variables, this.#isLazy ? 'stand-in' : 'load', this.#fetchesAll);
+    this.#hasJob = true;
     const { subjectName } = this.#settings;
     if (subjectName === undefined) return read;
-    this.#subjects.ofJob = (Object.hasOwn(read, subjectName) ? read[subjectName] : undefined) ?? this.#subjects.ofPass(variables);
+    const own = Object.hasOwn(read, subjectName) && read[subjectName] !== '' ? read[subjectName] : undefined;
+    this.#subjects.ofJob = own ?? this.#subjects.ofPass(variables) ?? this.#subjects.inherited(variables);
+    const ofTexts = this.#settings.sealsTexts ? this.#subjects.ofStep() : undefined;
+    if (ofTexts !== undefined) this.#sealText = await textSealer(this.#settings, ofTexts);
     if (this.#hidesSubject) Reflect.deleteProperty(read, subjectName);
     return read;
   }
@@ -51,6 +62,15 @@ export class Session implements JobCodec {
     return this.#subjects.secrets.redact(text);
   }
 
+  /** Seals a redacted text, if the codec seals texts and the job has a subject. */
+  sealText(text: string, bytesMax?: number): string {
+    return text && (this.#sealText?.(text, bytesMax) ?? text);
+  }
+
+  isSealed(name: string): boolean {
+    return this.#subjects.isSealed(name);
+  }
+
   async encode(variables: object): Promise<object> {
     return this.prepare(variables)();
   }
@@ -64,7 +84,10 @@ export class Session implements JobCodec {
       throw new CodecError('malformed', 'Expected variables to be an object with members, but got a single value. Give it a name');
     }
     return async () => {
-      const written = await new Writer(this.#settings, this.#subjects).variables(packed);
+      // A handler has only opened values, so what looks like an envelope there is data.
+      const again = this.#hasJob ? undefined : asEncoded(packed, this.#subjects);
+      const plain = again ? (pack(await this.open(again)) as Members) : packed;
+      const written = await new Writer(this.#settings, this.#subjects).variables(plain);
       encoded.add(written);
       return written;
     };
@@ -80,23 +103,42 @@ export class Session implements JobCodec {
   }
 
   /** The entry has packed values. */
-  async encodeEntry(given: NewJournalEntry): Promise<NewJournalEntry> {
-    const failure = given.kind === 'step' ? given.failure : undefined;
-    const entry = failure ? { ...given, failure: { ...failure, message: this.redact(failure.message) } } : given;
-    if (entry.kind === 'call' && entry.variables !== '')
-      return { ...entry, variables: textOf(await this.encode(this.unpack(parseJson(entry.variables)) as object)) };
-    if (entry.kind !== 'step' || entry.value === '' || entry.value === 'null') return entry;
-    const packed = pack(this.unpack(parseJson(entry.value)));
-    const writer = new Writer(this.#settings, this.#subjects);
-    // A result has no name that could say whether it is secret.
-    return { ...entry, value: textOf(await ofVariable(entry.name, () => writer.value(packed, this.#subjects.ofSteps()))) };
+  async encodeEntry(entry: NewJournalEntry): Promise<NewJournalEntry> {
+    const name = this.#names.aliasOf(entry);
+    if (entry.kind === 'call') return { ...entry, variables: await this.#encodeCall(entry.variables) };
+    if (entry.kind !== 'step') return { ...entry, name };
+    const failure = entry.failure && { ...entry.failure, message: this.sealText(this.redact(entry.failure.message)) };
+    const packed = pack(this.unpack(parseJson(entry.value || 'null')));
+    if (packed === null && name === entry.name) return { ...entry, failure };
+    return ofVariable(name, async () => {
+      // A result has no name that could say whether it is secret.
+      const subject = this.#subjects.ofStep(packed);
+      const value = packed === null ? entry.value : textOf(await new Writer(this.#settings, this.#subjects).value(packed, subject));
+      if (name === entry.name || subject === undefined) return { ...entry, failure, value };
+      return { ...entry, name, failure, value: await this.#names.withName(value, entry.name, subject) };
+    });
+  }
+
+  async #encodeCall(text: string): Promise<string> {
+    const variables = this.unpack(parseJson(text || '{}')) as object;
+    const subject = this.#subjects.namedBy(variables) === undefined ? this.#subjects.ofCalls() : undefined;
+    return subject === undefined
+      ? text && textOf(await this.encode(variables))
+      : textOf({ ...(await this.encode(variables)), [INHERITED]: subject });
   }
 
   /** The result has a packed value. */
-  async decodeEntry(entry: JournalEntry): Promise<JournalEntry> {
-    if (!entry.value.includes(MEMBER)) return entry;
-    const value = await ofVariable(entry.name, () => this.#reader().value(parseJson(entry.value), '', 'load'));
-    return { ...entry, value: textOf(pack(value)) };
+  decodeEntry(written: JournalEntry): Promise<JournalEntry> {
+    return ofVariable(written.name, async () => {
+      let entry = await this.#names.reveal(written);
+      if (entry.failure && this.#settings.sealsTexts)
+        entry = { ...entry, failure: { ...entry.failure, message: await openTexts(this.#settings, entry.failure.message) } };
+      if (!entry.value.includes(MEMBER) && !entry.value.includes(INHERITED)) return entry;
+      const value = await this.#reader().value(parseJson(entry.value), '', 'load');
+      // The result of a process has all its variables.
+      if (entry.kind === 'call' && isMembers(value)) Reflect.deleteProperty(value, INHERITED);
+      return { ...entry, value: textOf(pack(value)) };
+    });
   }
 
   /** Whether it is a failure of the codec that no retry can cure. */

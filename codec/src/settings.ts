@@ -1,6 +1,7 @@
 /** The options of a codec, and their checks. */
 import { checkNames } from '@millrace/client';
 import type { KeyStore, ObjectStore } from './stores.ts';
+import { warnOnce } from './warning.ts';
 
 /** Which variables are moved to an object store. */
 export interface OffloadOptions {
@@ -12,10 +13,15 @@ export interface OffloadOptions {
 /** Which values are sealed, and with whose key. */
 export interface EncryptOptions {
   readonly keys: KeyStore;
-  /** Names of the variables to seal. Members of these names are sealed at any depth. */
+  /** Names of the variables to seal. Members of these names are sealed at any depth, in any letter case. */
   readonly variables: readonly string[];
   /** Name of the variable that says whose data it is, such as `customerId`. Its value, a text or a whole number, stays readable. */
   readonly subject: string;
+  /**
+   * Seals the error messages, stack traces, log lines and progress of each job that has a subject; `decodeText` opens them. Default:
+   * false, which leaves them readable and replaces the sealed values that are recognized in them.
+   */
+  readonly texts?: boolean | undefined;
 }
 
 /** Options of `createCodec`. Without any, the codec only carries binary values. */
@@ -29,6 +35,8 @@ export interface Settings {
   /** Infinite without a store. */
   readonly inlineBytesMax: number;
   readonly keys: KeyStore | undefined;
+  readonly sealsTexts: boolean;
+  /** In lower case. */
   readonly sealedNames: ReadonlySet<string>;
   readonly subjectName: string | undefined;
 }
@@ -44,7 +52,8 @@ export function settingsOf(options: CodecOptions): Settings {
     store: offload?.store,
     inlineBytesMax: offload === undefined ? Number.POSITIVE_INFINITY : (offload.above ?? INLINE_BYTES_DEFAULT),
     keys: encrypt?.keys,
-    sealedNames: new Set(encrypt?.variables),
+    sealsTexts: encrypt?.texts === true,
+    sealedNames: new Set(encrypt?.variables.map((name) => name.toLowerCase())),
     subjectName: encrypt?.subject,
   };
 }
@@ -57,10 +66,16 @@ function checkOffload(offload: OffloadOptions): void {
 }
 
 function checkEncrypt(encrypt: EncryptOptions): void {
-  checkNames('options of encrypt', encrypt, { keys: true, variables: true, subject: true });
+  checkNames('options of encrypt', encrypt, { keys: true, variables: true, subject: true, texts: true });
   const { keys, variables, subject } = encrypt;
   if (typeof keys?.current !== 'function') throw new TypeError("Expected a key store in encrypt.keys, such as folderKeys('keys')");
   if (typeof subject !== 'string' || subject === '') throw new TypeError('Expected the name of a variable in encrypt.subject');
+  if (subject.includes('.'))
+    warnOnce(
+      'MILLRACE_CODEC_SUBJECT_PATH',
+      `encrypt.subject is a name, not a path: '${subject}' matches only a member with that dot in its name`,
+    );
+  if (typeof (encrypt.texts ?? false) !== 'boolean') throw new TypeError('Expected true or false in encrypt.texts');
   const names: unknown = variables;
   if (!Array.isArray(names) || names.some((name) => typeof name !== 'string'))
     throw new TypeError('Expected a list of names in encrypt.variables');

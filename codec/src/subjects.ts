@@ -1,8 +1,10 @@
 /** Which names are sealed, and for whom. See "The subject" in docs/reference/codec-format.md. */
-import { isSubject, MEMBER, type Members } from './envelope.ts';
+import { INHERITED, isSubject, MEMBER, type Members } from './envelope.ts';
 import { CodecError } from './errors.ts';
+import { isMembers } from './pack.ts';
 import { Secrets } from './secrets.ts';
 import type { Settings } from './settings.ts';
+import { warnOnce } from './warning.ts';
 
 /** Remembers what one job came with. Outside of a job it stays empty. */
 export class Subjects {
@@ -10,15 +12,16 @@ export class Subjects {
   readonly #arrived = new Map<string, Set<string>>();
   /** The value of the job's subject variable. */
   ofJob: unknown;
-  readonly secrets = new Secrets();
+  readonly secrets: Secrets;
 
   constructor(settings: Settings) {
     this.#settings = settings;
+    this.secrets = new Secrets(settings.sealsTexts);
   }
 
   /** Notes a sealed value of the job. One without a name is the result of a step. */
   arrived(name: string, subject: string): void {
-    this.#arrived.set(name, (this.#arrived.get(name) ?? new Set<string>()).add(subject));
+    this.#arrived.set(name.toLowerCase(), (this.#arrived.get(name.toLowerCase()) ?? new Set<string>()).add(subject));
   }
 
   /**
@@ -34,21 +37,50 @@ export class Subjects {
     return onlyOf(new Set(named.map(subjectText).filter(isSubject)));
   }
 
+  /** The subject that a caller has passed on. It counts for a job without sealed values. */
+  inherited(variables: object): unknown {
+    return this.#arrived.size === 0 ? ((variables as Members)[INHERITED] ?? undefined) : undefined;
+  }
+
   isSealed(name: string): boolean {
-    return this.#settings.sealedNames.has(name) || (name !== '' && name !== this.#settings.subjectName && this.#arrived.has(name));
+    const folded = name.toLowerCase();
+    return name !== this.#settings.subjectName && (this.#settings.sealedNames.has(folded) || (name !== '' && this.#arrived.has(folded)));
   }
 
   /** The subject of a sealed name. `nearest`: the value of the subject variable beside or around it. */
   of(name: string, nearest: unknown): string {
-    const subject = this.#textOf(nearest) ?? onlyOf(this.#arrived.get(name)) ?? this.#textOf(this.ofJob) ?? onlyOf(this.#all());
+    const subject = this.#textOf(nearest) ?? onlyOf(this.#arrived.get(name.toLowerCase())) ?? this.only();
     if (subject !== undefined) return subject;
     const cure = `Add the variable '${this.#settings.subjectName}' to the same variables`;
     throw new CodecError('no-subject', `Expected a subject whose key seals '${name}', but there is none. ${cure}`);
   }
 
-  /** The subject of the results of steps. Of several, any is better than none. */
-  ofSteps(): string | undefined {
-    return this.#textOf(this.ofJob) ?? [...this.#all()][0];
+  /** The subject of the job, unless it has none or several. */
+  only(): string | undefined {
+    return this.#textOf(this.ofJob) ?? onlyOf(this.#all());
+  }
+
+  /** The subject of the result of a step, or of a text: its own, or else the job's. Of several, any is better than none. */
+  ofStep(result?: unknown): string | undefined {
+    const [only, own] = [this.only(), this.namedBy(result)];
+    const ofJob = only ?? [...this.#all()][0];
+    if (ofJob !== only && own === undefined && result !== undefined) {
+      const cure = `Return an object with its '${this.#settings.subjectName}'`;
+      warnOnce('MILLRACE_CODEC_UNCLEAR_SUBJECT', `The result of a step in a job for several subjects is sealed for the first. ${cure}`);
+    }
+    return ofJob && (own ?? ofJob);
+  }
+
+  /** The subject that a call passes on. A call does not fail for an invalid one, since it may need none. */
+  ofCalls(): string | undefined {
+    return this.ofJob === undefined || isSubject(subjectText(this.ofJob)) ? this.only() : undefined;
+  }
+
+  /** The valid subject variable of an object. */
+  namedBy(value: unknown): string | undefined {
+    const { subjectName } = this.#settings;
+    const own = subjectName === undefined || !isMembers(value) ? undefined : subjectText(value[subjectName]);
+    return isSubject(own) ? own : undefined;
   }
 
   #all(): ReadonlySet<string> {

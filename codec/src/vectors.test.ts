@@ -13,6 +13,7 @@ interface Vectors {
   readonly settings: { readonly threshold: number };
   readonly read: readonly Case[];
   readonly write: readonly Case[];
+  readonly texts: readonly Readonly<Record<'value' | 'text' | 'redacted', string>>[];
 }
 const vectors = JSON.parse(readFileSync(new URL('../vectors.json', import.meta.url), 'utf8')) as Vectors;
 
@@ -55,4 +56,11 @@ test.each(vectors.write)('writes: $name', async ({ job = '{}', value, shape = ''
   const wire = JSON.stringify(await writing);
   expect([shapeOf(wire), wire.includes(IBAN)]).toEqual([JSON.parse(shape), false]);
   expect(await codec.decode(parseJson(wire) as object)).toEqual(valueOf(value));
+});
+
+test.each(vectors.texts)('redacts: $text', async ({ value, text, redacted }) => {
+  const codec = begin();
+  const ofJob = codec.openJob([]);
+  await ofJob.decode(await codec.encode({ customerId: 17, iban: value }));
+  expect(ofJob.redact(text)).toBe(redacted);
 });

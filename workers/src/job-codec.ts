@@ -25,9 +25,20 @@ export async function withVariables(end: Outcome, convert: (variables: object) =
 
 /** Takes the sealed values that a job has opened out of the texts of an outcome. */
 export function redacted(end: Outcome, codec: JobCodec | undefined): Outcome {
-  if (!codec || (end.kind !== 'fail' && end.kind !== 'error')) return end;
-  const message = codec.redact(end.message);
+  return codec ? withTexts(end, (text) => codec.redact(text)) : end;
+}
+
+/** Redacts a text that leaves the worker, and seals it if the codec seals texts. */
+export function concealed(text: string, codec: JobCodec): string {
+  const rest = codec.redact(text);
+  return codec.sealText?.(rest) ?? rest;
+}
+
+/** Converts the message and the stack trace of an outcome. */
+export function withTexts(end: Outcome, convert: (text: string) => string): Outcome {
+  if (end.kind !== 'fail' && end.kind !== 'error') return end;
+  const message = convert(end.message);
   if (end.kind === 'error' || !isError(end.cause)) return { ...end, message };
-  const stack = stackTraceOf(end.cause, (text) => codec.redact(text));
+  const stack = stackTraceOf(end.cause, convert);
   return { ...end, message, cause: stack === stackTraceOf(end.cause) ? end.cause : Object.assign(new Error(message), { stack }) };
 }

@@ -19,6 +19,8 @@ const FLUSH_MS_MAX = 1_000;
 const LINES_MAX = 100;
 /** The broker keeps so many UTF-16 units of a text, and marks one that is longer. */
 const TEXT_LENGTH_MAX = 1_000;
+/** The envelope of a sealed text with so many bytes is no longer than that. */
+const SEALED_BYTES_MAX = 400;
 
 type Line = NonNullable<ReportProgressRequest['lines']>[number];
 export type LogLevel = Line['level'];
@@ -62,7 +64,7 @@ export class JobReporter {
   }
 
   addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
-    if (this.#lines.push({ level, message: this.#sendable(lineOf(message, fields)) }) > LINES_MAX) {
+    if (this.#lines.push({ level, message: this.#sendable(lineOf(message, fields, this.#parts.codec)) }) > LINES_MAX) {
       this.#lines.shift();
       this.#droppedLines += 1;
     }
@@ -82,7 +84,9 @@ export class JobReporter {
   }
 
   #sendable(text: string): string {
-    return withoutCredentials(this.#parts.codec?.redact(text) ?? text).slice(0, TEXT_LENGTH_MAX + 1);
+    const { codec } = this.#parts;
+    const rest = withoutCredentials(codec?.redact(text) ?? text).slice(0, TEXT_LENGTH_MAX + 1);
+    return codec?.sealText?.(rest, SEALED_BYTES_MAX) ?? rest;
   }
 
   #hasNews(): boolean {
@@ -151,11 +155,12 @@ export function warnOfSentFields(log: Logger, type: string): void {
   });
 }
 
-function lineOf(message: string, fields: LogFields | undefined): string {
+function lineOf(message: string, fields: LogFields | undefined, codec: JobCodec | undefined): string {
   let line = textOf(message);
   try {
     for (const name in fields)
-      if (line.length <= TEXT_LENGTH_MAX && fields[name] !== undefined) line += ` ${name}=${fieldText(name, fields[name])}`;
+      if (line.length <= TEXT_LENGTH_MAX && fields[name] !== undefined)
+        line += ` ${name}=${codec?.isSealed?.(name) ? '<sealed>' : fieldText(name, fields[name])}`;
   } catch {
     // A getter that throws must not fail the job.
   }

@@ -42,7 +42,8 @@ type Offload struct {
 // Encrypt says which values are sealed, and with whose key.
 type Encrypt struct {
 	Keys KeyStore
-	// Variables are the names to seal, as they are in JSON. Members of these names are sealed at any depth.
+	// Variables are the names to seal, as they are in JSON. Members of these names are sealed at any depth,
+	// in any letter case.
 	Variables []string
 	// Subject names the variable that says whose data it is, such as "customerId". Its value, a text or
 	// a whole number, stays readable.
@@ -79,6 +80,7 @@ type Codec struct {
 	store          ObjectStore
 	inlineBytesMax int
 	encrypt        Encrypt
+	sealsTexts     bool
 }
 
 // New makes a codec. It fails for options that cannot be used, and does not ask the stores.
@@ -108,6 +110,15 @@ func New(options Options) (*Codec, error) {
 	return c, nil
 }
 
+// WithSealedTexts returns a copy that seals the error messages, stack traces, log lines and progress of each
+// job with a subject. Each becomes the envelope of a binary value. By default they stay readable, and the
+// sealed values that are recognized in them are replaced.
+func (c *Codec) WithSealedTexts() *Codec {
+	sealing := *c
+	sealing.sealsTexts = true
+	return &sealing
+}
+
 // Encode returns the JSON of variables that go to the broker in another way, such as by REST.
 func (c *Codec) Encode(ctx context.Context, values any) (string, error) {
 	return c.Open().Encode(ctx, values)
@@ -124,12 +135,17 @@ func (c *Codec) Decode(ctx context.Context, text string, target any) error {
 }
 
 // Open is for the client and the worker: it begins one call or job.
-func (c *Codec) Open() variables.Session { return &session{codec: c, opened: map[string]bool{}} }
+func (c *Codec) Open() variables.Session {
+	return &session{codec: c, opened: map[string]bool{}, fragments: fragments{}}
+}
 
 // Fetched is for the worker: it adds the subject to the variables that a task names.
 func (c *Codec) Fetched(declared []string) []string {
-	if len(declared) == 0 || c.encrypt.Keys == nil || slices.Contains(declared, c.encrypt.Subject) {
+	if len(declared) == 0 || c.encrypt.Keys == nil {
 		return declared
 	}
-	return append(slices.Clone(declared), c.encrypt.Subject)
+	if slices.Contains(declared, c.encrypt.Subject) {
+		return append(slices.Clone(declared), inherited)
+	}
+	return append(slices.Clone(declared), c.encrypt.Subject, inherited)
 }

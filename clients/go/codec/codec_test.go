@@ -28,6 +28,7 @@ type vectorFile struct {
 	Objects       map[string][]byte
 	Settings      struct{ Threshold int }
 	Read, Write   []vector
+	Texts         []struct{ Value, Text, Redacted string }
 }
 
 func must[T any](value T, err error) T {
@@ -201,5 +202,16 @@ func TestKeysRaceRotateAndEnd(t *testing.T) {
 	}
 	if _, err := (FolderKeys{Path: filepath.Join(keys.Path, "typo")}).Current(ctx, "a"); !errors.Is(err, Unavailable) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestRedactsTheVectors(t *testing.T) {
+	c, vectors := withVectors(t)
+	for _, one := range vectors.Texts {
+		job := c.Open()
+		must(job.DecodeJob(t.Context(), must(c.Encode(t.Context(), map[string]any{"customerId": 17, "iban": one.Value})), nil))
+		if got := job.Redact(one.Text); got != one.Redacted {
+			t.Errorf("%s: got %s", one.Text, got)
+		}
 	}
 }

@@ -169,3 +169,41 @@ func TestAnErasedSubjectInAListFailsWhenItIsRead(t *testing.T) {
 		t.Errorf("its own pass: got %v", err)
 	}
 }
+
+func TestNamesCallsAndTextsStaySealed(t *testing.T) {
+	c, _ := withVectors(t)
+	broker := millracetest.Start(t)
+	client := must(millrace.New(millrace.Options{Addresses: []string{"grpc://" + broker.Address}, Auth: millrace.NoAuth(), Codec: c.WithSealedTexts()}))
+	t.Cleanup(func() { _ = client.Close() })
+	w, paid := worker.New(client, worker.Options{}), make(chan bool, 10)
+	w.Handle("find", worker.Typed(func(ctx context.Context, job *worker.Job, all map[string]any) (any, error) {
+		job.Logger().Warn("Lovelace")
+		_, err := worker.Step(ctx, "find", func(context.Context, string) (string, error) { return iban, nil })
+		return map[string]int{"names": len(all)}, err
+	}))
+	w.Handle("pay", worker.Typed(func(ctx context.Context, _ *worker.Job, input claim) (any, error) {
+		_, _ = worker.Step(ctx, "pay-"+input.IBAN, func(context.Context, string) (map[string]int, error) {
+			paid <- true
+			return map[string]int{"customerId": 19}, nil
+		})
+		_, refusal := worker.Step(ctx, "ask", func(context.Context, string) (any, error) { return nil, errors.New("Lovelace") })
+		found, err := worker.Call(ctx, "find", millrace.JobDefinition[any, map[string]int]{Type: "find"}, nil)
+		if err != nil {
+			return nil, err
+		}
+		return nil, worker.Permanent(fmt.Errorf("%v %v", refusal, found))
+	}))
+	serve(t, w)
+
+	run := must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "pay", Variables: claim{CustomerID: 17, IBAN: iban}}))
+	message := fmt.Sprint(client.Result(t.Context(), run.Key, nil))
+	var opened struct{ Text []byte }
+	check(c.Decode(t.Context(), `{"text":`+message[strings.Index(message, "{"):strings.LastIndex(message, "}")+1]+"}", &opened))
+	keys := must(c.encrypt.Keys.(FolderKeys).Delete(t.Context(), "19"))
+	if !bytes.Contains(opened.Text, []byte("Lovelace map[names:0]")) || len(paid) != 1 || keys != 1 {
+		t.Errorf("got %s, %d payments and %d keys of the result's subject", opened.Text, len(paid), keys)
+	}
+	if written := filesBelow(filepath.Dir(t.TempDir())); bytes.Contains(written, []byte("Lovelace")) || bytes.Contains(written, []byte(iban)) {
+		t.Error("expected the files to have neither the text nor the sealed value")
+	}
+}

@@ -20,7 +20,13 @@ const (
 
 func (p *pass) readVariables(tree any, references treatment) (any, error) {
 	read, err := mapVariables(tree, func(name string, part any) (any, error) { return p.read(name, part, references) })
-	return renamed(read, unescaped), err
+	return withoutInherited(renamed(read, unescaped)), err
+}
+
+func withoutInherited(read any) any {
+	members, _ := read.(map[string]any)
+	delete(members, inherited)
+	return read
 }
 
 // read opens a value. name is that of the nearest member.

@@ -41,6 +41,9 @@ func (s *session) noteSecrets(name string, tree any) {
 				s.opened[text] = true
 			}
 		}
+		if (name != "" || s.codec.sealsTexts) && s.opened[value] && !s.fragments.add(value) {
+			s.whole = append(s.whole, value)
+		}
 	case []any:
 		for _, item := range value {
 			s.noteSecrets(name, item)
@@ -70,7 +73,15 @@ func (s *session) Redact(text string) string {
 		}
 		text = strings.Join(parts, secretMark)
 	}
-	return text
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.fragments.redact(text)
+}
+
+func (s *session) HasSecret(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.fragments.redact(name) != name || slices.ContainsFunc(s.whole, func(value string) bool { return strings.Contains(name, value) })
 }
 
 // behind returns text without the beginning that it shares with other.

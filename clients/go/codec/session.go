@@ -26,8 +26,19 @@ type session struct {
 	// left are the references that were not loaded, and the values in lists whose key is gone.
 	left map[envelope]bool
 	// opened has the texts and numbers of the sealed values.
-	opened map[string]bool
+	opened    map[string]bool
+	fragments fragments
+	// whole has the values that keep a name out of the journal, although they have no fragments.
+	whole []string
+	// texts has the key of textSubject, if texts are sealed.
+	texts       *pass
+	textSubject string
+
+	// aliases has those of steps by their names, and names is its inverse.
+	aliases, names sync.Map
 }
+
+var _ variables.JobSession = (*session)(nil)
 
 // note remembers an envelope that has arrived.
 func (s *session) note(name string, e envelope, isLeft bool) {
@@ -42,6 +53,7 @@ func (s *session) note(name string, e envelope, isLeft bool) {
 	if e.subject == "" {
 		return
 	}
+	name = strings.ToLower(name)
 	if s.arrived[name] == nil {
 		s.arrived[name] = map[string]bool{}
 	}
@@ -90,14 +102,23 @@ func (s *session) Encode(ctx context.Context, value any) (string, error) {
 	})
 }
 
+func (s *session) EncodeCall(ctx context.Context, value any) (string, error) {
+	text, err := s.Encode(ctx, value)
+	subject := s.subjectOfCalls()
+	if err != nil || subject == "" {
+		return text, err
+	}
+	return convert(cmp.Or(text, "{}"), func(tree any) (any, error) {
+		if members, isObject := tree.(map[string]any); isObject && s.subjectIn(tree, "") == "" {
+			members[inherited] = subject
+		}
+		return tree, nil
+	})
+}
+
 func (s *session) EncodeResult(ctx context.Context, value any) (string, error) {
 	text, err := variables.EncodeValue(value)
 	if err != nil || text == "" {
-		return "", err
-	}
-	// A result has no name that could say whether it is secret.
-	subject, err := s.subjectOfSteps()
-	if err != nil {
 		return "", err
 	}
 	p := s.begin(ctx)
@@ -106,22 +127,27 @@ func (s *session) EncodeResult(ctx context.Context, value any) (string, error) {
 		if err != nil {
 			return nil, err
 		}
+		// A result has no name that could say whether it is secret.
+		subject, err := s.subjectOfStep(packed)
+		if err != nil {
+			return nil, err
+		}
 		return p.write(packed, subject, nil, s.codec.inlineBytesMax)
 	})
 }
 
 func (s *session) Decode(ctx context.Context, text string) (string, error) {
-	if !strings.Contains(text, member) {
+	if !strings.Contains(text, member) && !strings.Contains(text, inherited) {
 		return text, nil
 	}
 	return convert(text, func(tree any) (any, error) { return s.begin(ctx).readVariables(tree, load) })
 }
 
 func (s *session) DecodeResult(ctx context.Context, text string) (string, error) {
-	if !strings.Contains(text, member) {
+	if !strings.Contains(text, member) && !strings.Contains(text, inherited) {
 		return text, nil
 	}
-	return convert(text, func(tree any) (any, error) { return s.begin(ctx).read("", tree, load) })
+	return convert(text, func(tree any) (any, error) { return s.begin(ctx).read("", withoutInherited(tree), load) })
 }
 
 func (s *session) DecodeJob(ctx context.Context, text string, declared []string) (string, error) {
@@ -129,16 +155,20 @@ func (s *session) DecodeJob(ctx context.Context, text string, declared []string)
 	if len(declared) == 0 {
 		references = leave
 	}
-	return convert(text, func(tree any) (any, error) {
+	opened, err := convert(text, func(tree any) (any, error) {
 		read, err := s.begin(ctx).readVariables(tree, references)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.ofJob = s.subjectIn(read, s.subjectOfPass(tree))
+		s.ofJob = s.subjectOfJob(read, tree)
 		if members, _ := read.(map[string]any); references == load && !slices.Contains(declared, s.codec.encrypt.Subject) {
 			delete(members, s.codec.encrypt.Subject)
 		}
 		return read, err
 	})
+	if err == nil && s.codec.sealsTexts {
+		err = s.prepareTexts(ctx)
+	}
+	return opened, err
 }
 
 func (s *session) Load(ctx context.Context, text string, target any) (string, error) {

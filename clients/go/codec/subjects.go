@@ -13,6 +13,9 @@ import (
 // exactFloatMax is the largest whole number that all languages read from a fraction or an exponent.
 const exactFloatMax = 1<<53 - 1
 
+// inherited is the variable in which a call passes its subject on. No handler sees it.
+const inherited = "millrace:subject"
+
 // subjectIn returns the subject variable of an object, or else around.
 func (s *session) subjectIn(tree, around any) any {
 	members, _ := tree.(map[string]any)
@@ -44,17 +47,38 @@ func (s *session) subjectOfPass(tree any) (only any) {
 	return only
 }
 
+// subjectOfJob takes the variables as they were read, and as the broker has them. The session is locked.
+func (s *session) subjectOfJob(read, tree any) any {
+	if own := s.subjectIn(read, ""); own != "" {
+		return own
+	}
+	if ofPass := s.subjectOfPass(tree); ofPass != nil || s.firstSubject != "" || s.codec.encrypt.Keys == nil {
+		return ofPass
+	}
+	members, _ := tree.(map[string]any)
+	return members[inherited]
+}
+
+// IsSealed ignores letter case, as encoding/json does when it fills a field.
+func (s *session) IsSealed(name string) bool {
+	if name == "" || name == s.codec.encrypt.Subject {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	isSame := func(sealed string) bool { return strings.EqualFold(sealed, name) }
+	return len(s.arrived[strings.ToLower(name)]) > 0 || slices.ContainsFunc(s.codec.encrypt.Variables, isSame)
+}
+
 // subjectOf returns nothing for a value that needs no sealing.
 func (s *session) subjectOf(name string, value, nearest any) (string, error) {
-	if e, _ := value.(envelope); value == nil || name == "" || name == s.codec.encrypt.Subject || e.subject != "" {
+	if e, _ := value.(envelope); value == nil || e.subject != "" || !s.IsSealed(name) {
 		return "", nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	own := s.arrived[name]
+	own := s.arrived[strings.ToLower(name)]
 	switch {
-	case len(own) == 0 && !slices.Contains(s.codec.encrypt.Variables, name):
-		return "", nil
 	case nearest != nil:
 		return s.subjectText(nearest)
 	case len(own) == 1:
@@ -69,14 +93,28 @@ func (s *session) subjectOf(name string, value, nearest any) (string, error) {
 	return "", fail(NoSubject, "expected a subject whose key seals %q, but there is none. Add the variable %q to the same variables", name, s.codec.encrypt.Subject)
 }
 
-// subjectOfSteps returns that of the results of steps, if any. Of several, any is better than none.
-func (s *session) subjectOfSteps() (string, error) {
+// subjectOfStep returns that of a result, or else the job's, if the job has any. Of several, any is better than none.
+func (s *session) subjectOfStep(result any) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if own, err := s.subjectText(s.subjectIn(result, nil)); err == nil && (s.ofJob != nil || s.firstSubject != "") {
+		return own, nil
+	}
 	if s.ofJob != nil {
 		return s.subjectText(s.ofJob)
 	}
 	return s.firstSubject, nil
+}
+
+// subjectOfCalls returns the one that a call passes on: the job's, unless it has several or an invalid one.
+func (s *session) subjectOfCalls() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ofJob == nil && !s.hasMoreSubjects {
+		return s.firstSubject
+	}
+	subject, _ := s.subjectText(s.ofJob)
+	return subject
 }
 
 func (s *session) subjectText(value any) (string, error) {

@@ -14,7 +14,7 @@ import (
 
 // A jobCodec serves one delivery of a job. ctx ends when the job is lost.
 type jobCodec struct {
-	variables.Session
+	variables.JobSession
 	ctx context.Context
 }
 
@@ -30,7 +30,7 @@ func valueFailure(err error) error {
 func withCodec(codec millrace.Codec, declared []string, next Handler) Handler {
 	return func(ctx context.Context, job *Job) (result any, err error) {
 		h := job.held
-		h.codec = &jobCodec{Session: codec.Open(), ctx: ctx}
+		h.codec = &jobCodec{JobSession: codec.Open().(variables.JobSession), ctx: ctx}
 		if job.Variables, err = h.codec.DecodeJob(ctx, job.Variables, declared); err != nil {
 			return nil, valueFailure(err)
 		}
@@ -87,14 +87,27 @@ func (h *heldJob) redact(text string) string {
 	return h.codec.Redact(text)
 }
 
+// conceal also seals the text, if the codec seals texts.
+func (h *heldJob) conceal(text string, bytesMax int) string {
+	if h.codec == nil {
+		return text
+	}
+	return h.codec.SealText(h.codec.Redact(text), bytesMax)
+}
+
+// lineText returns a log line or a message of progress for the broker.
+func (h *heldJob) lineText(text string) string {
+	return cutText(h.conceal(text, variables.LineBytesMax))
+}
+
 func (h *heldJob) redactOutcome(end *outcome) {
 	if thrown := end.GetThrowError(); thrown != nil {
-		thrown.Message = h.redact(thrown.Message)
+		thrown.Message = h.conceal(thrown.Message, variables.MessageBytesMax)
 	}
 	if fail := end.GetFail(); fail != nil {
-		fail.Message = h.redact(fail.Message)
+		fail.Message = h.conceal(fail.Message, variables.MessageBytesMax)
 		if fail.StackTrace != nil {
-			*fail.StackTrace = h.redact(*fail.StackTrace)
+			*fail.StackTrace = h.conceal(*fail.StackTrace, variables.MessageBytesMax)
 		}
 	}
 }
@@ -114,10 +127,13 @@ func (r *stepRun) encodeCall(name string, input any) (string, error) {
 	_ = j.readHeader() // begin refuses a journal that cannot be read.
 	_, isSettled := j.positions[entryKey{callKind, name, r.counts[entryKey{kind: callKind, name: name}] + 1}]
 	j.mu.Unlock()
-	if isSettled && j.held.codec != nil {
+	switch {
+	case j.held.codec == nil:
+		return variables.Encode(input)
+	case isSettled:
 		return "", nil
 	}
-	return j.held.encode(r.ctx, input)
+	return j.held.codec.EncodeCall(r.ctx, input)
 }
 
 // opened returns the value of an entry that is handed over. Its branch of a race is at work meanwhile, so

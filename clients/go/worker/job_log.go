@@ -43,9 +43,9 @@ func (l *jobLog) send(record slog.Record) {
 	}
 	text := record.Message + l.fields
 	for field := range record.Attrs {
-		text += fieldText(l.group, field)
+		text += l.fieldText(field)
 	}
-	line.Message = cutText(l.job.held.redact(text))
+	line.Message = l.job.held.lineText(text)
 	r.change(func(next *millracepb.ReportProgressRequest) { next.Lines = append(next.Lines, line) })
 }
 
@@ -53,7 +53,7 @@ func (l *jobLog) WithAttrs(fields []slog.Attr) slog.Handler {
 	own := *l
 	own.next = l.next.WithAttrs(fields)
 	for _, field := range fields {
-		own.fields += fieldText(l.group, field)
+		own.fields += l.fieldText(field)
 	}
 	return &own
 }
@@ -65,11 +65,14 @@ func (l *jobLog) WithGroup(name string) slog.Handler {
 }
 
 // fieldText leaves out the content of objects, which may be large or secret.
-func fieldText(group string, field slog.Attr) string {
+func (l *jobLog) fieldText(field slog.Attr) string {
 	value := field.Value.Resolve()
 	text := "[object]"
 	if _, isError := value.Any().(error); isError || value.Any() == nil || (value.Kind() != slog.KindAny && value.Kind() != slog.KindGroup) {
 		text = value.String()
 	}
-	return fmt.Sprintf(" %s%s=%s", group, field.Key, text)
+	if h := l.job.held; h != nil && h.codec != nil && h.codec.IsSealed(field.Key) {
+		text = "<sealed>"
+	}
+	return fmt.Sprintf(" %s%s=%s", l.group, field.Key, text)
 }

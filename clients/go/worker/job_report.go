@@ -41,7 +41,7 @@ func (j *Job) Report(done, of int64, message string) {
 		return
 	}
 	r.change(func(next *millracepb.ReportProgressRequest) {
-		next.Progress = &millracepb.JobProgress{Done: done, Total: of, Message: cutText(j.held.redact(message))}
+		next.Progress = &millracepb.JobProgress{Done: done, Total: of, Message: j.held.lineText(message)}
 	})
 }
 

@@ -69,19 +69,31 @@ func (j *journal) readHeader() error {
 	if err != nil {
 		return fmt.Errorf("expected a journal that can be read, but %w", err)
 	}
+	if err = j.add(state.Settled); err != nil {
+		return err
+	}
 	j.delivery, j.parkDelay = delivery, time.Duration(state.ParkDelayMs)*time.Millisecond
-	j.add(state.Settled)
 	return nil
 }
 
-func (j *journal) add(entries []*millracepb.JournalEntry) {
+func (j *journal) add(entries []*millracepb.JournalEntry) error {
 	for _, entry := range entries {
 		key := entryKey{entry.Kind, entry.Name, entry.Occurrence}
+		if _, isKnown := j.positions[key]; isKnown {
+			continue
+		}
+		if err := j.held.reveal(entry); err != nil {
+			return err
+		}
+		j.positions[key] = len(j.settled)
+		// Two workers can write one step under two aliases. The first counts.
+		key.name = entry.Name
 		if _, isKnown := j.positions[key]; !isKnown {
 			j.positions[key] = len(j.settled)
-			j.settled = append(j.settled, entry)
 		}
+		j.settled = append(j.settled, entry)
 	}
+	return nil
 }
 
 // write repeats a request until the broker answers it or the context ends. It also returns the delivery
@@ -90,6 +102,9 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 	h := j.held
 	j.writing.Lock()
 	defer j.writing.Unlock()
+	if request.Entries, err = h.hidden(ctx, request.Entries); err != nil {
+		return nil, nil, err
+	}
 	if request.Park {
 		h.reporter.Load().flush()
 		// A checkpoint needs the lease.

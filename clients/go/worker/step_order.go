@@ -240,12 +240,14 @@ func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, act
 		return
 	}
 	if err == nil {
-		j.add(answer.Settled)
+		err = j.add(answer.Settled)
+	}
+	if err == nil {
 		err = j.readHeader()
 	}
 	if err != nil {
 		if r.ctx.Err() == nil {
-			_ = r.end(Permanent(err))
+			_ = r.end(valueFailure(err))
 		}
 		return
 	}

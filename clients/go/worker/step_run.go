@@ -180,7 +180,7 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 		return nil, err
 	}
 	if err := j.readHeader(); err != nil {
-		return nil, r.end(Permanent(err))
+		return nil, r.end(valueFailure(err))
 	}
 	all := entryKey{kind: kind, name: name}
 	r.counts[all]++

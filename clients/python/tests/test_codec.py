@@ -272,3 +272,49 @@ async def test_an_erased_subject_in_a_list_fails_when_it_is_used(tmp_path: Path)
 async def test_the_stored_items_of_a_list_are_loaded(codec: Codec) -> None:
     read = await codec._open().decode(codec.encode({"scans": [SCAN, SCAN]}), is_lazy=True)
     assert (len(read["scans"]), await load(read["scans"])) == (2, [SCAN, SCAN])
+
+
+@pytest.mark.parametrize("case", VECTORS["texts"], ids=lambda case: case["text"])
+async def test_redacts(codec: Codec, case: dict[str, str]) -> None:
+    session = codec._open()
+    await session.decode_job(codec.encode({"customerId": 17, "iban": case["value"]}), is_lazy=True)
+    assert session.conceal(case["text"]) == case["redacted"]
+
+
+def test_encoded_variables_are_encoded_again_only_for_their_subject(codec: Codec) -> None:
+    given = {"customerId": 17, "iban": IBAN, "scan": SCAN, "mark": b"1"}
+    assert codec.decode(codec.encode(codec.encode(given))) == given
+    with pytest.raises(CodecError, match="decode first"):
+        codec.encode({**codec.encode(given), "customerId": 18})
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_names_calls_and_texts_stay_sealed(broker: TestBroker, tmp_path: Path) -> None:
+    keys = FolderKeys(tmp_path)
+    codec = Codec(encrypt=Encrypt(keys, ["iban"], "customerId", texts=True))
+    client = Client(broker.address, tls=False, codec=codec)
+    worker, paid = Worker(client), []
+
+    def pay() -> dict[str, int]:
+        paid.append(1)
+        return {"customerId": 18}
+
+    @worker.task("sealed-find")
+    async def find(job: Job[Any]) -> dict[str, Any]:
+        job.log.warning("Lovelace")
+        await job.step("find", lambda: IBAN)
+        return {"names": list(job.variables)}
+
+    @worker.task("sealed-pay")
+    async def run(job: Job[Any]) -> None:
+        await job.step(f"pay-{job.variables['iban']}", pay)
+        raise ValueError(f"Lovelace {await job.call('find', 'sealed-find')}")
+
+    async with client, worker:
+        started = await client.enqueue("sealed-pay", {"customerId": 17, "iban": IBAN}, attempts=1)
+        with pytest.raises(MillraceError) as failure:
+            await client.result(started)
+    assert "Lovelace {'names': []}" in codec.decode_text(str(failure.value))
+    written = files_of(broker._folder)
+    assert (b"Lovelace" in written, IBAN.encode() in written) == (False, False)
+    assert (paid, keys.delete("18")) == ([1], 1)

@@ -1,6 +1,7 @@
 //! Takes the place of the codec's hooks without the feature `codec`. All values pass as they are.
 
 use crate::Error;
+use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Coding(());
@@ -22,8 +23,12 @@ impl Coding {
         Ok(variables)
     }
 
-    pub(crate) async fn encode_result(&self, value: String) -> Result<String, Error> {
-        Ok(value)
+    pub(crate) async fn encode_entry(&self, entry: NewEntry) -> Result<NewEntry, Error> {
+        Ok(entry)
+    }
+
+    pub(crate) async fn decode_entry(&self, entry: JournalEntry) -> Result<JournalEntry, Error> {
+        Ok(entry)
     }
 
     pub(crate) async fn decode(&self, text: String, _names: Option<&'static [&'static str]>) -> Result<String, Error> {
@@ -35,6 +40,10 @@ impl Coding {
     }
 
     pub(crate) fn redact(&self, text: &str) -> String {
+        text.to_owned()
+    }
+
+    pub(crate) fn redact_line(&self, text: &str) -> String {
         text.to_owned()
     }
 

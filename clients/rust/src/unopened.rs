@@ -8,6 +8,8 @@ use serde_json::Value;
 
 /// The only member of an envelope of the codec.
 pub(crate) const MEMBER: &str = "millrace:codec";
+/// The variable in which a call passes its subject on. A codec hides it from the handler.
+pub(crate) const INHERITED: &str = "millrace:subject";
 
 /// The variables that a type reads; `None` for all.
 pub(crate) type Names = Option<&'static [&'static str]>;

@@ -50,6 +50,9 @@ export interface JobCodec {
   open(variables: object): Promise<object>;
   load<T>(value: T): Promise<T>;
   redact(text: string): string;
+  /** A codec of an earlier release lacks this method and the next. */
+  sealText?(text: string, bytesMax?: number): string;
+  isSealed?(name: string): boolean;
   encode(variables: object): Promise<object>;
   pack(value: unknown): unknown;
   unpack(packed: unknown): unknown;

@@ -2,7 +2,7 @@
 import type { JobCodec, VariableCodec } from '@millrace/client';
 import { codecFailure } from '../errors.ts';
 import { builtIn, type Conversion, type Interceptor } from '../interceptor.ts';
-import { codecs, redacted, withVariables } from '../job-codec.ts';
+import { codecs, concealed, withTexts, withVariables } from '../job-codec.ts';
 import { type Outcome, outcomeOfError } from '../outcome.ts';
 
 /** `declared`: see `openJob`. */
@@ -30,7 +30,7 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
       // The variables come first, since the journal is sealed for their subject.
       const refusal = (await convert(job, scope)) ?? (await scope?.readJournal?.());
       if (refusal) return refusal;
-      return redacted(await encoded(await next(ctx), own), own);
+      return withTexts(await encoded(await next(ctx), own), (text) => concealed(text, own));
     },
     convert,
   );

@@ -8,12 +8,13 @@ import type { Duration } from '../duration.ts';
 import { messageOf } from '../errors.ts';
 import { builtIn, type Interceptor } from '../interceptor.ts';
 import type { Job } from '../job.ts';
+import { concealed } from '../job-codec.ts';
 import { type Outcome, outcome } from '../outcome.ts';
 import { passedOn } from '../unopened.ts';
 
 /** A job that has used up its retries. */
 export interface DeadLetter {
-  /** Its sealed and stored variables are envelopes, which `codec.decode` opens. */
+  /** Its sealed and stored variables are envelopes, which `codec.decode` opens. A client with the codec can enqueue them again. */
   readonly job: Job;
   readonly message: string;
   readonly cause: unknown;
@@ -48,7 +49,7 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
   return builtIn('dead-letter', async (job, ctx, next, scope) => {
     const result = await next(ctx);
     if (result.kind !== 'fail' || (result.retries ?? job.retries - 1) > 0) return result;
-    const message = scope?.codec?.redact(result.message) ?? result.message;
+    const message = scope?.codec ? concealed(result.message, scope.codec) : result.message;
     const letter: DeadLetter = { job: asSent(job, scope), message, cause: result.cause, attempts: ctx.attempt };
     try {
       await options.sink(letter);

@@ -37,6 +37,29 @@ type Session interface {
 	Redact(text string) string
 }
 
+// A JobSession also protects the names and texts of its job.
+type JobSession interface {
+	Session
+	// EncodeCall writes the variables of a call, with the subject that it inherits.
+	EncodeCall(ctx context.Context, value any) (string, error)
+	// SealText cuts and seals a text, if the codec seals texts.
+	SealText(text string, bytesMax int) string
+	// IsSealed reports whether values of this name are sealed, and HasSecret whether a name has such a value.
+	IsSealed(name string) bool
+	HasSecret(name string) bool
+	// HideStep seals the name and the message of a step where that is needed. Reveal undoes it.
+	HideStep(ctx context.Context, step Entry) (Entry, error)
+	Reveal(ctx context.Context, entry Entry) (Entry, error)
+	// Alias returns the name under which the journal has a step.
+	Alias(name string) string
+}
+
+// An Entry has the texts of a journal entry. Message is that of its failure.
+type Entry struct{ Name, Value, Message string }
+
+// The broker does not cut the envelope of a message, or of a log line, with so many bytes.
+const MessageBytesMax, LineBytesMax = 6_000, 400
+
 // MayPass reports whether an error is that of a store which may answer the next time.
 func MayPass(err error) bool {
 	var failure interface{ Retryable() bool }

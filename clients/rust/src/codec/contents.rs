@@ -26,6 +26,11 @@ impl<'a> Contents<'a> {
         Self { codec, keys: HashMap::new() }
     }
 
+    /// It seals for this subject without asking the store.
+    pub(super) fn with_key(codec: &'a Codec, subject: &str, key: Key) -> Self {
+        Self { codec, keys: HashMap::from([((subject.to_owned(), None), key)]) }
+    }
+
     /// Returns the text of the envelope. Without a subject the payload is not sealed.
     pub(super) fn write(&mut self, payload_type: &str, mut content: Vec<u8>, subject: Option<String>, is_stored: bool) -> Coded<String> {
         if content.len() + subject.as_ref().map_or(0, |_| NONCE_LEN + TAG_BYTES) > CONTENT_BYTES_MAX {
@@ -80,7 +85,7 @@ impl<'a> Contents<'a> {
         Ok(content)
     }
 
-    fn key(&mut self, subject: &str, id: Option<&str>) -> Coded<Key> {
+    pub(super) fn key(&mut self, subject: &str, id: Option<&str>) -> Coded<Key> {
         let place = (subject.to_owned(), id.map(str::to_owned));
         if let Some(key) = self.keys.get(&place) {
             return Ok(key.clone());

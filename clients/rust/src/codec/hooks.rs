@@ -5,13 +5,18 @@ use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
 use super::Codec;
+use super::entries::{self, MESSAGE_BYTES_MAX};
 use super::envelope::MEMBER;
 use super::error::{CodecError, CodecFailure, Coded};
 use super::reader::Reader;
 use super::subjects::Subjects;
 use super::writer::Writer;
 use crate::Error;
-use crate::unopened::Names;
+use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
+use crate::unopened::{INHERITED, Names};
+
+/// The broker does not cut the envelope of a log line with so many bytes.
+const LINE_BYTES_MAX: usize = 400;
 
 /// The codec of one job or one call, if there is one.
 #[derive(Debug, Clone, Default)]
@@ -39,12 +44,16 @@ impl Coding {
         self.change(variables, |subjects, text| Writer::new(subjects).variables(&text)).await
     }
 
-    pub(crate) async fn encode_result(&self, value: String) -> Result<String, Error> {
-        self.change(value, |subjects, text| Writer::new(subjects).step_result(&text)).await
+    pub(crate) async fn encode_entry(&self, entry: NewEntry) -> Result<NewEntry, Error> {
+        self.in_thread(entry, entries::write).await
+    }
+
+    pub(crate) async fn decode_entry(&self, entry: JournalEntry) -> Result<JournalEntry, Error> {
+        self.in_thread(entry, entries::read).await
     }
 
     pub(crate) async fn decode(&self, text: String, names: Names) -> Result<String, Error> {
-        if !self.is_on() || !text.contains(MEMBER) {
+        if !self.is_on() || !(text.contains(MEMBER) || text.contains(INHERITED)) {
             return Ok(text);
         }
         self.change(text, move |subjects, text| Reader::new(subjects).variables(&text, names)).await
@@ -54,14 +63,20 @@ impl Coding {
         let read = move |subjects: &Subjects, text| {
             let mut reader = Reader::new(subjects);
             let text = reader.of_job(text, hides_subject)?;
-            reader.variables(&text, names)
+            let plain = reader.variables(&text, names)?;
+            subjects.begin_job(&text).map(|()| plain)
         };
         self.change(variables, read).await
     }
 
-    /// Takes the sealed values that the job has opened out of a text for the broker.
+    /// Takes the sealed values that the job has opened out of a message for the broker, and seals it if the codec seals texts.
     pub(crate) fn redact(&self, text: &str) -> String {
-        self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.secrets().redact(text))
+        self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.conceal(text, MESSAGE_BYTES_MAX))
+    }
+
+    /// The same for a log line or progress.
+    pub(crate) fn redact_line(&self, text: &str) -> String {
+        self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.conceal(text, LINE_BYTES_MAX))
     }
 
     /// Why a value does not fit its type. serde may quote a sealed value, and the text would reach the broker.
@@ -74,11 +89,19 @@ impl Coding {
     }
 
     async fn change(&self, text: String, work: impl FnOnce(&Subjects, String) -> Coded<String> + Send + 'static) -> Result<String, Error> {
-        let Some(subjects) = self.0.clone().filter(|_| !text.is_empty()) else { return Ok(text) };
+        if text.is_empty() { Ok(text) } else { self.in_thread(text, work).await }
+    }
+
+    async fn in_thread<T: Send + 'static>(
+        &self,
+        given: T,
+        work: impl FnOnce(&Subjects, T) -> Coded<T> + Send + 'static,
+    ) -> Result<T, Error> {
+        let Some(subjects) = self.0.clone() else { return Ok(given) };
         let permit = subjects.codec.threads.clone().acquire_owned().await;
         let changed = spawn_blocking(move || {
             let _permit = permit;
-            work(&subjects, text)
+            work(&subjects, given)
         });
         let ended = |error| Err(CodecError::new(CodecFailure::Unavailable, format!("the codec has not finished: {error}")));
         changed.await.unwrap_or_else(ended).map_err(CodecError::into_error)

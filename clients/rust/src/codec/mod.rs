@@ -9,9 +9,11 @@
 //! ```
 
 mod contents;
+mod entries;
 mod envelope;
 mod error;
 mod folders;
+mod fragments;
 pub(crate) mod hooks;
 mod reader;
 mod secrets;
@@ -54,6 +56,7 @@ pub struct Codec {
     keys: Option<Arc<dyn BlockingKeys>>,
     subject_name: Option<String>,
     sealed_names: Arc<[String]>,
+    seals_texts: bool,
     threads: Arc<Semaphore>,
 }
 
@@ -77,7 +80,15 @@ impl Codec {
     /// A codec that only carries [`Binary`] values.
     pub fn new() -> Self {
         let threads = Arc::new(Semaphore::new(THREADS_MAX));
-        Self { objects: None, threshold: DEFAULT_THRESHOLD_BYTES, keys: None, subject_name: None, sealed_names: Arc::default(), threads }
+        Self {
+            objects: None,
+            threshold: DEFAULT_THRESHOLD_BYTES,
+            keys: None,
+            subject_name: None,
+            sealed_names: Arc::default(),
+            seals_texts: false,
+            threads,
+        }
     }
 
     /// Stores each variable above the [threshold](Self::above). A variable has at most 256 MiB.
@@ -92,15 +103,23 @@ impl Codec {
         self
     }
 
-    /// Seals each member with one of these names, at any depth, with AES-256-GCM. The variable `subject` says whose key seals it.
+    /// Seals each member with one of these names, at any depth and case, with AES-256-GCM. The variable `subject` says whose key seals it.
     ///
     /// # Panics
     /// If `subject` is one of the names, because it has to stay readable.
     pub fn encrypt<S: Into<String>>(mut self, keys: impl KeyStore, subject: &str, names: impl IntoIterator<Item = S>) -> Self {
         self.sealed_names = names.into_iter().map(Into::into).collect();
         assert!(self.sealed_names.iter().all(|name| name != subject), "expected a subject that is not sealed, but got '{subject}'");
+        self.sealed_names = self.sealed_names.iter().map(|name| name.to_lowercase()).collect();
         self.keys = Some(Arc::new(keys));
         self.subject_name = Some(subject.to_owned());
+        self
+    }
+
+    /// Seals the error messages, log lines and progress of each job with a subject. Each becomes the envelope of a [`Binary`]. By default
+    /// they stay readable, and the sealed values that are recognized in them are replaced.
+    pub fn seal_texts(mut self) -> Self {
+        self.seals_texts = true;
         self
     }
 

@@ -5,6 +5,7 @@ use super::envelope::{BYTES, Fields, MEMBER, unescaped};
 use super::error::{CodecError, Coded};
 use super::subjects::Subjects;
 use super::text::{Parts, checked, list_of, object_of, parts_of};
+use crate::unopened::INHERITED;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mode {
@@ -27,7 +28,7 @@ impl<'a> Reader<'a> {
     /// Notes the subject variable of a job, and returns the variables without it if it is hidden.
     pub(super) fn of_job(&mut self, text: String, hides_subject: bool) -> Coded<String> {
         let (Parts::Members(members), Some(name)) = (parts_of(&text, 0)?, &self.subjects.codec.subject_name) else { return Ok(text) };
-        if let Some(value) = members.get(Some(name)) {
+        if let Some(value) = members.get(Some(name)).filter(|value| *value != r#""""#) {
             let _ = self.subjects.of_job.set(self.value(value, name, Mode::Open, 1).map_err(|error| error.of_variable(name))?);
         } else if let Some(subject) = self.subjects.of_pass(&members) {
             let _ = self.subjects.of_job.set(serde_json::Value::String(subject).to_string());
@@ -41,11 +42,13 @@ impl<'a> Reader<'a> {
     /// Reads variables, or the result of a step. With `names`, the other variables keep their envelopes.
     pub(super) fn variables(&mut self, text: &str, names: Option<&[&str]>) -> Coded<String> {
         match parts_of(text, 0)? {
-            Parts::Members(members) if !members.has(MEMBER) => object_of(members.0.iter().map(|(name, value)| {
-                let name = unescaped(name);
-                let mode = if names.is_none_or(|names| names.contains(&name)) { Mode::Open } else { Mode::Notice };
-                Ok((name.to_owned(), self.value(value, name, mode, 1).map_err(|error| error.of_variable(name))?))
-            })),
+            Parts::Members(members) if !members.has(MEMBER) => {
+                object_of(members.0.iter().filter(|member| member.0 != INHERITED).map(|(name, value)| {
+                    let name = unescaped(name);
+                    let mode = if names.is_none_or(|names| names.contains(&name)) { Mode::Open } else { Mode::Notice };
+                    Ok((name.to_owned(), self.value(value, name, mode, 1).map_err(|error| error.of_variable(name))?))
+                }))
+            }
             _ => self.value(text, "", Mode::Open, 0),
         }
     }

@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::envelope::MEMBER;
+use super::fragments::{Fragments, MARK};
 use super::text::{Parts, parts_of};
 
-const MARK: &str = "<sealed>";
 /// Shorter values would match by chance.
 const LENGTH_MIN: usize = 4;
 /// The result of a step has no name that says it is secret, and often has common words.
@@ -14,17 +14,26 @@ const RESULT_LENGTH_MIN: usize = 8;
 /// So many characters at its beginning give a value away that was cut.
 const HEAD_LENGTH: usize = 16;
 
-/// The longest is first.
 #[derive(Default)]
-pub(super) struct Secrets(BTreeSet<(Reverse<usize>, String)>);
-
-impl std::fmt::Debug for Secrets {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(MARK)
-    }
+pub(super) struct Secrets {
+    longest_first: BTreeSet<(Reverse<usize>, String)>,
+    fragments: Fragments,
+    /// The values that keep a name out of the journal, although they have no fragments.
+    whole: BTreeSet<String>,
+    includes_results: bool,
 }
 
 impl Secrets {
+    /// With `includes_results`, those of steps count like the values of sealed names.
+    pub(super) fn new(includes_results: bool) -> Self {
+        Self { includes_results, ..Self::default() }
+    }
+
+    /// Whether a name or a key has a sealed value.
+    pub(super) fn are_in(&self, name: &str) -> bool {
+        self.fragments.redact(name) != name || self.whole.iter().any(|value| name.contains(value))
+    }
+
     /// Takes the JSON text of a sealed value. One without a name is the result of a step.
     pub(super) fn add(&mut self, json: &str, name: &str, depth: usize) {
         match parts_of(json, depth) {
@@ -34,15 +43,19 @@ impl Secrets {
                 let text = serde_json::from_str::<String>(json).unwrap_or_else(|_| json.to_owned());
                 let least = if name.is_empty() { RESULT_LENGTH_MIN } else { LENGTH_MIN };
                 let parts = text.split(|one: char| "\"'\\".contains(one) || one.is_control()).chain([text.as_str()]);
-                self.0.extend(parts.filter(|part| part.chars().count() >= least).map(|part| (Reverse(part.len()), part.to_owned())));
+                self.longest_first
+                    .extend(parts.filter(|part| part.chars().count() >= least).map(|part| (Reverse(part.len()), part.to_owned())));
+                if (!name.is_empty() || self.includes_results) && text.chars().count() >= least && !self.fragments.add(&text) {
+                    self.whole.insert(text);
+                }
             }
             _ => {}
         }
     }
 
     pub(super) fn redact(&self, text: &str) -> String {
-        let whole = self.0.iter().fold(text.to_owned(), |text, (_, secret)| text.replace(secret, MARK));
-        self.0.iter().fold(whole, |text, (_, secret)| without_beginnings(text, secret))
+        let whole = self.longest_first.iter().fold(text.to_owned(), |text, (_, secret)| text.replace(secret, MARK));
+        self.fragments.redact(&self.longest_first.iter().fold(whole, |text, (_, secret)| without_beginnings(text, secret)))
     }
 }
 

@@ -4,19 +4,31 @@ use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, MutexGuard, OnceLock};
 
 use super::Codec;
-use super::envelope::{Fields, MEMBER, is_subject};
+use super::contents::Contents;
+use super::entries::Aliases;
+use super::envelope::{BYTES, Fields, MEMBER, is_subject};
 use super::error::{CodecError, CodecFailure, Coded};
+use super::fragments::MARK;
 use super::secrets::Secrets;
+use super::stores::Key;
 use super::text::{Members, Parts, parts_of};
 
 /// Remembers what one job came with. Outside of a job it stays empty.
-#[derive(Debug)]
 pub(super) struct Subjects {
     pub(super) codec: Codec,
     /// The JSON text of the job's subject variable.
     pub(super) of_job: OnceLock<String>,
     arrived: Mutex<Arrived>,
     secrets: Mutex<Secrets>,
+    aliases: Mutex<Aliases>,
+    /// The subject and the key of sealed texts.
+    of_texts: OnceLock<(String, Key)>,
+}
+
+impl std::fmt::Debug for Subjects {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(MARK)
+    }
 }
 
 #[derive(Debug, Default)]
@@ -28,7 +40,8 @@ struct Arrived {
 
 impl Subjects {
     pub(super) fn new(codec: Codec) -> Self {
-        Self { codec, of_job: OnceLock::new(), arrived: Mutex::default(), secrets: Mutex::default() }
+        let secrets = Mutex::new(Secrets::new(codec.seals_texts));
+        Self { codec, of_job: OnceLock::new(), arrived: Mutex::default(), secrets, aliases: Mutex::default(), of_texts: OnceLock::new() }
     }
 
     fn lock(&self) -> MutexGuard<'_, Arrived> {
@@ -37,6 +50,37 @@ impl Subjects {
 
     pub(super) fn secrets(&self) -> MutexGuard<'_, Secrets> {
         self.secrets.lock().expect("no call panics here")
+    }
+
+    pub(super) fn aliases(&self) -> MutexGuard<'_, Aliases> {
+        self.aliases.lock().expect("no call panics here")
+    }
+
+    /// Follows the reading of the job. It takes the subject of the caller, and fetches the key for which a log line cannot wait.
+    pub(super) fn begin_job(&self, variables: &str) -> Coded<()> {
+        let may_inherit = self.codec.keys.is_some() && self.lock().first.is_none();
+        if may_inherit
+            && let Parts::Members(members) = parts_of(variables, 0)?
+            && let Some(subject) = members.get(Some(crate::unopened::INHERITED))
+        {
+            let _ = self.of_job.set(subject.to_owned());
+        }
+        if self.codec.seals_texts
+            && let Some(subject) = self.of_step("")?
+        {
+            let key = Contents::new(&self.codec).key(&subject, None)?;
+            let _ = self.of_texts.set((subject, key));
+        }
+        Ok(())
+    }
+
+    /// Redacts a text. If the codec seals texts, it also cuts and seals it. It asks no store.
+    pub(super) fn conceal(&self, text: &str, bytes_max: usize) -> String {
+        let mut rest = self.secrets().redact(text);
+        let Some((subject, key)) = self.of_texts.get().filter(|_| !rest.is_empty()) else { return rest };
+        rest.truncate((0..=bytes_max.min(rest.len())).rfind(|&end| rest.is_char_boundary(end)).unwrap_or_default());
+        let mut contents = Contents::with_key(&self.codec, subject, key.clone());
+        contents.write(BYTES, rest.into_bytes(), Some(subject.clone()), false).unwrap_or_else(|_| MARK.to_owned())
     }
 
     /// The subject of a pass of a multi-instance activity, which also sees all others: the only one that its variables name at their top.
@@ -54,7 +98,7 @@ impl Subjects {
     /// Notes a sealed value of the job. One without a name is the result of a step.
     pub(super) fn arrived(&self, name: &str, subject: &str) {
         let mut arrived = self.lock();
-        arrived.by_name.entry(name.to_owned()).or_default().insert(subject.to_owned());
+        arrived.by_name.entry(name.to_lowercase()).or_default().insert(subject.to_owned());
         let is_another = arrived.first.get_or_insert_with(|| subject.to_owned()) != subject;
         arrived.has_several |= is_another;
     }
@@ -66,8 +110,9 @@ impl Subjects {
     /// The subject of a member, or `None` if it is not sealed. `nearest` is the subject variable beside or around it.
     pub(super) fn of(&self, name: &str, nearest: Option<&str>) -> Coded<Option<String>> {
         let arrived = self.lock();
-        let of_name = arrived.by_name.get(name).filter(|_| !name.is_empty() && !self.is_subject_name(name));
-        if of_name.is_none() && self.codec.sealed_names.iter().all(|sealed| sealed != name) {
+        let folded = name.to_lowercase();
+        let of_name = arrived.by_name.get(&folded).filter(|_| !name.is_empty());
+        if self.is_subject_name(name) || (of_name.is_none() && !self.codec.sealed_names.contains(&folded)) {
             return Ok(None);
         }
         match (nearest, of_name.filter(|subjects| subjects.len() == 1), self.of_job.get()) {
@@ -79,9 +124,21 @@ impl Subjects {
         }
     }
 
-    /// The subject of the results of steps. Of several, any is better than none.
-    pub(super) fn of_steps(&self) -> Coded<Option<String>> {
-        self.of_job.get().map_or_else(|| Ok(self.lock().first.clone()), |value| self.text_of(value).map(Some))
+    /// The subject of a result, or else the job's, if the job has any. Of several, any is better than none.
+    pub(super) fn of_step(&self, result: &str) -> Coded<Option<String>> {
+        let of_job = self.of_job.get().map_or_else(|| Ok(self.lock().first.clone()), |value| self.text_of(value).map(Some))?;
+        Ok(of_job.map(|of_job| self.named_by(result).unwrap_or(of_job)))
+    }
+
+    /// The subject that a call passes on: the job's, unless it has several or an invalid one.
+    pub(super) fn of_calls(&self) -> Option<String> {
+        self.of_step("").ok()?.filter(|_| self.of_job.get().is_some() || !self.lock().has_several)
+    }
+
+    /// The valid subject variable of an object.
+    pub(super) fn named_by(&self, text: &str) -> Option<String> {
+        let Parts::Members(members) = parts_of(text, 0).ok()? else { return None };
+        self.text_of(members.get(self.codec.subject_name.as_deref())?).ok()
     }
 
     fn text_of(&self, value: &str) -> Coded<String> {

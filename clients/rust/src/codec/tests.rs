@@ -150,3 +150,31 @@ async fn rotates_and_deletes_keys() {
     assert_eq!(failure_of(stores.codec.decode::<Value>(&wire).await), CodecFailure::KeyDeleted);
     assert_eq!(failure_of(stores.codec.encode(&variables).await), CodecFailure::KeyDeleted);
 }
+
+async fn job_with(codec: &Codec, iban: &Value) -> Coding {
+    let coding = Coding::of(codec.clone());
+    coding.decode_job(codec.encode(&json!({ "customerId": 17, "iban": iban })).await.unwrap(), None, false).await.unwrap();
+    coding
+}
+
+#[tokio::test]
+async fn redacts_the_vectors() {
+    let stores = stores();
+    for vector in stores.vectors["texts"].as_array().unwrap() {
+        assert_eq!(job_with(&stores.codec, &vector["value"]).await.redact(text(&vector["text"])), text(&vector["redacted"]));
+    }
+}
+
+#[tokio::test]
+async fn seals_texts_and_results_for_their_subjects() {
+    let stores = stores();
+    let sealed = job_with(&stores.codec.clone().seal_texts(), &Value::Null).await.redact_line(&"€".repeat(500));
+    let opened = stores.codec.decode::<Value>(&format!(r#"{{"text":{sealed}}}"#)).await.unwrap();
+    assert_eq!(opened["text"], json!(Binary("€".repeat(133).into_bytes())));
+
+    let subjects = subjects::Subjects::new(stores.codec.clone());
+    subjects.arrived("iban", "17");
+    let mut writer = writer::Writer::new(&subjects);
+    assert!(writer.step_result(r#"{"customerId":18}"#).unwrap().contains(r#""subject":"18""#));
+    assert_eq!(writer.call("").unwrap(), r#"{"millrace:subject":"17"}"#);
+}

@@ -5,6 +5,7 @@ use super::envelope::{BYTES, Fields, JSON, MEMBER, escaped};
 use super::error::Coded;
 use super::subjects::Subjects;
 use super::text::{Members, Parts, list_of, object_of, parts_of};
+use crate::unopened::INHERITED;
 
 /// Each item of a longer list could not have an object of its own in reasonable time.
 const STORED_ITEMS_MAX: usize = 1_000;
@@ -38,12 +39,21 @@ impl<'a> Writer<'a> {
         }
     }
 
+    /// The variables of a call, with the subject that it inherits.
+    pub(super) fn call(&mut self, text: &str) -> Coded<String> {
+        let written = self.variables(if text.is_empty() { "{}" } else { text })?;
+        let subject = self.subjects.of_calls().filter(|_| self.subjects.named_by(text).is_none());
+        let (Some(subject), Parts::Members(members)) = (subject, parts_of(&written, 0)?) else { return Ok(written) };
+        let inherited = (INHERITED.to_owned(), serde_json::Value::String(subject).to_string());
+        object_of(members.0.into_iter().map(|(name, value)| (name, value.to_owned())).chain([inherited]).map(Ok))
+    }
+
     /// A result has no name that could say whether it is secret, so it is sealed as a whole.
     pub(super) fn step_result(&mut self, text: &str) -> Coded<String> {
         if text.is_empty() || text == "null" {
             return Ok(text.to_owned());
         }
-        self.value(text, self.subjects.of_steps()?, Place { share: 1, ..Place::default() })
+        self.value(text, self.subjects.of_step(text)?, Place { share: 1, ..Place::default() })
     }
 
     fn members<'t>(&mut self, members: &Members<'t>, around: Place<'t>, are_variables: bool) -> Coded<String> {

@@ -4,7 +4,6 @@ use super::held::Claim;
 use super::job::JobError;
 use crate::Error;
 use crate::contract::millrace::v1::latest::NewEntry;
-use crate::contract::millrace::v1::latest::new_entry::Kind as EntryKind;
 use crate::contract::worker::millrace::v1::outcome::Kind;
 
 /// Only the outage of a store leaves a job its retries.
@@ -38,19 +37,7 @@ impl Claim {
 
     pub(super) async fn encode_entries(&self, entries: &mut [NewEntry]) -> Result<(), JobError> {
         for entry in entries {
-            let written = match &mut entry.kind {
-                Some(EntryKind::Step(step)) => {
-                    if let Some(failure) = &mut step.failure {
-                        failure.message = self.coding.redact(&failure.message);
-                    }
-                    self.coding.encode_result(std::mem::take(&mut step.value)).await.map(|text| step.value = text)
-                }
-                Some(EntryKind::Call(call)) => {
-                    self.coding.encode(std::mem::take(&mut call.variables)).await.map(|text| call.variables = text)
-                }
-                _ => Ok(()),
-            };
-            written.map_err(|error| failure_of(&error))?;
+            *entry = self.coding.encode_entry(std::mem::take(entry)).await.map_err(|error| failure_of(&error))?;
         }
         Ok(())
     }

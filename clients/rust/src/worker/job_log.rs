@@ -76,7 +76,7 @@ impl<T> Job<T> {
         let Some(claim) = &self.claim else { return };
         if done.max(total.unwrap_or(0)) <= UNITS_MAX {
             let progress =
-                wire::JobProgress { done: done as i64, total: total.unwrap_or(0) as i64, message: cut(&claim.coding.redact(message)) };
+                wire::JobProgress { done: done as i64, total: total.unwrap_or(0) as i64, message: cut(&claim.coding.redact_line(message)) };
             claim.note(|unsent| unsent.progress = Some(progress));
         } else if !std::mem::replace(&mut claim.log.get_or_init(Box::default).lock().has_warned, true) {
             warn!(code = "worker-report-ignored", job_key = self.key, done, of = total, "progress ignored");
@@ -111,7 +111,7 @@ impl<T> Job<T> {
                 unsent.lines.pop_front();
                 unsent.dropped = unsent.dropped.saturating_add(1);
             }
-            unsent.lines.push_back(wire::LogLine { level: sent_level.into(), message: cut(&claim.coding.redact(&message)) });
+            unsent.lines.push_back(wire::LogLine { level: sent_level.into(), message: cut(&claim.coding.redact_line(&message)) });
         });
     }
 }

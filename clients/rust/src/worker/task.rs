@@ -138,6 +138,9 @@ impl Task {
         let missing = subject.map(str::to_owned).filter(|name| !self.variables.is_empty() && !self.variables.contains(name));
         self.hides_subject = missing.is_some();
         self.variables.extend(missing);
+        if subject.is_some() && !self.variables.is_empty() {
+            self.variables.push(crate::unopened::INHERITED.to_owned());
+        }
         self
     }
 

@@ -48,7 +48,9 @@ async fn record(listener: TcpListener, broker: String, sent: Trace) {
 
 async fn pay(job: Job<Claim>, steps: Trace, is_down: Arc<AtomicBool>) -> Outcome {
     assert!(job.progress(&json!({ "iban": job.variables.iban })).await);
-    let iban = job.step("look", |_| async { steps.ran("look").await.map(|()| job.variables.iban.clone()) }).await?;
+    let iban = job
+        .step(format!("look-{}", job.variables.iban), |_| async { steps.ran("look").await.map(|()| job.variables.iban.clone()) })
+        .await?;
     let copy = |_| async {
         is_down.store(job.attempt() == 1, Ordering::SeqCst);
         steps.ran("copy").await.map(|()| job.variables.scan.clone())

@@ -256,9 +256,10 @@ def of_result(result: object) -> Outcome:
 def redacted(outcome: Outcome | None, codec: Session | None) -> Outcome | None:
     """Take the sealed values that a job has opened out of the texts of its outcome."""
     if codec is not None and isinstance(outcome, Failed | ErrorThrown):
-        outcome.message = codec.secrets.redact(outcome.message)
+        outcome.message = codec.conceal(outcome.message)
         if isinstance(outcome, Failed):
-            outcome.stack_trace = _stack_trace(outcome.cause, codec.secrets.redact)
+            trace = _stack_trace(outcome.cause, codec.secrets.redact)
+            outcome.stack_trace = trace and codec.conceal(trace)
     return outcome
 
 

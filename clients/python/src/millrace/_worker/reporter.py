@@ -28,6 +28,8 @@ _FLUSH_MAX = 1.0
 """Longest time for which an outcome waits for the reports before it, in seconds."""
 _LINES_MAX = 100
 """Lines of one call. Older ones are dropped."""
+_SEALED_BYTES_MAX = 400
+"""The envelope of a sealed text with so many bytes is not cut by the broker."""
 _TEXT_MAX = 1_000
 """Characters of a text that the broker keeps. It marks one that is longer."""
 _COUNT_MAX = 2**53 - 1
@@ -130,5 +132,5 @@ class Reporter:
 
     def _sendable(self, given: object) -> str:
         codec = self._held.codec
-        text = str(given) if codec is None else codec.secrets.redact(str(given))
+        text = str(given) if codec is None else codec.conceal(str(given), _SEALED_BYTES_MAX)
         return text[: _TEXT_MAX + 1].encode(errors="backslashreplace").decode()

@@ -5,12 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from millrace._numbers import read_exactly
+from millrace.codec._envelope import INHERITED
 from millrace.codec._jobs import around
 from millrace.codec._options import Encrypt, Offload
 from millrace.codec._pack import pack
 from millrace.codec._reader import Reader
 from millrace.codec._session import Session
-from millrace.codec._writer import Writer
+from millrace.codec._texts import open_texts
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -33,17 +34,21 @@ class Codec:
 
         It blocks while it asks the stores, and raises `CodecError`.
         """
-        return Writer(self._open()).variables(pack(variables))
+        return self._open().write(pack(variables))
 
     def decode(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Open and load variables that have come in another way. It blocks like `encode`."""
         return Reader(self._open()).variables(dict(variables), "load")
+
+    def decode_text(self, text: str) -> str:
+        """Open what `Encrypt.texts` has sealed in a text, such as an incident's. It blocks, too."""
+        return open_texts(self._open().contents(), text)
 
     def _open(self, read_number: ReadNumber = read_exactly) -> Session:
         return Session(self._offload, self._encrypt, read_number)
 
     def _around(self, handler: Handler, fetch: tuple[str, ...]) -> tuple[Handler, tuple[str, ...]]:
         """Return a handler that uses this codec, and the variables to fetch for it."""
-        subject = () if self._encrypt is None else (self._encrypt.subject,)
+        subject = () if self._encrypt is None else (self._encrypt.subject, INHERITED)
         fetched = tuple(dict.fromkeys((*fetch, *subject))) if fetch else ()
         return around(handler, self._open, fetch), fetched

@@ -12,6 +12,8 @@ from millrace.codec._errors import malformed
 MEMBER = _unopened.MEMBER
 KEY_ID = re.compile(r"[A-Za-z0-9._-]{1,64}")
 KEY_BYTES = 32
+INHERITED = "millrace:subject"
+"""The variable in which a call passes its subject on. No handler sees it."""
 CONTENT_BYTES_MAX = 256 * 1024 * 1024
 
 _SUBJECT_BYTES_MAX = 256

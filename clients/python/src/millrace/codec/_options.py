@@ -67,10 +67,13 @@ class Encrypt:
 
     keys: KeyStore
     variables: Sequence[str]
-    """Names of the variables to seal. Members of these names are sealed at any depth."""
+    """Names of the variables to seal. Members of these names are sealed at any depth and case."""
     subject: str
     """Name of the variable that says whose data it is, such as `customerId`. Its value, a text or
     a whole number, stays readable."""
+    texts: bool = False
+    """Seals the error messages, stack traces, log lines and progress of each job with a subject;
+    `Codec.decode_text` opens them. By default only recognized values are replaced in them."""
 
     def __post_init__(self) -> None:
         if importlib.util.find_spec("cryptography") is None:

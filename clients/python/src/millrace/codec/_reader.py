@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Literal, NoReturn
 
-from millrace.codec._envelope import Fields, fields_of, is_envelope, unescaped
+from millrace.codec._envelope import INHERITED, Fields, fields_of, is_envelope, unescaped
 from millrace.codec._errors import CodecError, malformed, of_variable
 from millrace.codec._stored import Stored
 
@@ -30,6 +30,7 @@ class Reader:
         for name, value in variables.items():
             with of_variable(name):
                 read[unescaped(name)] = self.value(value, name, references)
+        read.pop(INHERITED, None)
         return read
 
     def value(self, value: Any, name: str, references: References) -> Any:

@@ -6,8 +6,8 @@ import re
 from itertools import takewhile
 
 from millrace.codec._envelope import is_envelope
+from millrace.codec._fragments import MARK, Fragments
 
-_MARK = "<sealed>"
 _LENGTH_MIN = 4
 """Shorter values would match by chance."""
 _RESULT_LENGTH_MIN = 8
@@ -18,9 +18,13 @@ _ESCAPED = re.compile(r"""["'\\\x00-\x1f\x7f-\x9f]""")
 
 
 class Secrets:
-    """Any thread may use it."""
+    """Any thread may use it. `includes_results`: those of steps count like named values."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, includes_results: bool) -> None:
+        self._includes_results = includes_results
+        self._fragments = Fragments()
+        self._whole: set[str] = set()
+        """The values that keep a name out of the journal, although they have no fragments."""
         self._texts: set[str] = set()
 
     def add(self, value: object, name: str) -> None:
@@ -33,16 +37,23 @@ class Secrets:
             least = _LENGTH_MIN if name else _RESULT_LENGTH_MIN
             texts = (str(value), *_ESCAPED.split(str(value)))
             self._texts.update([text for text in texts if len(text) >= least])
+            is_personal = (name or self._includes_results) and len(str(value)) >= least
+            if is_personal and not self._fragments.add(str(value)):
+                self._whole.add(str(value))
+
+    def are_in(self, name: str) -> bool:
+        """Return whether a name or a key has a sealed value."""
+        return self._fragments.redact(name) != name or any(v in name for v in self._whole.copy())
 
     def redact(self, text: str) -> str:
         """Replace each of them in a text."""
         secrets = sorted(self._texts.copy(), key=len, reverse=True)
         for secret in secrets:
-            text = text.replace(secret, _MARK)
+            text = text.replace(secret, MARK)
         for secret in takewhile(lambda one: len(one) > _HEAD_LENGTH, secrets):
             first, *others = text.split(secret[:_HEAD_LENGTH])
-            text = _MARK.join([first, *(_behind(part, secret[_HEAD_LENGTH:]) for part in others)])
-        return text
+            text = MARK.join([first, *(_behind(part, secret[_HEAD_LENGTH:]) for part in others)])
+        return self._fragments.redact(text)
 
 
 def _behind(text: str, beginning: str) -> str:

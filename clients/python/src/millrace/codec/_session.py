@@ -4,21 +4,25 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import functools
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_variables
 from millrace._steps.entries import value_of, value_text
 from millrace.codec._contents import Contents
-from millrace.codec._envelope import MEMBER, binary_envelope
+from millrace.codec._encoded_input import count_envelopes, with_given_names
+from millrace.codec._entry_names import EntryNames
+from millrace.codec._envelope import INHERITED, MEMBER, binary_envelope
 from millrace.codec._errors import of_variable
 from millrace.codec._pack import pack
 from millrace.codec._reader import Reader
 from millrace.codec._secrets import Secrets
 from millrace.codec._subjects import Subjects
+from millrace.codec._texts import MESSAGE_BYTES_MAX, open_texts, seal_text
 from millrace.codec._writer import Writer
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
 
     from millrace._contract.millrace.v1 import journal_pb2 as pb
     from millrace._numbers import ReadNumber
@@ -36,7 +40,11 @@ class Session:
         self, offload: Offload | None, encrypt: Encrypt | None, read_number: ReadNumber
     ) -> None:
         self.offload, self._encrypt, self.read_number = offload, encrypt, read_number
-        self.subjects, self.secrets = Subjects(encrypt), Secrets()
+        self._seals_texts = encrypt is not None and encrypt.texts
+        self.subjects, self.secrets = Subjects(encrypt), Secrets(includes_results=self._seals_texts)
+        self._names = EntryNames(self.secrets)
+        self._has_job = False
+        self._seal_text: Callable[[str, int], str] | None = None
 
     def contents(self) -> Contents:
         """Return the stores for one set of values."""
@@ -48,7 +56,23 @@ class Session:
 
     async def encode_packed(self, packed: object) -> dict[str, Any]:
         """Seal and store packed variables."""
-        return await asyncio.to_thread(Writer(self).variables, packed)
+        return await asyncio.to_thread(self.write, packed)
+
+    def write(self, packed: object) -> dict[str, Any]:
+        """Do the same, and block."""
+        # A handler has only opened values, so what looks like an envelope there is data.
+        if (
+            not self._has_job
+            and isinstance(packed, dict)
+            and count_envelopes(packed, self.subjects)
+        ):
+            packed = pack(Reader(self).variables(with_given_names(packed), "load"))
+        return Writer(self).variables(packed)
+
+    def conceal(self, text: str, bytes_max: int = MESSAGE_BYTES_MAX) -> str:
+        """Redact a text for the broker. If the codec seals texts, cut and seal it, too."""
+        rest = self.secrets.redact(text)
+        return self._seal_text(rest, bytes_max) if rest and self._seal_text else rest
 
     async def decode(self, variables: dict[str, Any], *, is_lazy: bool = False) -> dict[str, Any]:
         """Open variables. `is_lazy`: stored ones are not loaded."""
@@ -59,7 +83,13 @@ class Session:
         """Open the variables of the job, and note its subject."""
         read = await self.decode(variables, is_lazy=is_lazy)
         own = None if self.subjects.name is None else read.get(self.subjects.name)
-        self.subjects.of_job = self.subjects.of_pass(variables) if own is None else own
+        if own is None or own == "":
+            own = self.subjects.of_pass(variables) or self.subjects.inherited(variables)
+        self.subjects.of_job, self._has_job = own, True
+        if self._seals_texts and (subject := self.subjects.of_step()):
+            seal = functools.partial(seal_text, self.contents(), subject)
+            await asyncio.to_thread(seal, "")  # Fetches the key: a log line cannot wait for it.
+            self._seal_text = seal
         return read
 
     def pack(self, value: object) -> Any:
@@ -76,29 +106,45 @@ class Session:
 
     async def decode_entries(self, entries: Sequence[pb.JournalEntry]) -> list[pb.JournalEntry]:
         """Return entries with packed values."""
-        if not any(MEMBER in entry.value for entry in entries):
-            return list(entries)
+        if not any(MEMBER in one.value or MEMBER in one.failure.message for one in entries):
+            return [self._decode_entry(one) for one in entries]
         return await asyncio.to_thread(lambda: [self._decode_entry(one) for one in entries])
 
     def _encode_entry(self, packed: pb.NewEntry) -> pb.NewEntry:
-        entry, writer = copy.copy(packed), Writer(self)
-        if entry.step.failure.message:
-            entry.step.failure.message = self.secrets.redact(entry.step.failure.message)
-        if entry.call.variables:
-            variables = writer.variables(load_variables(entry.call.variables))
-            entry.call.variables = dump_variables(variables)
-        elif entry.step.value:
-            value = load_variables(f'{{"result":{entry.step.value}}}')["result"]
-            # A result has no name that could say whether it is secret.
+        entry = copy.copy(packed)
+        if entry.HasField("step"):
             with of_variable(entry.name):
-                entry.step.value = value_text(writer.value(value, self.subjects.of_steps()))
+                self._encode_step(entry)
+            return entry
+        self._names.hide_open(entry)
+        if entry.HasField("call"):
+            variables = Writer(self).variables(load_variables(entry.call.variables or "{}"))
+            if not self.subjects.named_by(variables) and (subject := self.subjects.of_calls()):
+                variables[INHERITED] = subject
+            entry.call.variables = dump_variables(variables)
         return entry
 
+    def _encode_step(self, entry: pb.NewEntry) -> None:
+        step, value = entry.step, None
+        if step.failure.message:
+            step.failure.message = self.conceal(step.failure.message)
+        if step.value:
+            value = load_variables(f'{{"result":{step.value}}}')["result"]
+            # A result has no name that could say whether it is secret.
+            step.value = value_text(Writer(self).value(value, self.subjects.of_step(value)))
+        if self.secrets.are_in(entry.name) and (subject := self.subjects.of_step(value)):
+            self._names.hide_step(entry, self.contents(), subject)
+
     def _decode_entry(self, written: pb.JournalEntry) -> pb.JournalEntry:
-        if MEMBER not in written.value:
-            return written
         entry = copy.copy(written)
         with of_variable(entry.name):
+            self._names.reveal(entry, self.contents())
+            if self._seals_texts and entry.failure.message:
+                entry.failure.message = open_texts(self.contents(), entry.failure.message)
+            if MEMBER not in entry.value and INHERITED not in entry.value:
+                return entry
             value = Reader(self).value(value_of(entry, self.read_number), "", "load")
+        if isinstance(value, dict):
+            value.pop(INHERITED, None)  # The result of a process has all its variables.
         entry.value = value_text(self.pack(value))
         return entry

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import functools
+import logging
 from typing import TYPE_CHECKING, Any
 
-from millrace.codec._envelope import MEMBER, is_envelope, is_subject
+from millrace.codec._envelope import INHERITED, MEMBER, is_envelope, is_subject
 from millrace.codec._errors import CodecError
 
 if TYPE_CHECKING:
@@ -21,14 +23,14 @@ class Subjects:
         """Name of the subject variable."""
         self.of_job: object = None
         """Its value in the job."""
-        self._sealed = set(() if encrypt is None else encrypt.variables)
+        self._sealed = set(map(str.lower, () if encrypt is None else encrypt.variables))
         self._arrived: dict[tuple[str, str], None] = {}
 
     def arrived(self, name: str, subject: str) -> None:
         """Note a sealed value of the job. One without a name is the result of a step."""
-        self._arrived[name, subject] = None
+        self._arrived[name.lower(), subject] = None
         if name and name != self.name:
-            self._sealed.add(name)
+            self._sealed.add(name.lower())
 
     def of_pass(self, variables: dict[str, Any]) -> str | None:
         """Return the subject of a pass of a multi-instance activity, which also sees all others.
@@ -41,16 +43,20 @@ class Subjects:
         named = [r[MEMBER].get("subject") if is_envelope(r) else r.get(self.name) for r in records]
         return _only({str(one) for one in named if type(one) is int or is_subject(one)})
 
+    def inherited(self, variables: dict[str, Any]) -> object:
+        """Return the subject that a caller has passed on, for a job without sealed values."""
+        return None if self._arrived or self.name is None else variables.get(INHERITED)
+
     def is_sealed(self, name: str) -> bool:
         """Return whether members of this name are sealed."""
-        return name in self._sealed
+        return name != self.name and name.lower() in self._sealed
 
     def of(self, name: str, nearest: object) -> str:
         """Return the subject of a sealed name. `nearest`: the subject variable around it."""
         arrived = list(self._arrived)
         subject = (
             self._text_of(nearest)
-            or _only({subject for one, subject in arrived if one == name})
+            or _only({subject for one, subject in arrived if one == name.lower()})
             or self._text_of(self.of_job)
             or _only({subject for _, subject in arrived})
         )
@@ -60,10 +66,27 @@ class Subjects:
             raise CodecError("no-subject", f"{reason}. {cure}")
         return subject
 
-    def of_steps(self) -> str | None:
-        """Return the subject of the results of steps. Of several, any is better than none."""
+    def of_step(self, result: object = None) -> str | None:
+        """Return the subject of a result, or else the job's. Any of several is better than none."""
         first = next((subject for _, subject in list(self._arrived)), None)
-        return self._text_of(self.of_job) or first
+        of_job = self._text_of(self.of_job) or first
+        own = self.named_by(result)
+        if of_job and result is not None and not (own or self.of_calls()):
+            _warn_once(self.name)
+        return of_job and (own or of_job)
+
+    def of_calls(self) -> str | None:
+        """Return the subject that a call passes on: the job's, unless it has several."""
+        if self.of_job is None:
+            return _only({subject for _, subject in list(self._arrived)})
+        return self.named_by({self.name: self.of_job})
+
+    def named_by(self, value: object) -> str | None:
+        """Return the valid subject variable of an object."""
+        try:
+            return self._text_of(value.get(self.name)) if isinstance(value, dict) else None
+        except CodecError:
+            return None
 
     def _text_of(self, value: object) -> str | None:
         if value is None:
@@ -79,3 +102,11 @@ class Subjects:
 
 def _only(subjects: set[str]) -> str | None:
     return subjects.pop() if len(subjects) == 1 else None
+
+
+@functools.cache
+def _warn_once(name: str | None) -> None:
+    logging.getLogger("millrace.codec").warning(
+        "The result of a step in a job for several subjects is sealed for the first. Return its %r",
+        name,
+    )

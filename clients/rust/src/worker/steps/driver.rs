@@ -12,7 +12,7 @@ use tokio::task::yield_now;
 use tokio::time::{Instant, sleep_until};
 use tracing::warn;
 
-use super::journal::{AWAITS_NO_STEP, Write};
+use super::journal::{AWAITS_NO_STEP, Write, id_of};
 use super::replay::{Action, Idle, Replay};
 use crate::contract::millrace::v1::latest::EntryKind;
 use crate::worker::attempt::Contained;
@@ -188,13 +188,15 @@ impl Driver<'_> {
     async fn decode_entries(&self) -> Result<(), JobError> {
         let next = || {
             let journal = self.claim.journal().lock();
-            journal.settled.get(journal.decoded).map(|entry| (journal.decoded, entry.value.clone()))
+            journal.settled.get(journal.decoded).map(|entry| (journal.decoded, entry.clone()))
         };
-        while let Some((position, value)) = self.claim.coding.is_on().then(next).flatten() {
-            let plain = self.claim.coding.decode(value, None).await.map_err(|error| failure_of(&error))?;
+        while let Some((position, entry)) = self.claim.coding.is_on().then(next).flatten() {
+            let plain = self.claim.coding.decode_entry(entry).await.map_err(|error| failure_of(&error))?;
             let mut journal = self.claim.journal().lock();
             if journal.decoded == position {
-                (journal.settled[position].value, journal.decoded) = (plain, position + 1);
+                // Two workers can write one step under two aliases. The first counts.
+                journal.positions.entry(id_of(&plain)).or_insert(position);
+                (journal.settled[position], journal.decoded) = (plain, position + 1);
             }
         }
         Ok(())

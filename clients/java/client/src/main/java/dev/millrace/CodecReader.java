@@ -31,6 +31,7 @@ final class CodecReader {
         throw e.ofVariable(name); // NOPMD - It keeps the cause.
       }
     }
+    read.remove(Subjects.INHERITED);
     return read;
   }
 

@@ -49,7 +49,12 @@ final class CodecWriter {
 
   /** A result has no name that could say whether it is secret, so it is sealed as a whole. */
   Object stepResult(Object value) {
-    return value == null ? null : write(value, subjects.ofSteps(), null, thresholdBytes);
+    if (value == null) {
+      return null;
+    }
+    var ofJob = subjects.ofSteps();
+    var own = ofJob == null ? null : subjects.namedBy(value);
+    return write(value, own == null ? ofJob : own, null, thresholdBytes);
   }
 
   /** Null for a value that needs no sealing. */

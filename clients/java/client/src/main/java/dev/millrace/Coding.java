@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import java.lang.reflect.Type;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -24,6 +25,8 @@ final class Coding {
   /** The subject variable was fetched only for the codec. */
   private final boolean hidesSubject;
 
+  final JobTexts texts;
+
   Coding(VariableCodec codec, ObjectMapper mapper) {
     this(codec, mapper, null, false);
   }
@@ -33,20 +36,33 @@ final class Coding {
     this.mapper = mapper;
     this.ofJob = ofJob;
     this.hidesSubject = hidesSubject;
+    texts = new JobTexts(subjects());
   }
 
   /** It asks no store. */
   Coding forJob(String variables, List<String> declared) {
     var subjects = new Subjects(codec, (Map<?, ?>) treeOf(variables));
-    return new Coding(codec, mapper, subjects, fetched(declared).size() > declared.size());
+    var isAdded = !declared.isEmpty() && codec.subjectName != null;
+    return new Coding(codec, mapper, subjects, isAdded && !declared.contains(codec.subjectName));
   }
 
   List<String> fetched(List<String> declared) {
-    var isComplete =
-        declared.isEmpty() || codec.subjectName == null || declared.contains(codec.subjectName);
-    return isComplete
-        ? declared
-        : Stream.concat(declared.stream(), Stream.of(codec.subjectName)).toList();
+    if (declared.isEmpty() || codec.subjectName == null) {
+      return declared;
+    }
+    var added = Stream.of(codec.subjectName, Subjects.INHERITED);
+    return Stream.concat(declared.stream(), added).distinct().toList();
+  }
+
+  /** Adds the subject that a call inherits to its encoded variables. */
+  String inheriting(String variables) {
+    var subject = subjects().ofCalls();
+    var members = new LinkedHashMap<Object, Object>((Map<?, ?>) treeOf(variables));
+    if (subject == null || subjects().namedBy(members) != null) {
+      return variables;
+    }
+    members.put(Subjects.INHERITED, subject);
+    return Tree.text(members);
   }
 
   String encode(String variables, Binaries binaries) {

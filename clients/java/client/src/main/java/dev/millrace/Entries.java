@@ -76,7 +76,7 @@ final class Entries {
         .setCall(
             CallEntry.newBuilder()
                 .setJobType(wire.getType())
-                .setVariables(json.encode(job.input))
+                .setVariables(json.encodeCall(job.input))
                 .setAttempts(options.getAttempts())
                 .setBackoffFromMs(options.getBackoffFromMs())
                 .setBackoffToMs(options.getBackoffToMs())
@@ -86,7 +86,9 @@ final class Entries {
   static NewEntry.Builder callProcess(Json json, String processId, Object variables) {
     return NewEntry.newBuilder()
         .setCall(
-            CallEntry.newBuilder().setProcessId(processId).setVariables(json.encode(variables)));
+            CallEntry.newBuilder()
+                .setProcessId(processId)
+                .setVariables(json.encodeCall(variables)));
   }
 
   static StepEntry.Builder result(Json json, Object value) {

@@ -223,7 +223,7 @@ public final class Job {
    */
   public void report(long done, long of, String message) {
     if (attempt != null) {
-      run.reporter().report(done, of, json.redact(message));
+      run.reporter().report(done, of, json.conceal(message, SealedTexts.LINE_BYTES_MAX));
     }
   }
 

@@ -42,8 +42,13 @@ final class Journal {
 
   private final Map<Entries.Id, Settled> settled = new HashMap<>();
   private String decodedToken;
+  private int count;
 
-  Journal(Session session, Held job) {
+  /** Null without a codec. */
+  private final JobTexts texts;
+
+  Journal(Session session, Held job, JobTexts texts) {
+    this.texts = texts;
     this.session = session;
     this.job = job;
   }
@@ -76,7 +81,14 @@ final class Journal {
   void addAll(List<JournalEntry> entries) {
     for (var entry : entries) {
       var id = new Entries.Id(entry.getKind(), entry.getName(), entry.getOccurrence());
-      settled.putIfAbsent(id, new Settled(settled.size(), entry));
+      if (!settled.containsKey(id)) {
+        var known = new Settled(count, texts == null ? entry : texts.reveal(entry));
+        count++;
+        settled.put(id, known);
+        // Two workers can write one step under two aliases. The first counts.
+        var name = known.entry().getName();
+        settled.putIfAbsent(new Entries.Id(id.kind(), name, id.occurrence()), known);
+      }
     }
   }
 
@@ -85,7 +97,7 @@ final class Journal {
   }
 
   int size() {
-    return settled.size();
+    return count;
   }
 
   /**
@@ -97,7 +109,8 @@ final class Journal {
   WriteJournalResponse write(WriteJournalRequest.Builder request) throws InterruptedException {
     var part = WriteJournalRequest.newBuilder().setKnown(request.getKnown());
     var size = 0;
-    for (var entry : request.getEntriesList()) {
+    for (var plain : request.getEntriesList()) {
+      var entry = texts == null ? plain : texts.hide(plain);
       if (size > 0 && size + entry.getSerializedSize() > PART_BYTES_MAX) {
         if (writePart(part) == null) {
           return null;

@@ -99,6 +99,8 @@ final class JournalWriter {
         journal.session.noteNoJournal();
       }
       replay.refuse(isMissing ? NO_JOURNAL : e.getReason());
+    } catch (CodecException e) {
+      replay.fail(e);
     } catch (RuntimeException e) {
       // Authentication and interceptors of calls are code of the user.
       replay.refuse(JobFailure.textOf(e));

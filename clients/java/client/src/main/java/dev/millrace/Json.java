@@ -60,6 +60,11 @@ final class Json {
     return coding.encode(write(variables, binaries), binaries);
   }
 
+  /** Writes the variables of a call, with the subject that it inherits. */
+  String encodeCall(Object variables) {
+    return coding == null ? write(variables) : coding.inheriting(encode(variables));
+  }
+
   /** Writes any value for the journal. Null becomes an empty text. */
   String encodeResult(Object value) {
     if (value == null) {
@@ -147,6 +152,16 @@ final class Json {
   /** Takes the sealed values that a job has opened out of a text for the broker. */
   String redact(String text) {
     return coding == null || text == null ? text : coding.redact(text);
+  }
+
+  /** Also cuts and seals the text, if the codec seals texts. */
+  String conceal(String text, int bytesMax) {
+    return coding == null || text == null ? text : coding.texts.seal(redact(text), bytesMax);
+  }
+
+  /** Null without a codec. */
+  JobTexts texts() {
+    return coding == null ? null : coding.texts;
   }
 
   /**

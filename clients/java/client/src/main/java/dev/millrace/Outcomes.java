@@ -26,14 +26,13 @@ final class Outcomes {
     Verdict redacted(Json json) {
       if (json != null && outcome.hasFail()) {
         var fail = outcome.getFailBuilder();
-        fail.setMessage(json.redact(fail.getMessage()));
+        fail.setMessage(json.conceal(fail.getMessage(), SealedTexts.MESSAGE_BYTES_MAX));
         if (!fail.getStackTrace().isEmpty()) {
-          fail.setStackTrace(json.redact(fail.getStackTrace()));
+          fail.setStackTrace(json.conceal(fail.getStackTrace(), SealedTexts.MESSAGE_BYTES_MAX));
         }
       } else if (json != null && outcome.hasThrowError()) {
-        outcome
-            .getThrowErrorBuilder()
-            .setMessage(json.redact(outcome.getThrowError().getMessage()));
+        var thrown = outcome.getThrowErrorBuilder();
+        thrown.setMessage(json.conceal(thrown.getMessage(), SealedTexts.MESSAGE_BYTES_MAX));
       }
       return this;
     }

@@ -115,6 +115,8 @@ final class Replay {
       journal.refresh();
     } catch (IllegalArgumentException e) {
       throw refuse(e.getMessage()); // NOPMD - The message says all.
+    } catch (CodecException e) {
+      throw fail(e);
     }
     if (uses.stream()
         .anyMatch(

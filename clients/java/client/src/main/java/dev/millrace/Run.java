@@ -121,6 +121,9 @@ final class Run {
     }
     Object result;
     try {
+      if (json.hasCodec()) {
+        json.texts().prepare();
+      }
       result = task.intercepted(this::attempt).handle(delivered);
     } catch (BpmnError e) {
       return isFinished(e) ? Outcomes.thrown(json, e) : null;
@@ -206,7 +209,7 @@ final class Run {
         throw stopped(null);
       }
       if (journal == null) {
-        journal = new Journal(session, job);
+        journal = new Journal(session, job, json.texts());
       }
       if (attempt.steps == null) {
         attempt.steps =
@@ -238,7 +241,7 @@ final class Run {
             && (steps == null || !steps.replay.isCaughtUp)
             && isReplay();
     if (session.options.sendsLogs && attempt.isRunning && !isRepeated) {
-      reporter().add(level, json.redact(text));
+      reporter().add(level, json.conceal(text, SealedTexts.LINE_BYTES_MAX));
     }
   }
 

@@ -3,6 +3,7 @@ package dev.millrace;
 import dev.millrace.Tree.Literal;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -11,7 +12,7 @@ import java.util.regex.Pattern;
 
 /** Keeps the values that a job has opened out of its texts; see "Texts" in the codec's format. */
 final class Secrets {
-  private static final String MARK = "<sealed>";
+  static final String MARK = "<sealed>";
 
   /** Shorter values would match by chance. */
   private static final int LENGTH_MIN = 4;
@@ -30,6 +31,18 @@ final class Secrets {
               .reversed()
               .thenComparing(Comparator.naturalOrder()));
 
+  private final Fragments fragments = new Fragments();
+
+  /** The values that keep a name out of the journal, although they have no fragments. */
+  private final Set<String> whole = new HashSet<>();
+
+  /** The results of steps count like the values of sealed names. */
+  private final boolean includesResults;
+
+  Secrets(boolean includesResults) {
+    this.includesResults = includesResults;
+  }
+
   /** A value without a name is the result of a step. */
   synchronized void add(Object tree, String name) {
     if (tree instanceof List<?> items) {
@@ -39,12 +52,24 @@ final class Secrets {
     } else if (tree instanceof Literal literal && !literal.text().matches("true|false")) {
       add(literal.text(), name);
     } else if (tree instanceof String text) {
-      var least = name.isEmpty() ? RESULT_LENGTH_MIN : LENGTH_MIN;
-      if (text.length() >= least) {
-        longestFirst.add(text);
-        ESCAPED.splitAsStream(text).filter(one -> one.length() >= least).forEach(longestFirst::add);
+      addText(text, name.isEmpty());
+    }
+  }
+
+  private void addText(String text, boolean isResult) {
+    var least = isResult ? RESULT_LENGTH_MIN : LENGTH_MIN;
+    if (text.length() >= least) {
+      longestFirst.add(text);
+      ESCAPED.splitAsStream(text).filter(one -> one.length() >= least).forEach(longestFirst::add);
+      if ((!isResult || includesResults) && !fragments.add(text)) {
+        whole.add(text);
       }
     }
+  }
+
+  /** Whether a name or a key has a sealed value. */
+  synchronized boolean areIn(String name) {
+    return !fragments.redact(name).equals(name) || whole.stream().anyMatch(name::contains);
   }
 
   synchronized String redact(String given) {
@@ -57,7 +82,7 @@ final class Secrets {
         text = withoutBeginnings(text, secret);
       }
     }
-    return text;
+    return fragments.redact(text);
   }
 
   private static String withoutBeginnings(String text, String secret) {

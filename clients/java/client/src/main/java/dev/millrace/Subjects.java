@@ -2,21 +2,24 @@ package dev.millrace;
 
 import dev.millrace.CodecException.Failure;
 import dev.millrace.Tree.Literal;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Which names are sealed, and for whom; see "The subject" in the format of the codec. It remembers
  * what one job came with.
  */
 final class Subjects {
-  final VariableCodec codec;
-  final Secrets secrets = new Secrets();
+  /** The variable in which a call passes its subject on. No handler sees it. */
+  static final String INHERITED = "millrace:subject";
 
-  private final Map<String, Set<String>> arrived = new LinkedHashMap<>();
+  final VariableCodec codec;
+  final Secrets secrets;
+
+  private final Map<String, Set<String>> arrived = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
   private final Set<String> all = new LinkedHashSet<>();
 
   /** The subject variable of the job as the broker has it, or null. */
@@ -25,17 +28,24 @@ final class Subjects {
   /** Takes the variables of a job as the broker has them; outside of a job, none. */
   Subjects(VariableCodec codec, Map<?, ?> variables) {
     this.codec = codec;
-    ofJob = codec.subjectName == null ? null : subjectIn(variables, codec.subjectName);
+    secrets = new Secrets(codec.sealsTexts);
     notice("", variables);
+    ofJob = codec.subjectName == null ? null : subjectOfJob(variables);
+  }
+
+  private Object subjectOfJob(Map<?, ?> variables) {
+    var own = variables.get(codec.subjectName);
+    var named = own == null || "".equals(own) ? ofPass(variables, codec.subjectName) : own;
+    return named == null && all.isEmpty() ? variables.get(INHERITED) : named;
   }
 
   /**
    * A pass of a multi-instance activity also sees all other subjects. Its own is the only one that
    * its variables name at their top.
    */
-  private static Object subjectIn(Map<?, ?> variables, String name) {
-    if (variables.get(name) != null || !variables.containsKey("loopCounter")) {
-      return variables.get(name);
+  private static Object ofPass(Map<?, ?> variables, String name) {
+    if (!variables.containsKey("loopCounter")) {
+      return null;
     }
     var named = new LinkedHashSet<String>();
     for (var value : variables.values()) {
@@ -69,8 +79,9 @@ final class Subjects {
   }
 
   synchronized boolean isSealed(String name) {
-    return codec.sealedNames.contains(name)
-        || !name.isEmpty() && !name.equals(codec.subjectName) && arrived.containsKey(name);
+    var isNamed = codec.sealedNames.stream().anyMatch(name::equalsIgnoreCase);
+    var hasArrived = !name.isEmpty() && arrived.containsKey(name);
+    return (isNamed || hasArrived) && !name.equals(codec.subjectName);
   }
 
   /** The subject of a sealed name; {@code nearest} is the subject variable beside or around it. */
@@ -99,6 +110,18 @@ final class Subjects {
     return ofJob == null
         ? all.stream().findFirst().orElse(null)
         : textOf(new CodecReader(this).value(ofJob));
+  }
+
+  /** The subject that a call passes on. Null if the job has none, several or an invalid one. */
+  synchronized String ofCalls() {
+    var isClear = ofJob == null ? all.size() == 1 : Envelope.isSubject(plainText(ofJob));
+    return isClear ? ofSteps() : null;
+  }
+
+  /** The valid subject variable of an object, or null. */
+  String namedBy(Object value) {
+    var own = value instanceof Map<?, ?> members ? plainText(members.get(codec.subjectName)) : "";
+    return Envelope.isSubject(own) ? own : null;
   }
 
   private static String plainText(Object value) {

@@ -30,23 +30,26 @@ public final class VariableCodec {
 
   final String subjectName;
   final Set<String> sealedNames;
+  final boolean sealsTexts;
 
   private VariableCodec(
       ObjectStore objects,
       int thresholdBytes,
       SubjectKeyStore keys,
       String subjectName,
-      Set<String> sealedNames) {
+      Set<String> sealedNames,
+      boolean sealsTexts) {
     this.objects = objects;
     this.thresholdBytes = thresholdBytes;
     this.keys = keys;
     this.subjectName = subjectName;
     this.sealedNames = sealedNames;
+    this.sealsTexts = sealsTexts;
   }
 
   /** A codec that only carries binary values. */
   public static VariableCodec create() {
-    return new VariableCodec(null, Integer.MAX_VALUE, null, null, Set.of());
+    return new VariableCodec(null, Integer.MAX_VALUE, null, null, Set.of(), false);
   }
 
   /** A copy that stores each variable above 256 KiB. */
@@ -61,11 +64,11 @@ public final class VariableCodec {
           "expected a threshold of 0 or more, but got " + aboveBytes);
     }
     return new VariableCodec(
-        Objects.requireNonNull(store), aboveBytes, keys, subjectName, sealedNames);
+        Objects.requireNonNull(store), aboveBytes, keys, subjectName, sealedNames, sealsTexts);
   }
 
   /**
-   * A copy that seals each member with one of these names, at any depth, with AES-256-GCM.
+   * A copy that seals each member with one of these names, at any depth and case, with AES-256-GCM.
    *
    * @param subject the variable that says whose key seals a value. It stays readable
    */
@@ -78,7 +81,16 @@ public final class VariableCodec {
               + "'");
     }
     return new VariableCodec(
-        objects, thresholdBytes, Objects.requireNonNull(store), subject, names);
+        objects, thresholdBytes, Objects.requireNonNull(store), subject, names, sealsTexts);
+  }
+
+  /**
+   * A copy that seals the error messages, stack traces, log lines and progress of each job with a
+   * subject. Each becomes the envelope of a binary value. By default they stay readable, and the
+   * sealed values that are recognized in them are replaced.
+   */
+  public VariableCodec sealTexts() {
+    return new VariableCodec(objects, thresholdBytes, keys, subjectName, sealedNames, true);
   }
 
   /**

@@ -115,6 +115,16 @@ class CodecVectorsTest {
   }
 
   @Test
+  void redacts() {
+    for (var one : vectors.get("texts")) {
+      var wire = codec.encode(Map.of("customerId", 17, "iban", one.get("value").asText()));
+      var json = new Json(MAPPER, codec).forJob(wire, List.of());
+      json.plainText(wire);
+      assertEquals(one.get("redacted").asText(), json.redact(one.get("text").asText()));
+    }
+  }
+
+  @Test
   void loadsOnlyWhatTheTypeHas() {
     var scan = new byte[1_000];
     var wire = codec.encode(Map.of("a", 1, "scan", scan));

@@ -23,6 +23,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -200,5 +201,36 @@ class CodecTest {
     var all = String.join("\n", sent);
     assertTrue(all.contains("bad <sealed>"));
     assertFalse(all.contains(IBAN.substring(0, 16)));
+  }
+
+  private Object payByName(Job job) throws Exception {
+    var name = "pay-" + job.<Claim>variables(Claim.class).iban();
+    job.step(name, Map.class, step -> Map.of("customerId", 18, "isNew", steps.add("pay")));
+    throw JobFailure.permanent("Lovelace " + job.call("find", NewJob.of("find", Map.of())));
+  }
+
+  private static Object find(Job job) throws Exception {
+    job.log().warn("Lovelace");
+    job.step("find", String.class, step -> IBAN);
+    return Map.of("names", job.<Map<?, ?>>variables(Map.class).size());
+  }
+
+  @Test
+  void namesCallsAndTextsStaySealed(@TempDir Path keyFolder) throws IOException {
+    var keys = SubjectKeyStore.folder(keyFolder);
+    var codec = VariableCodec.create().encrypt(keys, "customerId", "iban").sealTexts();
+    var settings = MillraceClient.builder().address("grpc://" + BROKER.address()).codec(codec);
+    try (var client = settings.intercept(new Recorder()).build();
+        var ignored = Worker.builder(client).handle("by-name", this::payByName).start();
+        var unused = Worker.builder(client).handle("find", CodecTest::find).start()) {
+      var run = client.enqueue(NewJob.of("by-name", Map.of("customerId", 17, "iban", IBAN)));
+      var text = assertThrows(NoResult.class, () -> client.result(run, WAIT)).getMessage();
+      var envelope = text.substring(text.indexOf('{'), text.lastIndexOf('}') + 1);
+      var opened = new String(codec.decode(envelope, byte[].class), StandardCharsets.UTF_8);
+      assertTrue(opened.contains("Lovelace {names=0}"), opened);
+    }
+    assertEquals(List.of("pay"), steps);
+    assertEquals(1, keys.delete("18"));
+    assertFalse(sent.stream().anyMatch(one -> one.contains(IBAN) || one.contains("Lovelace")));
   }
 }

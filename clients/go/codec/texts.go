@@ -1,0 +1,61 @@
+// Seals a text as a whole. See "Sealed texts" in docs/reference/codec-format.md.
+
+package codec
+
+import (
+	"context"
+	"strings"
+)
+
+func (p *pass) sealText(text, subject string) (string, error) {
+	e, err := p.wrap(bytesType, []byte(text), subject, false)
+	if err != nil {
+		return "", err
+	}
+	sealed, err := textOf(e)
+	return string(sealed), err
+}
+
+// openText returns any text but a sealed one as it is.
+func (p *pass) openText(text string) (string, error) {
+	tree, _ := treeOf(text)
+	members, _ := tree.(map[string]any)
+	if members[member] == nil {
+		return text, nil
+	}
+	e, err := envelopeOf(members)
+	if err != nil {
+		return "", err
+	}
+	payload, err := p.unwrap(e)
+	return string(payload), err
+}
+
+// prepareTexts fetches their key, because a log line cannot wait for it.
+func (s *session) prepareTexts(ctx context.Context) error {
+	subject, err := s.subjectOfStep(nil)
+	if err != nil || subject == "" {
+		return err
+	}
+	p := s.begin(ctx)
+	if _, err = p.sealText("", subject); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.texts, s.textSubject = p, subject
+	return nil
+}
+
+func (s *session) SealText(text string, bytesMax int) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.texts == nil || text == "" {
+		return text
+	}
+	sealed, err := s.texts.sealText(strings.ToValidUTF8(text[:min(len(text), bytesMax)], ""), s.textSubject)
+	if err != nil {
+		return secretMark
+	}
+	return sealed
+}

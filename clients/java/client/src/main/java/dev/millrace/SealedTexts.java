@@ -1,0 +1,41 @@
+package dev.millrace;
+
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Map;
+
+/** Seals whole texts for one subject; see "Sealed texts" in the format of the codec. */
+final class SealedTexts {
+  /** The broker does not cut the envelope of a message with so many bytes. */
+  static final int MESSAGE_BYTES_MAX = 6_000;
+
+  /** The same for a log line. */
+  static final int LINE_BYTES_MAX = 400;
+
+  private final Contents contents;
+  private final String subject;
+
+  /** Fetches the key now, because a log line cannot wait for it. */
+  SealedTexts(VariableCodec codec, String subject) {
+    this.contents = new Contents(codec);
+    this.subject = subject;
+    contents.write(true, new byte[0], subject, false);
+  }
+
+  /** Cuts a text after so many bytes, and returns the JSON of its envelope. */
+  synchronized String seal(String text, int bytesMax) {
+    var bytes = ByteBuffer.allocate(bytesMax);
+    var encoder = StandardCharsets.UTF_8.newEncoder().onMalformedInput(CodingErrorAction.REPLACE);
+    encoder.encode(CharBuffer.wrap(text), bytes, true);
+    var payload = Arrays.copyOf(bytes.array(), bytes.position());
+    return Tree.text(contents.write(true, payload, subject, false).tree());
+  }
+
+  static String open(VariableCodec codec, Object envelope) {
+    var members = envelope instanceof Map<?, ?> own ? own : Map.of();
+    return new String(new Contents(codec).read(Envelope.of(members)), StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,39 @@
+/** Recognizes variables that a codec has written before. See "Variables that are encoded already" in docs/reference/codec-format.md. */
+import { parseJson, stringifyJson } from '@millrace/client';
+import { escaped, type Fields, isEnvelopeFields, MEMBER, type Members, unescaped } from './envelope.ts';
+import { CodecError } from './errors.ts';
+import { isMembers } from './pack.ts';
+import type { Subjects } from './subjects.ts';
+
+const PACKED_MEMBER = escaped(MEMBER);
+
+/** Returns packed variables as the broker would have them, if they have a sealed or stored envelope. Throws for a misplaced one. */
+export function asEncoded(packed: Members, subjects: Subjects): object | undefined {
+  let isEncoded = false;
+  const visit = (part: unknown, name: string, around: string | undefined): void => {
+    if (Array.isArray(part)) for (const item of part) visit(item, name, around);
+    if (!isMembers(part)) return;
+    const fields = part[PACKED_MEMBER];
+    if (fields !== undefined && isEnvelopeFields(fields)) {
+      checkPlace(fields, name, around, subjects);
+      isEncoded ||= (fields.subject ?? fields.object) !== undefined;
+      return;
+    }
+    const nearest = subjects.namedBy(part) ?? around;
+    for (const [member, value] of Object.entries(part)) visit(value, member, nearest);
+  };
+  visit(packed, '', undefined);
+  return isEncoded ? (parseJson(stringifyJson(withGivenNames(packed)) ?? '{}') as object) : undefined;
+}
+
+/** Whoever can enter data must not get the value of another subject opened as their own. */
+function checkPlace({ subject }: Fields, name: string, around: string | undefined, subjects: Subjects): void {
+  if (subject === undefined || (around === undefined ? subjects.isSealed(name) : around === subject)) return;
+  const problem = `Expected a plain value in '${name}', but got one that is sealed for a subject that the variables do not name`;
+  throw new CodecError('no-subject', `${problem}. If you trust it, open it with codec.decode first`);
+}
+
+function withGivenNames(part: unknown): unknown {
+  if (Array.isArray(part)) return part.map(withGivenNames);
+  return isMembers(part) ? Object.fromEntries(Object.entries(part).map(([name, value]) => [unescaped(name), withGivenNames(value)])) : part;
+}
