@@ -5,6 +5,8 @@ export interface Sender {
   readonly bodyBytesMax?: number;
   /** It takes any other answer for an error, or shows it to its user. */
   readonly needsEmpty200?: boolean;
+  /** How long it waits for the answer. */
+  readonly waitMs?: number;
 }
 
 const senders = new WeakMap<object, Sender>();

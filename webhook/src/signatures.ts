@@ -27,6 +27,7 @@ export interface HmacOptions extends ToleranceOptions {
 
 const TOLERANCE_DEFAULT = '5m';
 const GITHUB_BYTES_MAX = 25 * 1024 * 1024;
+const WAIT_MS = { slack: 3_000, shopify: 5_000, github: 10_000 };
 const BASE64 = /^[A-Za-z0-9+/]{2,}={0,2}$/;
 
 /** An HMAC of the body in a header. Throws MillraceError INVALID_ARGUMENT for an empty secret or a wrong option. */
@@ -40,17 +41,21 @@ export function hmac(secrets: Secrets, header: string, options: HmacOptions = {}
     throw invalid('Expected a timestampHeader with the tolerance, because no time is checked without one');
   const matches = matcher(listOf(secrets), algorithm, encoding);
   const isFresh = freshness(options.tolerance);
-  return (body, headers) => {
+  const sender = header.toLowerCase() === 'x-shopify-hmac-sha256' ? { waitMs: WAIT_MS.shopify } : {};
+  return withSender<Verify>(sender, (body, headers) => {
     const given = withPrefix([headers.get(header) ?? ''], prefix);
     if (timestampHeader === undefined) return matches('', body, given);
     const seconds = headers.get(timestampHeader) ?? '';
     return isFresh(seconds) && matches(`${seconds}.`, body, given);
-  };
+  });
 }
 
 /** GitHub's header `X-Hub-Signature-256`. It signs neither a time nor the other headers. Throws as {@link hmac} does. */
 export function github(secrets: Secrets): Verify {
-  return withSender({ bodyBytesMax: GITHUB_BYTES_MAX }, hmac(secrets, 'x-hub-signature-256', { prefix: 'sha256=' }));
+  return withSender(
+    { bodyBytesMax: GITHUB_BYTES_MAX, waitMs: WAIT_MS.github },
+    hmac(secrets, 'x-hub-signature-256', { prefix: 'sha256=' }),
+  );
 }
 
 /** Stripe's header `Stripe-Signature`, with the scheme v1. Throws as {@link hmac} does. */
@@ -70,7 +75,7 @@ export function slack(secrets: Secrets, options: ToleranceOptions = {}): Verify 
   checkNames('options of slack', options, { tolerance: true });
   const matches = matcher(listOf(secrets), 'sha256', 'hex');
   const isFresh = freshness(options.tolerance);
-  return withSender<Verify>({ needsEmpty200: true }, (body, headers) => {
+  return withSender<Verify>({ needsEmpty200: true, waitMs: WAIT_MS.slack }, (body, headers) => {
     const seconds = headers.get('x-slack-request-timestamp') ?? '';
     return isFresh(seconds) && matches(`v0:${seconds}:`, body, withPrefix([headers.get('x-slack-signature') ?? ''], 'v0='));
   });
@@ -104,6 +109,8 @@ function listOf(secrets: Secrets): readonly string[] {
   const all = [secrets].flat();
   if (all.length > 0 && all.every((secret): secret is string => typeof secret === 'string' && secret.trim() !== ''))
     return [...new Set(all.flatMap((secret) => [secret, secret.trim()]))];
+  // `next build` loads each route, often without the secrets. No signature matches an empty list.
+  if (process.env['NEXT_PHASE'] === 'phase-production-build') return [];
   throw invalid('Expected a secret that is not empty, because everybody could sign with that: is its environment variable set?');
 }
 

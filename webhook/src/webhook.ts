@@ -42,7 +42,10 @@ export interface WebhookOptions<Body = Variables> {
   readonly keep?: Duration | undefined;
   /** Default: 1 MiB; with `github`, the 25 MiB that GitHub may send. */
   readonly bodyBytesMax?: number | undefined;
-  /** Longest wait for the body and the broker together. Default: '8s', because GitHub waits for 10 s. */
+  /**
+   * Longest wait for the body and the broker together. Default: '8s'. Unless it is set, Slack, Shopify and GitHub get a 503 just before
+   * they would give up, while the work goes on.
+   */
   readonly timeout?: Duration | undefined;
   /**
    * Gets the errors of your functions and of the broker, and for each refused request an error with the name `WebhookRefusal` and its
@@ -64,6 +67,12 @@ const JOB_NAMES = { job: true, id: true, variables: true, attempts: true, backof
 /** A signature with the default tolerance is valid for so long. */
 const KEEP_MS_MIN = 600_000;
 const RETRY_AFTER_SECONDS = 5;
+const HEADERS_BY_STATUS: Readonly<Record<number, Record<string, string>>> = {
+  405: { allow: 'POST' },
+  503: { 'retry-after': String(RETRY_AFTER_SECONDS) },
+};
+/** Of the time for which a sender waits, this is left for the network. */
+const TRANSIT_MS = 400;
 /** Node fires a timer with a longer time at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
@@ -103,12 +112,23 @@ export function webhook<Body = Variables>(client: Commands, options: WebhookOpti
     return isNewMessage || isNewJob ? success(202, 'Accepted') : success(200, 'Repeated');
   }
 
-  return (request) =>
+  const respond = (request: Request): Promise<Response> =>
     handle(request).catch((error: unknown) => {
       if (error instanceof Refusal) return refuse(error, onError);
       onError(error);
       return answerOf(error);
     });
+  const waitMs = options.timeout === undefined ? sender.waitMs : undefined;
+  return waitMs === undefined ? respond : (request) => within(waitMs - TRANSIT_MS, respond(request), onError);
+}
+
+/** The work is not canceled, because not every sender retries. A retry is recognized by its id. */
+function within(limitMs: number, response: Promise<Response>, onError: (error: unknown) => void): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    const giveUp = (): void => resolve(refuse(new Refusal(503, `The event was not stored within ${limitMs} ms: send it again`), onError));
+    const timer = setTimeout(giveUp, limitMs);
+    response.finally(() => clearTimeout(timer)).then(resolve, reject);
+  });
 }
 
 function refuse(refusal: Refusal, onError: (error: unknown) => void): Response {
@@ -117,7 +137,7 @@ function refuse(refusal: Refusal, onError: (error: unknown) => void): Response {
   } catch {
     // An `onError` that passes errors on to its framework must not turn a 401 into a 500.
   }
-  return answer(refusal.status, refusal.message, refusal.status === 405 ? { allow: 'POST' } : {});
+  return answer(refusal.status, refusal.message, HEADERS_BY_STATUS[refusal.status]);
 }
 
 /** Resolves with false for a repeat. The broker keeps the message, and so its id, also after an instance has taken it. */
@@ -153,6 +173,8 @@ function answerOf(error: unknown): Response {
   if (MillraceError.is(error) && error.details.typedReason === 'MESSAGE_TOO_LARGE') return answer(413, 'The event is too large');
   // Not 410, at which some senders disable the whole endpoint.
   if (MillraceError.is(error) && 'failure' in error && error.failure === 'key-deleted') return answer(422, 'The subject was erased');
+  if (MillraceError.is(error) && 'failure' in error && error.failure === 'no-subject')
+    return answer(500, 'The event has a value to seal, but no subject. Add the subject to its variables, or leave the value out');
   if (!MillraceError.is(error) || error.code === 'INVALID_ARGUMENT') return answer(500, 'The event could not be handled');
   const seconds = Math.max(RETRY_AFTER_SECONDS, Math.ceil((error.details.retryAfterMs ?? 0) / 1_000));
   return answer(503, 'The event could not be stored: send it again', { 'retry-after': String(seconds) });
