@@ -127,3 +127,19 @@ test('options', () => {
   ])
     expect(() => createExporter({ name: 'chat', folder: '.', options, log: console })).toThrow(/^the option (?!.*SECRET)/);
 });
+
+test('a flood of one process does not hide the incident of another', async () => {
+  const { chat, exporter } = await begin();
+  const flood = Array.from({ length: 300 }, (_, index) => incident('x'.repeat(200), `step-${index}`));
+  await exporter.export(testBatch([...flood, { ...incident(''), value: { ...incident('late').value, bpmnProcessId: 'refund' } }]));
+  await exporter.close?.();
+  expect(chat.texts.join().split('\n')[2]).toContain('`refund`');
+});
+
+test('a workflow of Teams gets a card', async () => {
+  const { bodies, exporter } = await begin({}, '/workflows/a1/triggers/manual/paths/invoke?sig=a');
+  await exporter.export(testBatch([incident('late')]));
+  await exporter.close?.();
+  const body = [{}, { inlines: [{ text: expect.stringContaining('late') }] }];
+  expect(bodies).toMatchObject([{ type: 'message', attachments: [{ content: { type: 'AdaptiveCard', body } }] }]);
+});

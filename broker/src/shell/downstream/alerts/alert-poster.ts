@@ -9,6 +9,8 @@ const GATHER_MS = 5_000;
 const POST_MS_MAX = 10_000;
 /** Longest `Retry-After` that is obeyed, in milliseconds. */
 const RETRY_AFTER_MS_MAX = 3_600_000;
+/** A workflow of Teams posts only the cards among the attachments. */
+const TEAMS_PATH = /\/workflows\/[\w-]+\/triggers\/manual\/paths\/invoke\/?$/;
 /** Discord reads `content`, and refuses a post without it. Google Chat refuses members that it does not know. */
 const DISCORD_PATH = /^\/api(\/v\d+)?\/webhooks\/\d+\/[\w-]+\/?$/;
 
@@ -73,7 +75,7 @@ export class AlertPoster {
       const response = await fetch(this.#options.url, {
         method: 'POST',
         headers: { 'content-type': 'application/json' },
-        body: JSON.stringify(DISCORD_PATH.test(new URL(this.#options.url).pathname) ? { text, content: text } : { text }),
+        body: JSON.stringify(bodyOf(text, new URL(this.#options.url).pathname)),
         redirect: 'manual',
         signal: AbortSignal.timeout(POST_MS_MAX),
       });
@@ -85,4 +87,13 @@ export class AlertPoster {
       return { problem: codes.find((code): code is string => typeof code === 'string') ?? 'there is no answer' };
     }
   }
+}
+
+function bodyOf(text: string, path: string): object {
+  if (DISCORD_PATH.test(path)) return { text, content: text };
+  if (!TEAMS_PATH.test(path)) return { text };
+  // A text run has no Markdown.
+  const body = text.split('\n').map((line) => ({ type: 'RichTextBlock', inlines: [{ type: 'TextRun', text: line }] }));
+  const content = { type: 'AdaptiveCard', version: '1.2', body };
+  return { text, type: 'message', attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }] };
 }

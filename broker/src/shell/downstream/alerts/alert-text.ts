@@ -25,13 +25,30 @@ export function alertText(alerts: readonly Alert[], uncounted: number): string {
   const sorted = alerts.toSorted((a, b) => Number(a.kind === 'incident') - Number(b.kind === 'incident') || b.count - a.count);
   let text = 'Millrace';
   let left = uncounted + alerts.length;
-  for (const alert of sorted) {
+  for (const alert of inTurns(sorted)) {
     const line = `\n• ${lineOf(alert)}`;
     if (text.length + line.length > TEXT_LENGTH_MAX) break;
     text += line;
     left--;
   }
   return left === 0 ? text : `${text}\n… and ${left} more`;
+}
+
+/** What an alert is about: a process, a job type or a schedule. */
+export function sourceOf({ kind, tenantId, name }: Alert): string {
+  return JSON.stringify([kind, tenantId, name]);
+}
+
+/** Each source gets a line before any gets its next. */
+function inTurns(alerts: readonly Alert[]): readonly Alert[] {
+  const counts = new Map<string, number>();
+  const turns: Alert[][] = [];
+  for (const alert of alerts) {
+    const turn = counts.get(sourceOf(alert)) ?? 0;
+    counts.set(sourceOf(alert), turn + 1);
+    (turns[turn] ??= []).push(alert);
+  }
+  return turns.flat();
 }
 
 function lineOf({ kind, name, tenantId, elementId = '', error = '', count }: Alert): string {
