@@ -1,6 +1,6 @@
 /** The worker behind `millrace worker --http`. */
 import { once } from 'node:events';
-import type { Duration } from '@millrace/client';
+import type { Duration, VariableCodec } from '@millrace/client';
 import { worker } from '@millrace/worker';
 import { type HttpTaskOptions, httpJobType, httpTask } from './http-task.ts';
 
@@ -14,18 +14,22 @@ export interface HttpWorkerOptions extends HttpTaskOptions {
   readonly max?: number | undefined;
   /** Renewed while a call runs. Default 60 s. */
   readonly lease?: Duration | undefined;
+  /** Opens and loads the variables of tasks, and seals their results. Default: none. */
+  readonly codec?: VariableCodec | undefined;
 }
 
 /** Serves HTTP tasks until the signal aborts, and gives running calls 10 s to end. Rejects with RangeError for a wrong option. */
 export async function serveHttpTasks(options: HttpWorkerOptions, signal: AbortSignal): Promise<void> {
-  const { type = httpJobType, addresses, max, lease } = options;
+  const { type = httpJobType, addresses, max, lease, codec } = options;
   const handler = httpTask(options);
   const running = worker({
+    codec,
     ...(addresses && { addresses }),
     ...(max === undefined ? {} : { max }),
     ...(lease === undefined ? {} : { lease }),
   })
-    .task(type, handler)
+    // With `fetch`, a codec loads stored values before the handler runs.
+    .task(type, { fetch: [] }, handler)
     .run();
   if (!signal.aborted) await once(signal, 'abort');
   await running.drain();

@@ -1,12 +1,15 @@
 /** `millrace worker --http` as a program, with a broker and local servers. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 // Compiling the broker takes long on a busy machine, and must not count as the test's time.
 import '@millrace/broker/in-process';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
+import { temporaryCodec } from '../../codec/src/stores.suite.ts';
 import { localServer } from '../../http-tasks/src/local-server.suite.ts';
 
 const program = fileURLToPath(new URL('../../broker/bin/millrace.js', import.meta.url));
@@ -60,4 +63,20 @@ test('does not start without a list of hosts', async () => {
     code: 2,
     stderr: expect.stringContaining('add --allow-host'),
   });
+});
+
+test('loads a stored variable with --codec', async () => {
+  const { codec, folder, objectFolder } = temporaryCodec(10);
+  const file = join(folder, 'codec.mjs');
+  const source = `import { createCodec, folderStore } from '${new URL('../../codec/dist/index.js', import.meta.url).href}';
+    export const codec = createCodec({ offload: { store: folderStore(${JSON.stringify(objectFolder)}) } });`;
+  writeFileSync(file, source);
+  const server = await localServer((_request, response) => response.end());
+  const broker = await createTestBroker({ timeout: '50s', codec });
+  onTestFinished(broker.close);
+  const flags = ['worker', 'fetch', '--http', '--allow-host', server.host, '--address', broker.address, '--codec', file];
+  const child = spawn(process.execPath, [program, ...flags], { stdio: 'ignore' });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await broker.client.result((await broker.client.enqueue('fetch', { method: 'GET', url: `${server.url}/stored` })).key);
+  expect(server.seen).toMatchObject([{ url: '/stored' }]);
 });

@@ -22,6 +22,7 @@ export function addWorker(command: Command): void {
     .addOption(ofHttp('--map-host <host=url>', 'send the requests for a host, or * for all, to another server; repeatable').argParser(each))
     .addOption(ofHttp('--secret-prefix <text>', '{{secrets.NAME}} is the environment variable with this prefix; default SECRET_'))
     .addOption(ofHttp('--secret-host <name=host>', 'send this secret to this host only; repeatable').argParser(each))
+    .addOption(ofHttp('--codec <file>', 'a JavaScript module that exports `codec`, for sealed and stored variables'))
     .addOption(ofHttp('--max-response-bytes <n>', 'largest body of a response; default 1048576'))
     .action(async (type: string | undefined, flags: Flags) => {
       if (flags['http'] === true) return await (await import('./add-on.ts')).runHttpWorker(type, flags);

@@ -1,4 +1,5 @@
 /** Loads the packages that implement `millrace mcp`, `sweep` and `worker --http`. The broker does not depend on them. */
+import { pathToFileURL } from 'node:url';
 import { brokerVersion } from '../shell/platform/version.ts';
 import { positiveNumber } from './arguments.ts';
 import { UsageError } from './exit.ts';
@@ -33,12 +34,22 @@ export async function runHttpWorker(type: string | undefined, flags: Flags): Pro
     addresses: addressesOf(flags),
     max: positiveNumber(textOf(flags, 'max'), '--max'),
     lease: flags['lease'],
+    codec: await codecOf(textOf(flags, 'codec')),
     allowedHosts: flags['allowHost'] ?? [],
     hostMappings: flags['mapHost'],
     secretHosts: flags['secretHost'],
     secretPrefix: flags['secretPrefix'],
     responseBytesMax: positiveNumber(textOf(flags, 'maxResponseBytes'), '--max-response-bytes'),
   });
+}
+
+async function codecOf(file: string | undefined): Promise<object | undefined> {
+  if (file === undefined) return undefined;
+  const { codec } = (await import(pathToFileURL(file).href).catch((error: unknown) => {
+    throw new UsageError(`--codec: ${file} cannot be loaded: ${String(error)}`);
+  })) as { readonly codec?: { readonly openJob?: unknown } };
+  if (typeof codec?.openJob === 'function') return codec;
+  throw new UsageError(`--codec: ${file} exports no codec. Write: export const codec = createCodec({ ... })`);
 }
 
 async function serve(name: string, member: string, settings: object): Promise<void> {
