@@ -21,6 +21,7 @@ const parts = {
   deletions: ['test:deletions'],
   lint: ['lint:clients', '--', '--strict', '--full'],
   languages: ['test:clients', '--', '--strict', '--full'],
+  outbox: ['try-outbox'],
   releases: ['test:releases'],
 };
 

@@ -1,6 +1,7 @@
 /** Sends one row, so that it takes effect once however often it was tried before. */
-import { type Client, exponentialBackoffMs, MillraceError, parseJson } from '@millrace/client';
+import { type Client, exponentialBackoffMs, MillraceError } from '@millrace/client';
 import { checkedOptions, KEEP_MS_DEFAULT, type RowOptions } from './row-options.ts';
+import { RowVariables } from './row-variables.ts';
 import type { Failure, Row } from './table.ts';
 
 export type Commands = Pick<Client, 'enqueue' | 'createInstance' | 'publishMessage' | 'instances' | 'processDefinitions'>;
@@ -37,7 +38,7 @@ export async function deliver(client: Commands, row: Row, untilMs: number): Prom
 async function send(client: Commands, row: Row, untilMs: number): Promise<void> {
   const options = checkedOptions(row.kind, JSON.parse(row.options));
   const { tenantId, id = row.id, keepMs = KEEP_MS_DEFAULT } = options;
-  const variables = parseJson(row.variables) as object;
+  const variables = await variablesOf(client).of(row);
   const unsureMs = row.unsure_ms ?? 0;
   // The relay repeats by itself, so that an error tells about one attempt.
   const call = () => ({ retry: false, deadline: timeLeft(untilMs) }) as const;
@@ -57,6 +58,14 @@ async function send(client: Commands, row: Row, untilMs: number): Promise<void> 
   await client.publishMessage(message, call()).catch((error: unknown) => {
     if (!MillraceError.is(error) || error.code !== 'ALREADY_EXISTS') throw error;
   });
+}
+
+const variablesByClient = new WeakMap<Commands, RowVariables>();
+
+function variablesOf(client: Commands & Partial<Pick<Client, 'codec'>>): RowVariables {
+  const variables = variablesByClient.get(client) ?? new RowVariables(client.codec);
+  variablesByClient.set(client, variables);
+  return variables;
 }
 
 function jobOptionsOf(row: Row, { attempts, priority, backoffFromMs: from, backoffToMs: to, delayMs = 0 }: RowOptions) {

@@ -10,14 +10,15 @@ import {
   parseDuration,
   parseJson,
 } from '@millrace/client';
+import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, type RowOptions } from './row-options.ts';
-import { insertSql, invalid, type Queryable, type TableOptions, tableOf } from './table.ts';
-import { insertChecked } from './transaction.ts';
+import { insertSql, invalid, type TableOptions, tableOf } from './table.ts';
+import { insertChecked, requirementOf } from './transaction.ts';
 
 export interface OutboxOptions extends TableOptions {
   /**
    * True: a command outside of a transaction is refused with INVALID_ARGUMENT; await each one before the COMMIT. False: nothing is
-   * checked. Default: such a row is written, and the first one causes a process warning.
+   * checked. Default: true, but an object with `query` writes such a row, and causes a process warning.
    */
   readonly requireTransaction?: boolean | undefined;
 }
@@ -66,22 +67,16 @@ const INSTANCE_NAMES = { processId: true, version: true, variables: true, busine
 const MESSAGE_NAMES = { name: true, correlationKey: true, variables: true, messageId: true, timeToLive: true, tenantId: true };
 
 /** Returns commands that take effect if `transaction` commits. Throws MillraceError INVALID_ARGUMENT for a pool. */
-export function outbox(transaction: Queryable, settings: OutboxOptions = {}): Outbox {
+export function outbox(transaction: Database, settings: OutboxOptions = {}): Outbox {
   checkNames('options of outbox', settings, { table: true, requireTransaction: true });
-  if (typeof transaction?.query !== 'function' || 'totalCount' in transaction)
-    throw invalid('Expected the client on which your transaction has begun. A pool would write outside of it: use pool.connect()');
-  const { requireTransaction } = settings;
-  // TypeORM's DataSource is a pool.
-  if (requireTransaction !== false && 'createQueryRunner' in transaction)
-    throw invalid(
-      'Expected the manager of your transaction, but got a DataSource, which writes outside of it. If that is meant, set requireTransaction: false',
-    );
+  const database = asQueryable(transaction);
+  const requireTransaction = requirementOf(transaction, settings.requireTransaction);
   const sql = insertSql(tableOf(settings));
   async function insert(kind: string, name: string, variables: string, options: RowOptions): Promise<string> {
     if (typeof name !== 'string' || name === '') throw invalid(`Expected the name of the ${kind} to be a text that is not empty`);
     const id = randomUUID();
     await insertChecked(
-      transaction,
+      database,
       sql,
       [id, kind, name, variables || '{}', JSON.stringify(checkedOptions(kind, options))],
       requireTransaction,

@@ -9,7 +9,7 @@ import { claim, invalid, type Queryable, settle, type TableOptions, tableOf } fr
 import { withTimeLimit } from './time-limit.ts';
 
 export interface RelayOptions extends TableOptions {
-  /** A pool, or anything else that commits each statement by itself. */
+  /** A pool, or anything else that commits each statement by itself. `asQueryable` makes one of the client of an ORM. */
   readonly pool: Queryable;
   /** What `createClient` returns. */
   readonly client: Commands;

@@ -45,5 +45,15 @@ export function checkedOptions(kind: string, options: unknown): RowOptions {
   const { id, keepMs = KEEP_MS_DEFAULT } = options as RowOptions;
   if (id === '') throw invalid('Expected an id that is not empty, or none');
   if (keepMs < KEEP_MS_MIN) throw invalid(`Expected the id to be kept for at least 10 minutes, to detect a repeat, but got ${keepMs} ms`);
+  checkRanges(options);
   return options;
+}
+
+/** The broker would refuse these only after the commit. */
+function checkRanges({ attempts = 1, priority = 0, backoffFromMs = 0, backoffToMs }: RowOptions): void {
+  if (attempts < 1) throw invalid(`Expected at least 1 attempt, but there are ${attempts}`);
+  for (const [name, value] of Object.entries({ attempts, priority }))
+    if ((value | 0) !== value) throw invalid(`Expected ${name} to be a whole number of 32 bits, but got ${value}`);
+  if (backoffToMs && backoffToMs < backoffFromMs)
+    throw invalid(`Expected a backoff that rises, but it goes from ${backoffFromMs} ms to ${backoffToMs} ms`);
 }

@@ -72,7 +72,7 @@ CREATE INDEX IF NOT EXISTS ${table.replace(/^.*\./, '').replace(/"$/, '_due"')} 
 }
 
 export function insertSql(table: string): string {
-  return `INSERT INTO ${table} (id, kind, name, variables, options) VALUES ($1::text::uuid, $2, $3, $4::text::json, $5::text::json)`;
+  return `INSERT INTO ${table} (id, kind, name, variables, options) SELECT $1::text::uuid, $2::text, $3::text, $4::text::json, $5::text::json`;
 }
 
 /** Takes rows for a lease. It commits before they are sent, so the next relay knows that they may have taken effect. */

@@ -1,8 +1,11 @@
 """What the relay makes of a row that the codec cannot write."""
 
+from pathlib import Path
+
 from millrace._outbox.deliver import _failure_of
+from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import Row
-from millrace.codec import CodecError
+from millrace.codec import Codec, CodecError, FolderStore, Offload
 
 
 def test_the_tries_end_for_an_erased_subject_and_not_for_a_missing_store() -> None:
@@ -11,3 +14,11 @@ def test_the_tries_end_for_an_erased_subject_and_not_for_a_missing_store() -> No
     away = _failure_of(row, CodecError("unavailable", "away"))
     assert (erased["is_final"], erased["is_unwritten"]) == (True, True)
     assert (away["is_final"], away["is_unwritten"]) == (False, True)
+
+
+async def test_the_tries_of_a_row_store_its_large_value_once(tmp_path: Path) -> None:
+    codec = Codec(offload=Offload(FolderStore(tmp_path), above=1))
+    row = Row("a", "job", "pay", '{"scan":"large"}', "{}", 1, 0, None)
+    first = await encoded_variables(row, codec)
+    assert await encoded_variables(row._replace(tries=2), codec) == first
+    assert await encoded_variables(row._replace(variables='{"scan":"other"}'), codec) != first

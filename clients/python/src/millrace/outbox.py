@@ -4,8 +4,8 @@
         connection.execute("INSERT INTO orders (id) VALUES (%s)", [7])
         outbox(connection).create_instance("order", {"orderId": 7})
 
-`relay_outbox` sends what was committed. It works with psycopg, asyncpg, and DB-API drivers
-whose parameters are `%s`.
+`relay_outbox` sends what was committed. It works with psycopg, asyncpg, SQLAlchemy, Django,
+and DB-API drivers whose parameters are `%s`.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 
 from millrace._json import dump_variables
 from millrace._outbox.deliver import deliver
-from millrace._outbox.drivers import OwnConnection, is_async, run, run_async
+from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
 from millrace._outbox.table import (
     TABLE,
     Row,
@@ -151,13 +151,13 @@ class Outbox(Generic[R]):
 def outbox(
     connection: Any, *, table: str = TABLE, require_transaction: bool | None = None
 ) -> Outbox[str]:
-    """Return the outbox of a DB-API connection, such as one of psycopg or Django.
+    """Return the outbox of a connection of DB-API, Django or SQLAlchemy, or of a `Session`.
 
     Raises INVALID_ARGUMENT for a pool or an asynchronous connection. With `require_transaction`,
     so does a command outside of a transaction; `False` checks nothing. By default such a command
-    is refused if a transaction of Django may be meant; else the first one is logged.
+    is refused if a transaction of Django or SQLAlchemy may be meant; else it causes a warning.
     """
-    if is_async(connection) or not hasattr(connection, "cursor"):
+    if is_async(connection) or not _is_connection(connection):
         _refuse(connection, "a DB-API connection", "async_outbox")
     sql = insert_sql(table)
 
@@ -175,12 +175,12 @@ def outbox(
 def async_outbox(
     connection: Any, *, table: str = TABLE, require_transaction: bool | None = None
 ) -> Outbox[Awaitable[str]]:
-    """Return the outbox of a connection of asyncpg, or an `AsyncConnection` of psycopg.
+    """Return the outbox of an asyncpg connection, an `AsyncConnection` or an `AsyncSession`.
 
     Await its commands. Raises INVALID_ARGUMENT for a pool or a synchronous connection.
     `require_transaction` is as for `outbox`.
     """
-    if not is_async(connection) or not hasattr(connection, "cursor"):
+    if not is_async(connection) or not _is_connection(connection):
         _refuse(connection, "an asynchronous connection", "outbox")
     sql = insert_sql(table)
 
@@ -247,6 +247,10 @@ async def relay_outbox(
                 await asyncio.sleep(_ERROR_PAUSE)
     finally:
         await database.close()
+
+
+def _is_connection(given: object) -> bool:
+    return hasattr(given, "cursor") or is_sqlalchemy(given)
 
 
 def _ms(name: str, duration: Duration | None) -> int | None:

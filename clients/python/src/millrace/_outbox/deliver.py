@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any, TypedDict
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
-from millrace._json import dump_variables, encoded, load_variables
 from millrace._outbox.history import MARGIN_MS, InDoubtError, is_in_history
+from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options
 from millrace.client import _CREATE_ONCE, _PUBLISH
 from millrace.errors import MillraceError
@@ -52,8 +52,7 @@ async def deliver(
     """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`."""
     try:
         if codec is not None:
-            variables = await encoded(load_variables(row.variables), codec)
-            row = row._replace(variables=dump_variables(variables))
+            row = row._replace(variables=await encoded_variables(row, codec))
         method, request = await _command_of(connection, row, until)
         if request is not None:
             # The relay repeats by itself, so that an error tells about one attempt.

@@ -1,4 +1,4 @@
-"""Runs statements with asyncpg, psycopg or another DB-API driver, without importing one."""
+"""Runs statements with asyncpg, SQLAlchemy or a DB-API driver, without importing one."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import inspect
 import re
+import sys
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
@@ -25,19 +26,47 @@ def is_async(connection: Any) -> bool:
     return inspect.iscoroutinefunction(execute) or inspect.iscoroutinefunction(wrapped)
 
 
+def is_sqlalchemy(connection: Any) -> bool:
+    """Return whether it is a session or a connection of SQLAlchemy, and none of its driver."""
+    is_own = any(one.__module__.startswith("sqlalchemy.") for one in type(connection).__mro__)
+    return is_own and hasattr(connection, "execute") and not hasattr(connection, "cursor")
+
+
 def run(connection: Any, sql: str, values: Sequence[str]) -> Rows:
-    """Run a statement on a DB-API connection."""
+    """Run a statement on a synchronous connection."""
+    if is_sqlalchemy(connection):
+        return _rows_of(connection.execute(*_for_sqlalchemy(sql, values)))
     with contextlib.closing(connection.cursor()) as cursor:
-        cursor.execute(_with_percent(sql), tuple(values))
+        cursor.execute(_with_percent(sql), tuple(values), **_unprepared(connection))
         return _tuples(cursor.fetchall()) if cursor.description else []
 
 
 async def run_async(connection: Any, sql: str, values: Sequence[str]) -> Rows:
     """Run a statement on an asynchronous connection."""
+    if is_sqlalchemy(connection):
+        return _rows_of(await connection.execute(*_for_sqlalchemy(sql, values)))
+    if hasattr(connection, "is_in_transaction") and connection.is_in_transaction():
+        # Behind PgBouncer, a named statement would stay on a connection that others get.
+        return _tuples(await (await connection.prepare(sql, name="")).fetch(*values))
     if hasattr(connection, "fetch"):
         return _tuples(await connection.fetch(sql, *values))
-    cursor = await connection.execute(_with_percent(sql), tuple(values))
+    cursor = await connection.execute(_with_percent(sql), tuple(values), **_unprepared(connection))
     return _tuples(await cursor.fetchall()) if cursor.description else []
+
+
+def _unprepared(connection: Any) -> dict[str, bool]:
+    """Keep psycopg 3 from naming a statement, which fails behind PgBouncer."""
+    return {"prepare": False} if hasattr(type(connection), "prepare_threshold") else {}
+
+
+def _for_sqlalchemy(sql: str, values: Sequence[str]) -> tuple[Any, dict[str, str]]:
+    """SQLAlchemy finds a parameter before a cast only in parentheses."""
+    statement = sys.modules["sqlalchemy"].text(re.sub(r"\$(\d)", r"(:p\1)", sql))
+    return statement, {f"p{number}": value for number, value in enumerate(values, 1)}
+
+
+def _rows_of(result: Any) -> Rows:
+    return _tuples(result.all()) if result.returns_rows else []
 
 
 def _with_percent(sql: str) -> str:
@@ -95,6 +124,10 @@ class OwnConnection:
             rows = await asyncio.to_thread(run, connection, sql, values)
             await asyncio.to_thread(connection.commit)
             return rows
+        if hasattr(connection, "is_in_transaction"):
+            # asyncpg prepares and runs in two exchanges, which PgBouncer must send to one server.
+            async with connection.transaction():
+                return await run_async(connection, sql, values)
         rows = await run_async(connection, sql, values)
         if hasattr(connection, "commit"):
             await connection.commit()

@@ -1,0 +1,37 @@
+"""Encodes the variables of a row once for several tries, which would each upload large values."""
+
+from __future__ import annotations
+
+import hashlib
+import time
+from typing import TYPE_CHECKING
+from weakref import WeakKeyDictionary
+
+from millrace._json import dump_variables, encoded, load_variables
+
+if TYPE_CHECKING:
+    from millrace._outbox.table import Row
+    from millrace.codec import Codec
+
+_ROWS_MAX = 1_000
+_KEEP_SECONDS_MAX = 600
+"""Nothing refers to the objects of an unsent row, so a sweep may delete older ones."""
+_LENGTH_MAX = 65_536
+"""Most characters of encoded variables that are kept."""
+
+_kept: WeakKeyDictionary[Codec, dict[bytes, tuple[str, float]]] = WeakKeyDictionary()
+
+
+async def encoded_variables(row: Row, codec: Codec) -> str:
+    """Return the JSON for the broker."""
+    kept = _kept.setdefault(codec, {})
+    # A failed row may be corrected in the table.
+    key = hashlib.sha256((row.id + row.variables).encode()).digest()
+    if (known := kept.get(key)) and time.time() < known[1]:
+        return known[0]
+    text = dump_variables(await encoded(load_variables(row.variables), codec))
+    if len(text) <= _LENGTH_MAX and '"sha256":' in text:
+        kept[key] = text, time.time() + _KEEP_SECONDS_MAX
+        if len(kept) > _ROWS_MAX:
+            del kept[next(iter(kept))]
+    return text

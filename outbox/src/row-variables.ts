@@ -1,0 +1,34 @@
+/** Encodes the variables of a row once for several tries, each of which would upload its large values anew. */
+import { createHash } from 'node:crypto';
+import { parseJson, stringifyJson, type VariableCodec } from '@millrace/client';
+import type { Row } from './table.ts';
+
+const ROWS_MAX = 1_000;
+/** Nothing refers to the objects of an unsent row, so a sweep may delete older ones. */
+const KEEP_MS_MAX = 600_000;
+/** Most characters of encoded variables that are kept. */
+const LENGTH_MAX = 65_536;
+
+export class RowVariables {
+  readonly #codec: VariableCodec | undefined;
+  /** Oldest first. */
+  readonly #kept = new Map<string, { readonly variables: object; readonly untilMs: number }>();
+
+  constructor(codec: VariableCodec | undefined) {
+    this.#codec = codec;
+  }
+
+  /** A client with the codec sends the result as it is. */
+  async of(row: Row): Promise<object> {
+    if (this.#codec === undefined) return parseJson(row.variables) as object;
+    for (const [key, { untilMs }] of this.#kept) if (untilMs <= Date.now() || this.#kept.size > ROWS_MAX) this.#kept.delete(key);
+    // A failed row may be corrected in the table.
+    const key = createHash('sha256').update(row.id).update(row.variables).digest('base64');
+    const known = this.#kept.get(key);
+    if (known !== undefined) return known.variables;
+    const variables = await this.#codec.openJob([]).encode(parseJson(row.variables) as object);
+    const text = stringifyJson(variables) ?? '';
+    if (text.length <= LENGTH_MAX && text.includes('"sha256":')) this.#kept.set(key, { variables, untilMs: Date.now() + KEEP_MS_MAX });
+    return variables;
+  }
+}
