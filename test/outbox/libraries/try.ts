@@ -65,7 +65,11 @@ async function tryAll(url: string): Promise<void> {
   };
   for (const [name, open] of Object.entries(libraries)) {
     const library = await open(url);
-    await tryLibrary(library, url).finally(() => library.close());
+    try {
+      await tryLibrary(library, url);
+    } finally {
+      await library.close();
+    }
     console.log(`ok ${name}`);
   }
   console.log(await run(python, 'libraries.py', url));

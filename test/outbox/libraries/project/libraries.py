@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from urllib.parse import urlparse
 
 import asyncpg
+import django
 import psycopg
 import psycopg2
 from django.conf import settings
@@ -84,6 +85,7 @@ def try_django() -> None:
     database = {"HOST": url.hostname, "PORT": url.port, "USER": url.username, "NAME": url.path[1:]}
     database["ENGINE"] = "django.db.backends.postgresql"
     settings.configure(DATABASES={"default": database, "other": dict(database)})
+    django.setup()
     for name in ("undone", "kept"):
         with transaction.atomic():
             outbox(connection).enqueue(name, VARIABLES)

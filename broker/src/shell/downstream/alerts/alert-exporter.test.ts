@@ -136,8 +136,8 @@ test('a flood of one process does not hide the incident of another', async () =>
   expect(chat.texts.join().split('\n')[2]).toContain('`refund`');
 });
 
-test('a workflow of Teams gets a card', async () => {
-  const { bodies, exporter } = await begin({}, '/workflows/a1/triggers/manual/paths/invoke?sig=a');
+test('a webhook of Teams gets a card', async () => {
+  const { bodies, exporter } = await begin({}, '/a1/triggers/manual/paths/invoke?sig=a');
   await exporter.export(testBatch([incident('late')]));
   await exporter.close?.();
   const body = [{}, { inlines: [{ text: expect.stringContaining('late') }] }];

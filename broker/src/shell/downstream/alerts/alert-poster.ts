@@ -9,8 +9,8 @@ const GATHER_MS = 5_000;
 const POST_MS_MAX = 10_000;
 /** Longest `Retry-After` that is obeyed, in milliseconds. */
 const RETRY_AFTER_MS_MAX = 3_600_000;
-/** A workflow of Teams posts only the cards among the attachments. */
-const TEAMS_PATH = /\/workflows\/[\w-]+\/triggers\/manual\/paths\/invoke\/?$/;
+/** A webhook of Teams posts only the cards among the attachments. */
+const TEAMS_PATH = /\/triggers\/manual\/paths\/invoke\/?$/;
 /** Discord reads `content`, and refuses a post without it. Google Chat refuses members that it does not know. */
 const DISCORD_PATH = /^\/api(\/v\d+)?\/webhooks\/\d+\/[\w-]+\/?$/;
 
