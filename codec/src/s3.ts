@@ -3,7 +3,6 @@
  *
  * @packageDocumentation
  */
-import { createHash, getFips } from 'node:crypto';
 import {
   DeleteObjectCommand,
   GetObjectCommand,
@@ -15,6 +14,7 @@ import {
 import { checkNames } from '@millrace/client';
 import { checkedObjectId, OBJECT_ID } from './envelope.ts';
 import { checkedIdentity } from './store-marks.ts';
+import { checksumOf } from './s3-checksum.ts';
 import type { SweepableStore } from './stores.ts';
 
 /** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */
@@ -78,10 +78,4 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
       remove: async (identity) => void (await client.send(new DeleteObjectCommand(markOf(identity)), limit())),
     },
   };
-}
-
-/** A bucket with Object Lock refuses an upload without one. All compatible services know MD5, which FIPS mode lacks. */
-function checksumOf(content: Uint8Array): { ContentMD5: string } | { ChecksumSHA256: string } {
-  const digest = (algorithm: string): string => createHash(algorithm).update(content).digest('base64');
-  return getFips() ? { ChecksumSHA256: digest('sha256') } : { ContentMD5: digest('md5') };
 }

@@ -1,0 +1,8 @@
+/** The checksum of an upload to S3. */
+import { createHash, getFips } from 'node:crypto';
+
+/** A bucket with Object Lock refuses an upload without one. All compatible services know MD5, which FIPS mode lacks. */
+export function checksumOf(content: Uint8Array): { ContentMD5: string } | { ChecksumSHA256: string } {
+  const digest = (algorithm: string): string => createHash(algorithm).update(content).digest('base64');
+  return getFips() ? { ChecksumSHA256: digest('sha256') } : { ContentMD5: digest('md5') };
+}
