@@ -174,7 +174,6 @@ async fn seals_texts_and_results_for_their_subjects() {
 
     let subjects = subjects::Subjects::new(stores.codec.clone());
     subjects.arrived("iban", "17");
-    let mut writer = writer::Writer::new(&subjects);
-    assert!(writer.step_result(r#"{"customerId":18}"#).unwrap().contains(r#""subject":"18""#));
-    assert_eq!(writer.call("").unwrap(), r#"{"millrace:subject":"17"}"#);
+    assert_eq!(subjects.of_step(r#"{"customerId":18}"#).unwrap().as_deref(), Some("18"));
+    assert_eq!(writer::Writer::new(&subjects).call("").unwrap(), r#"{"millrace:subject":"17"}"#);
 }
