@@ -37,7 +37,7 @@ export function createCodec(options: CodecOptions = {}): CodecWithTexts {
   const open = (): Session => new Session(marks.settingsFor(), []);
   return {
     wrapClient: (client) => wrapCommands(client, (tenantId) => new Session(marks.settingsFor(tenantId, client), [])),
-    openJob: (declared, tenantId) => new Session(marks.settingsFor(tenantId), declared),
+    openJob: (declared, tenantId, client) => new Session(marks.settingsFor(tenantId, client), declared),
     alsoFetched: settings.subjectName === undefined ? [] : [settings.subjectName, INHERITED],
     encode: (variables) => open().encode(variables),
     decode: (variables) => open().open(variables),

@@ -13,8 +13,8 @@ import {
 } from '@aws-sdk/client-s3';
 import { checkNames } from '@millrace/client';
 import { checkedObjectId, OBJECT_ID } from './envelope.ts';
-import { checkedIdentity } from './store-marks.ts';
 import { checksumOf } from './s3-checksum.ts';
+import { checkedIdentity } from './store-marks.ts';
 import type { SweepableStore } from './stores.ts';
 
 /** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */
@@ -74,7 +74,11 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
           identities.push(...Contents.map(({ Key = '' }) => Key.slice(marks.length)));
         return identities;
       },
-      add: async (identity) => void (await client.send(new PutObjectCommand({ ...markOf(identity), Body: new Uint8Array() }), limit())),
+      add: async (identity) =>
+        void (await client.send(
+          new PutObjectCommand({ ...markOf(identity), Body: new Uint8Array(), ...checksumOf(new Uint8Array()) }),
+          limit(),
+        )),
       remove: async (identity) => void (await client.send(new DeleteObjectCommand(markOf(identity)), limit())),
     },
   };

@@ -38,7 +38,7 @@ export async function deliver(client: Commands, row: Row, untilMs: number): Prom
 async function send(client: Commands, row: Row, untilMs: number): Promise<void> {
   const options = checkedOptions(row.kind, JSON.parse(row.options));
   const { tenantId, id = row.id, keepMs = KEEP_MS_DEFAULT } = options;
-  const variables = await variablesOf(client).of(row);
+  const variables = await variablesOf(client).of(row, tenantId);
   const unsureMs = row.unsure_ms ?? 0;
   // The relay repeats by itself, so that an error tells about one attempt.
   const call = () => ({ retry: false, deadline: timeLeft(untilMs) }) as const;
@@ -62,8 +62,9 @@ async function send(client: Commands, row: Row, untilMs: number): Promise<void> 
 
 const variablesByClient = new WeakMap<Commands, RowVariables>();
 
-function variablesOf(client: Commands & Partial<Pick<Client, 'codec'>>): RowVariables {
-  const variables = variablesByClient.get(client) ?? new RowVariables(client.codec);
+function variablesOf(client: Commands): RowVariables {
+  // A part of a client has no codec, and is not asked for more.
+  const variables = variablesByClient.get(client) ?? new RowVariables(client as Client);
   variablesByClient.set(client, variables);
   return variables;
 }

@@ -1,6 +1,6 @@
 /** Encodes the variables of a row once for several tries, each of which would upload its large values anew. */
 import { createHash } from 'node:crypto';
-import { parseJson, stringifyJson, type VariableCodec } from '@millrace/client';
+import { type Client, parseJson, stringifyJson } from '@millrace/client';
 import type { Row } from './table.ts';
 
 const ROWS_MAX = 1_000;
@@ -10,23 +10,24 @@ const KEEP_MS_MAX = 600_000;
 const LENGTH_MAX = 65_536;
 
 export class RowVariables {
-  readonly #codec: VariableCodec | undefined;
+  readonly #client: Client;
   /** Oldest first. */
   readonly #kept = new Map<string, { readonly variables: object; readonly untilMs: number }>();
 
-  constructor(codec: VariableCodec | undefined) {
-    this.#codec = codec;
+  constructor(client: Client) {
+    this.#client = client;
   }
 
   /** A client with the codec sends the result as it is. */
-  async of(row: Row): Promise<object> {
-    if (this.#codec === undefined) return parseJson(row.variables) as object;
+  async of(row: Row, tenantId: string | undefined): Promise<object> {
+    const { codec } = this.#client;
+    if (codec === undefined) return parseJson(row.variables) as object;
     for (const [key, { untilMs }] of this.#kept) if (untilMs <= Date.now() || this.#kept.size > ROWS_MAX) this.#kept.delete(key);
     // A failed row may be corrected in the table.
     const key = createHash('sha256').update(row.id).update(row.variables).digest('base64');
     const known = this.#kept.get(key);
     if (known !== undefined) return known.variables;
-    const variables = await this.#codec.openJob([]).encode(parseJson(row.variables) as object);
+    const variables = await codec.openJob([], tenantId, this.#client).encode(parseJson(row.variables) as object);
     const text = stringifyJson(variables) ?? '';
     if (text.length <= LENGTH_MAX && text.includes('"sha256":')) this.#kept.set(key, { variables, untilMs: Date.now() + KEEP_MS_MAX });
     return variables;

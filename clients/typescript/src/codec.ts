@@ -41,7 +41,7 @@ export interface VariableCodec {
   /** Returns a copy of the client that encodes the variables of its commands and decodes their results. */
   wrapClient<C extends WrappableClient>(client: C): C;
   /** `declared`: the variables that the task fetches, none for all. Undefined if it does not say what it reads. */
-  openJob(declared: readonly string[] | undefined, tenantId?: string): JobCodec;
+  openJob(declared: readonly string[] | undefined, tenantId?: string, client?: WrappableClient): JobCodec;
 }
 
 /** Reads and writes the values of one job. Only the worker uses it. */
