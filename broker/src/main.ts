@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /** The program `millrace`. */
-import { statSync } from 'node:fs';
+import { closeSync, statSync } from 'node:fs';
+import { isatty } from 'node:tty';
 
 type Program = typeof import('./cli/program.ts');
 
@@ -18,7 +19,14 @@ function load(): Promise<Program> {
 // The reader of the output may close it early, as `head` does. This is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(0);
-  throw error;
+  // A terminal that was closed has sent SIGHUP, and the stop must go on.
+  if (error.code !== 'EIO' || !process.stdout.isTTY) throw error;
+});
+
+// At its exit, Node restores the modes of its open terminals, and aborts if one has hung up (`ResetStdio` in its node.cc).
+const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
+process.once('exit', () => {
+  for (const descriptor of terminals) if (!isatty(descriptor)) closeSync(descriptor);
 });
 
 const { run } = await load();

@@ -10,7 +10,7 @@ import type { Logger } from '../shell/platform/logger.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
 import { applyServerSettings } from '../shell/platform/v8-settings.ts';
 import { EXIT } from './exit.ts';
-import { nextSignal } from './next-signal.ts';
+import { nextSignal, secondSignal } from './next-signal.ts';
 
 type ServerKind = 'broker' | 'gateway' | 'proxy';
 
@@ -91,7 +91,7 @@ export function terminal(kind: ServerKind, log: Pino): Starter {
     ready: (facts) => log.child({}, { level: 'info' }).info({ ...facts, pid: process.pid }, `millrace ${kind} ready`),
     async stopAsked() {
       const signal = await nextSignal();
-      void nextSignal().then(() => process.exit(EXIT.failure));
+      void secondSignal().then(() => process.exit(EXIT.failure));
       return signal;
     },
     ended: () => undefined,

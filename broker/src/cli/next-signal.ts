@@ -1,10 +1,20 @@
 /** Waits for the signals that stop a server. */
 
-/** Resolves with the next SIGTERM, SIGINT or SIGHUP. */
+/** Resolves with the next SIGTERM, SIGINT or SIGHUP. Later ones of SIGHUP are ignored, because a terminal that closes can cause two. */
 export function nextSignal(): Promise<NodeJS.Signals> {
-  const names = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
+  return firstOf(['SIGTERM', 'SIGINT', 'SIGHUP'], () => process.on('SIGHUP', () => undefined));
+}
+
+/** Resolves with the next SIGTERM or SIGINT, by which somebody cuts a stop short. */
+export function secondSignal(): Promise<NodeJS.Signals> {
+  return firstOf(['SIGTERM', 'SIGINT']);
+}
+
+/** `came` is called while the signals are still caught. */
+function firstOf(names: readonly NodeJS.Signals[], came?: () => void): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     const received = (signal: NodeJS.Signals): void => {
+      came?.();
       for (const name of names) process.off(name, received);
       resolve(signal);
     };

@@ -8,7 +8,7 @@ import { isProblem } from '../core/protocol/problem.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
 import { EXIT } from './exit.ts';
 import { createLogger } from './logger.ts';
-import { nextSignal } from './next-signal.ts';
+import { nextSignal, secondSignal } from './next-signal.ts';
 
 /**
  * Runs all processes until SIGTERM or SIGINT, and resolves with the exit code. Rejects with one line when
@@ -41,7 +41,7 @@ export async function runProcesses(config: Config, sources: ConfigSources): Prom
   log.child({}, { level: 'info' }).info({ ...first, processes: config.processes, pid: process.pid }, 'millrace broker ready');
   const signal = await Promise.race([stopAsked, supervisor.failed]);
   // The other processes end with this one.
-  void nextSignal().then(() => process.exit(EXIT.failure));
+  void secondSignal().then(() => process.exit(EXIT.failure));
   await supervisor.stop();
   return signal === undefined ? EXIT.failure : EXIT.success;
 }

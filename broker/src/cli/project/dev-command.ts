@@ -7,7 +7,7 @@ import { startBroker } from '../../app/broker.ts';
 import { type Config, ConfigError, type ConfigSources, resolveConfig } from '../../app/config/config.ts';
 import { EXIT, UsageError } from '../exit.ts';
 import { createLogger } from '../logger.ts';
-import { nextSignal } from '../next-signal.ts';
+import { nextSignal, secondSignal } from '../next-signal.ts';
 import { printError } from '../output.ts';
 import { printableLines } from '../terminal.ts';
 import { type FolderState, leftOut, lookAt, stampOf } from './model-folder.ts';
@@ -29,7 +29,7 @@ export async function runDev(dir: string, flags: ConfigSources['flags']): Promis
   const stop = new AbortController();
   void nextSignal().then(async () => {
     stop.abort();
-    await nextSignal();
+    await secondSignal();
     process.exit(EXIT.failure);
   });
   const broker = await startBroker(config, { log: await createLogger('warn') });
