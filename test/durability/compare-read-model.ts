@@ -61,5 +61,7 @@ export async function readModels(dataFolder: string, scratch: string): Promise<{
 function tablesOf(database: SqlDatabase): Tables {
   const names = database.all("SELECT name FROM sqlite_schema WHERE type = 'table' AND name != 'meta'").map(({ name }) => String(name));
   const selects = [...names.filter((name) => !OF_VARIABLES.includes(name)).map((name) => [name, `SELECT * FROM ${name}`]), ...VARIABLES];
-  return Object.fromEntries(selects.map(([name, select]) => [name, database.all(`${select} ORDER BY 1, 2`)]));
+  // Which rows were written before the upgrade that adds checksums depends on where the batches end.
+  const values = (row: object) => Object.fromEntries(Object.entries(row).filter(([column]) => !column.endsWith('_checksum')));
+  return Object.fromEntries(selects.map(([name, select]) => [name, database.all(`${select} ORDER BY 1, 2`).map(values)]));
 }

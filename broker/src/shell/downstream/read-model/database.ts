@@ -6,6 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import Libsql from 'libsql';
 import { sqliteDialect } from './sqlite-dialect.ts';
+import { decodeRow, isSelect, withTextsAsBytes } from './sqlite-texts.ts';
 import { type Database, readable, type SqlRow, type SqlValue, type Statements } from './statements.ts';
 
 /** Most memory for the pages of one transaction or query, in KiB. */
@@ -51,6 +52,12 @@ export function isDamage(error: unknown): boolean {
   return error instanceof Error && 'code' in error && /^SQLITE_(CORRUPT|NOTADB)/.test(String(error.code));
 }
 
+interface Compiled {
+  readonly statement: Libsql.Statement;
+  /** See `withTextsAsBytes`. */
+  readonly isEncoded: boolean;
+}
+
 /**
  * A connection. Everything happens at once, in the thread of the caller; the promises are those of
  * {@link Database}. Statements are compiled once and kept, up to {@link STATEMENTS_MAX}.
@@ -58,7 +65,7 @@ export function isDamage(error: unknown): boolean {
 export class SqlDatabase implements Database {
   readonly dialect = sqliteDialect;
   readonly #connection: Libsql.Database;
-  readonly #statements = new Map<string, Libsql.Statement>();
+  readonly #statements = new Map<string, Compiled>();
 
   /** Opens a file, or creates it. `isReadOnly`: no file is created or changed, not even by closing. */
   constructor(path: string, { isReadOnly = false } = {}) {
@@ -82,11 +89,13 @@ export class SqlDatabase implements Database {
   }
 
   run(sql: string, parameters: readonly SqlValue[] = []): void {
-    this.#statement(sql).run(readable(parameters));
+    this.#compiled(sql).statement.run(readable(parameters));
   }
 
   all(sql: string, parameters: readonly SqlValue[] = []): SqlRow[] {
-    return this.#statement(sql).all(readable(parameters)) as SqlRow[];
+    const { statement, isEncoded } = this.#compiled(sql);
+    const rows = statement.all(readable(parameters)) as SqlRow[];
+    return isEncoded ? rows.map(decodeRow) : rows;
   }
 
   get(sql: string, parameters: readonly SqlValue[] = []): SqlRow | undefined {
@@ -155,14 +164,17 @@ export class SqlDatabase implements Database {
     return next.value;
   }
 
-  #statement(sql: string): Libsql.Statement {
-    let statement = this.#statements.get(sql);
-    if (statement === undefined) {
-      statement = this.#connection.prepare(sql);
+  #compiled(sql: string): Compiled {
+    let compiled = this.#statements.get(sql);
+    if (compiled === undefined) {
+      const plain = this.#connection.prepare(sql);
+      const columns = isSelect(sql) ? plain.columns().map(({ name }) => name) : [];
+      const isEncoded = columns.length > 0;
+      compiled = { statement: isEncoded ? this.#connection.prepare(withTextsAsBytes(sql, columns)) : plain, isEncoded };
       if (this.#statements.size >= STATEMENTS_MAX) this.#statements.delete(this.#statements.keys().next().value ?? '');
-      this.#statements.set(sql, statement);
+      this.#statements.set(sql, compiled);
     }
-    return statement;
+    return compiled;
   }
 }
 

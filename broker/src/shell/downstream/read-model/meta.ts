@@ -27,7 +27,7 @@ export const HAS_JOB_PHASES = 'has-job-phases';
 export const HAS_FORMER_VALUES = 'has-former-values';
 /** There from the upgrade that adds the tables of `variable-packs.ts`. */
 export const HAS_VARIABLE_PACKS = 'has-variable-packs';
-/** There from the upgrade that adds the columns of `variable-checksums.ts`. */
+/** There from the upgrade that adds the columns of `variable-checksums.ts` and `text-checksums.ts`. */
 export const HAS_CHECKSUMS = 'has-checksums';
 /** There from the upgrade that adds the table `object_release`, and the column for the outline of a journal entry. */
 export const HAS_REFERENCES = 'has-references';

@@ -6,6 +6,7 @@ import { systemPlatform } from '../../platform/platform.ts';
 import type { KnownRecord } from '../exporters/exporter.ts';
 import { TargetChanged } from '../exporters/target-changed.ts';
 import { SqlDatabase } from './database.ts';
+import type { Dialect } from './dialect.ts';
 import {
   COMPLETE_SINCE,
   forget,
@@ -29,6 +30,7 @@ import { deleteSlice, type Retention } from './retention.ts';
 import { prepareSchema, type SchemaUpgrade, UPGRADES } from './schema.ts';
 import { beginSnapshot, endSnapshot, keepPresent } from './snapshot.ts';
 import type { Database, Statements } from './statements.ts';
+import { withChecksums } from './text-checksums.ts';
 import { CHECKSUMS_LEVEL, hasChecksums } from './variable-checksums.ts';
 
 /** Rows after which a transaction is written, so that it does not need much memory. */
@@ -57,6 +59,7 @@ export interface Batch {
 export class ReadModelWriter {
   #database: Database;
   readonly #tables: Tables;
+  readonly #checkedDialect: Dialect;
   readonly #upgrades: readonly SchemaUpgrade[];
   readonly #name = Buffer.from(systemPlatform.random.bytes(NAME_BYTES)).toString('hex');
   /** Number of batches that are in the database for certain. */
@@ -81,6 +84,7 @@ export class ReadModelWriter {
 
   private constructor(database: Database, partition: number, upgrades: readonly SchemaUpgrade[]) {
     this.#database = database;
+    this.#checkedDialect = withChecksums(database.dialect);
     this.#upgrades = upgrades;
     this.#tables = new Tables(partition);
   }
@@ -165,6 +169,10 @@ export class ReadModelWriter {
     await this.database.close();
   }
 
+  get #rowDialect(): Dialect {
+    return this.#tables.variables.hasChecksums ? this.#checkedDialect : this.database.dialect;
+  }
+
   /** What the database has after so many batches of this writer. */
   #mark(batches: number): string {
     return `${this.#name}/${batches}`;
@@ -211,7 +219,7 @@ export class ReadModelWriter {
     for (const piece of packed) {
       project(this.#tables, piece, isSnapshot);
       if (this.#tables.size > ROWS_MAX) yield* this.#writeTables(isSnapshot);
-      else if (!isSnapshot) yield* this.#tables.writeEnded(dialect);
+      else if (!isSnapshot) yield* this.#tables.writeEnded(this.#rowDialect);
     }
     yield* this.#writeTables(isSnapshot);
     if (snapshot === 'end') {
@@ -237,7 +245,7 @@ export class ReadModelWriter {
     if (level >= FORMER_VALUES_LEVEL) this.#tables.variables.former.isKept = (yield* remembered()).has(HAS_FORMER_VALUES);
     if (level >= CHECKSUMS_LEVEL) this.#tables.variables.hasChecksums = hasChecksums(this.database.dialect, yield* remembered());
     if (isSnapshot) yield* keepPresent(this.database.dialect, this.#tables.keys());
-    yield* this.#tables.write(this.database.dialect, isSnapshot);
+    yield* this.#tables.write(this.#rowDialect, isSnapshot);
   }
 
   *#deleteOld(retention: Retention, nowMs: number, partitions: number): Statements<boolean> {

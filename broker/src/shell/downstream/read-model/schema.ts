@@ -20,6 +20,7 @@ import {
   HAS_VARIABLE_PACKS,
 } from './meta.ts';
 import { change, query, type Statements } from './statements.ts';
+import { CHECKED_COLUMNS, checksumColumn } from './text-checksums.ts';
 
 /**
  * Version of the tables in {@link SCHEMA}. {@link UPGRADES} bring them to the newest one. An older or newer
@@ -237,7 +238,12 @@ CREATE TABLE packed_value (name TEXT, start TEXT, written INTEGER, instances TEX
 INSERT INTO meta VALUES ('${HAS_VARIABLE_PACKS}', '1');
 `;
 
+const TEXT_CHECKSUMS = Object.entries(CHECKED_COLUMNS).flatMap(([table, columns]) =>
+  columns.map((column) => `ALTER TABLE ${table} ADD COLUMN ${checksumColumn(column)} INTEGER;`),
+);
+
 const CHECKSUMS_SCRIPT = `
+${TEXT_CHECKSUMS.join('\n')}
 ALTER TABLE variable ADD COLUMN checksum INTEGER;
 ${[0, 1, 2, 3, 4, 5, 6, 7].map((slot) => `ALTER TABLE variable_pack ADD COLUMN checksum${slot} INTEGER;`).join('\n')}
 INSERT INTO meta VALUES ('${HAS_CHECKSUMS}', '1');

@@ -41,5 +41,5 @@ test.each([
   expect(await verifyHistory(path)).toEqual({ checkedVariables: 5 });
   database.exec(damage);
   await expect(search(true)).rejects.toMatchObject({ code: 'SQLITE_CORRUPT' });
-  expect(await verifyHistory(path)).toEqual({ problem: expect.stringContaining('checksum') });
+  expect(await verifyHistory(path)).toEqual({ problem: expect.stringContaining(name.includes('UTF-8') ? 'not UTF-8' : 'checksum') });
 });

@@ -1,9 +1,10 @@
-/** Reads a whole history file without changing it: its tables and indexes, and the checksums of its variables. */
+/** Reads a whole history file without changing it: its tables and indexes, its texts, and its checksums. */
 import type { Problem } from '../../../core/protocol/problem.ts';
 import { SqlDatabase } from './database.ts';
 import { wholeValueSql } from './long-values.ts';
 import { remembered } from './meta.ts';
-import { asBytes, checkedVariable, hasChecksums } from './variable-checksums.ts';
+import { CHECKED_COLUMNS, checkText } from './text-checksums.ts';
+import { checkVariable, hasChecksums } from './variable-checksums.ts';
 import { CHECKED_PACKED_VARIABLES } from './variable-packs.ts';
 
 /** A value may have megabytes. */
@@ -15,6 +16,7 @@ export async function verifyHistory(path: string): Promise<{ readonly checkedVar
     database = new SqlDatabase(path, { isReadOnly: true });
     const finding = String(database.get('PRAGMA integrity_check(1)')?.['integrity_check']);
     if (finding !== 'ok') return { problem: `the history in ${path} is damaged: ${finding.replaceAll('\n', ' ')}` };
+    for (const { name } of database.all("SELECT name FROM sqlite_schema WHERE type = 'table'")) checkTable(database, String(name));
     const isEmpty = database.get(database.dialect.version)?.['version'] === 0;
     if (isEmpty || !hasChecksums(database.dialect, await database.read(remembered()))) return { checkedVariables: 0 };
     const single = checkVariables(database, 'variable', 'variable', 'key');
@@ -26,13 +28,27 @@ export async function verifyHistory(path: string): Promise<{ readonly checkedVar
   }
 }
 
+function checkTable(database: SqlDatabase, table: string): void {
+  const keys = database.all('SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk', [table]).map(({ name }) => String(name));
+  // Every table of the history has a key.
+  if (keys.length === 0) return;
+  const order = `ORDER BY ${keys.join()} LIMIT ${ROWS_PER_READ}`;
+  const next = `SELECT * FROM "${table}" WHERE (${keys.join()}) > (${keys.map(() => '?').join()}) ${order}`;
+  for (let rows = database.all(`SELECT * FROM "${table}" ${order}`); rows.length > 0; ) {
+    for (const row of rows) for (const column of CHECKED_COLUMNS[table] ?? []) checkText(row, column);
+    const last = keys.map((key) => rows.at(-1)?.[key] ?? null);
+    rows = rows.length < ROWS_PER_READ ? [] : database.all(next, last);
+  }
+}
+
 /** Returns how many had a checksum. `place`: the column of `variables` with the key of their row in `table`. */
 function checkVariables(database: SqlDatabase, table: string, variables: string, place: string): number {
-  const sql = `SELECT x.${place} AS place, x.checksum, ${asBytes('x.name')} AS name, ${asBytes(wholeValueSql('x'))} AS value
+  const sql = `SELECT x.${place} AS place, x.checksum, x.name, ${wholeValueSql('x')} AS value
     FROM ${variables} x WHERE x.${place} IN (SELECT key FROM ${table} WHERE key > ? ORDER BY key LIMIT ${ROWS_PER_READ})`;
   let checked = 0;
   for (let rows = database.all(sql, [-1]); rows.length > 0; ) {
-    checked += rows.map(checkedVariable).filter(({ checksum }) => checksum !== null).length;
+    for (const row of rows) checkVariable(row);
+    checked += rows.filter(({ checksum }) => checksum !== null).length;
     rows = database.all(sql, [Math.max(...rows.map((row) => Number(row['place'])))]);
   }
   return checked;

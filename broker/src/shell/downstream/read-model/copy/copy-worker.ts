@@ -25,7 +25,7 @@ const PAGES = `WITH RECURSIVE wanted (page) AS (SELECT ?1 UNION ALL SELECT page 
 
 function slice(first: number): Uint8Array {
   const rows = database.all(PAGES, [first, first + PAGES_PER_SLICE - 1]);
-  return Buffer.concat(rows.map(({ data }) => new Uint8Array(data as unknown as ArrayBuffer)));
+  return Buffer.concat(rows.map(({ data }) => data as Uint8Array));
 }
 
 async function answer(page: number | 'close'): Promise<void> {

@@ -11,11 +11,14 @@ import type { Tables } from './tables.ts';
 export function noteStackTrace(tables: Tables, { key, value }: RecordOf<'JOB'>): void {
   if (value.stackTrace === '') return;
   note(tables, change('UPDATE job SET stack_trace = ?2, traced_failure = failures WHERE key = ?1', [key, value.stackTrace]));
+  tables.addChecksum('job', 'stack_trace', key, value.stackTrace);
 }
 
 export function noteConditions(tables: Tables, { key, value }: RecordOf<'INCIDENT'>): void {
   if (value.conditions.length === 0) return;
-  note(tables, change('UPDATE incident SET conditions = ?2 WHERE key = ?1', [key, JSON.stringify(value.conditions)]));
+  const conditions = JSON.stringify(value.conditions);
+  note(tables, change('UPDATE incident SET conditions = ?2 WHERE key = ?1', [key, conditions]));
+  tables.addChecksum('incident', 'conditions', key, conditions);
 }
 
 function note(tables: Tables, statement: Statement): void {

@@ -22,6 +22,7 @@ interface FileValue {
 
 function writeFile(tables: Tables, key: number, { resourceName, resource, tenantId }: FileValue): void {
   tables.add(put('file', KEY, { key, name: resourceName, content: resource, tenant: tenantId }));
+  tables.addChecksum('file', 'content', key, resource);
 }
 
 const STATES = collections.processDefinitions.state.words;

@@ -28,11 +28,13 @@ export const jobProgress: Projection<'JOB_PROGRESS'> = {
       const progress = [value.done, value.total === 0 ? null : value.total, textOrNull(value.message)];
       note(tables, change('UPDATE job SET done = ?2, total = ?3, progress_message = ?4 WHERE key = ?1', [key, ...progress]));
     }
-    for (const { level, message } of lines)
+    for (const { level, message } of lines) {
       note(
         tables,
         change(ADD_LINE, [processInstanceKey, processDefinitionKey, key, attempt, LOG_LEVELS.indexOf(level), message, timestampMs]),
       );
+      tables.addChecksum('job_log', 'message', null, message);
+    }
     if (lines.length > 0) note(tables, change(DELETE_OLDEST, [key]));
   },
 };

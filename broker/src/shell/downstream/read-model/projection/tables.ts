@@ -1,7 +1,8 @@
 /** The changes of one transaction, in all tables that belong to instances, and what they need to look up. */
 import type { Dialect } from '../dialect.ts';
 import { HAS_TIME_SUMS } from '../meta.ts';
-import type { SqlValue, Statement, Statements } from '../statements.ts';
+import { change, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import { checksumColumn, textChecksum } from '../text-checksums.ts';
 import { TimeSums } from '../time-sums/time-sums.ts';
 import { hasPacks } from '../variable-packs.ts';
 import { ElementCounts, type ElementPlace } from './element-counts.ts';
@@ -252,6 +253,12 @@ export class Tables {
   /** The same for statements whose SQL depends on the database. */
   addFor(statements: (dialect: Dialect) => readonly Statement[]): void {
     this.#added.push(statements);
+  }
+
+  /** Must follow an added statement that writes one of the `CHECKED_COLUMNS`. `key`: of its row; null for the highest. */
+  addChecksum(table: string, column: string, key: number | null, value: SqlValue): void {
+    const text = `UPDATE ${table} SET ${checksumColumn(column)} = ? WHERE key = coalesce(?, (SELECT max(key) FROM ${table}))`;
+    this.addFor(() => (this.variables.hasChecksums ? [change(text, [textChecksum(value), key])] : []));
   }
 
   /** Adds a statement that runs before all other changes. */

@@ -5,8 +5,9 @@ import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
 import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
-import { query, type Sql, type SqlValue, type Statement, type Statements } from '../statements.ts';
-import { asBytes, checkedVariable, hasChecksums } from '../variable-checksums.ts';
+import { query, type Sql, type SqlRow, type SqlValue, type Statement, type Statements } from '../statements.ts';
+import { CHECKED_FIELDS, checksumColumn, checkText } from '../text-checksums.ts';
+import { checkVariable, hasChecksums } from '../variable-checksums.ts';
 import { CHECKED_PACKED_VARIABLES, hasPacks, PACKED_VARIABLES } from '../variable-packs.ts';
 import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
 import { ALL, among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
@@ -60,7 +61,7 @@ interface Scope {
 
 /** How rows are read. */
 interface Selection {
-  /** Whether the rows are variables with checksums. */
+  /** Whether the database has checksums. */
   readonly isChecked: boolean;
   /** Which packs are read beside the table of variables. Default: none. */
   readonly packs?: Sql | undefined;
@@ -128,7 +129,7 @@ export class PartitionQuestions {
     const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax, packs: packs && joined('AND', [packs, bound]) };
     const items = yield* this.#select(collection, order, joined('AND', parts), limit, {
       ...selection,
-      isChecked: checks(collection, scope),
+      isChecked: scope.hasChecksums,
     });
     return { items, ...(yield* this.#count(collection, filter, packs)) };
   }
@@ -143,7 +144,7 @@ export class PartitionQuestions {
     return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, {
       isCut: !fullValues,
       packs,
-      isChecked: checks(collection, scope),
+      isChecked: scope.hasChecksums,
     });
   }
 
@@ -152,17 +153,18 @@ export class PartitionQuestions {
     const filter = yield* this.#condition(collection, { [keyField]: key }, scope);
     if (isProblem<QuestionProblem>(filter)) return filter;
     const packs = readsPacks(collection, scope) ? yield* packsOfFilter(this.#numbers, { [keyField]: key }) : undefined;
-    const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { packs, isChecked: checks(collection, scope) });
+    const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { packs, isChecked: scope.hasChecksums });
     return found?.item;
   }
 
   *#deployedFile(key: string, scope: Scope): Statements<Answers['file']> {
     const counter = yield* this.#condition('forms', { formKey: key }, scope);
     if (isProblem(counter)) return undefined;
-    const [row] = yield query(`SELECT x.name, x.content FROM file x WHERE ${counter.text}`, counter.parameters);
+    const checksum = scope.hasChecksums ? `, x.${checksumColumn('content')}` : '';
+    const [row] = yield query(`SELECT x.name, x.content${checksum} FROM file x WHERE ${counter.text}`, counter.parameters);
     if (row === undefined) return undefined;
-    // libsql returns blobs as ArrayBuffer, other drivers as Buffer.
-    return { resourceName: String(row['name']), content: new Uint8Array(row['content'] as unknown as ArrayBuffer) };
+    checkText(row, 'content');
+    return { resourceName: String(row['name']), content: new Uint8Array(row['content'] as Uint8Array) };
   }
 
   *#condition(
@@ -206,9 +208,9 @@ export class PartitionQuestions {
       const values = order.columns.map((_, index) => row[`order${index}`] ?? null);
       const placed = { place: { values, partition: this.#numbers.number, key: Number(row['place']) }, bytes: Number(row['bytes']) };
       if (placed.bytes > itemBytesMax) return placed;
-      const stored = isChecked ? checkedVariable(row) : row;
+      if (isChecked) checkRow(collection, row);
       const item: Record<string, unknown> = {};
-      for (const [name, field] of fields) item[name] = fromStored(field, stored[name], this.#numbers);
+      for (const [name, field] of fields) item[name] = fromStored(field, row[name], this.#numbers);
       return { ...placed, item };
     });
   }
@@ -243,8 +245,13 @@ function readsPacks(collection: CollectionName, { hasPacks }: Scope): boolean {
   return hasPacks && collection === 'variables';
 }
 
-function checks(collection: CollectionName, scope: Scope): boolean {
-  return scope.hasChecksums && collection === 'variables';
+function checksumColumns(collection: CollectionName): readonly string[] {
+  return collection === 'variables' ? ['checksum'] : Object.values(CHECKED_FIELDS[collection] ?? {}).map(checksumColumn);
+}
+
+function checkRow(collection: CollectionName, row: SqlRow): void {
+  if (collection === 'variables') checkVariable(row);
+  for (const [field, column] of Object.entries(CHECKED_FIELDS[collection] ?? {})) checkText(row, column, field);
 }
 
 /** Returns the tables of a question about variables, with the packed ones in place of the others. */
@@ -262,10 +269,10 @@ function selectedColumns(collection: CollectionName, { isChecked, isCut = false,
     // Neither database reads a text to tell this length.
     const size = `octet_length(${sql})`;
     sizes.push(`coalesce(${size}, 0)`);
-    const read = isChecked && (name === 'name' || name === 'value') ? asBytes(sql) : sql;
-    return `${itemBytesMax === undefined ? read : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${read} END`} AS "${name}"`;
+    return `${itemBytesMax === undefined ? sql : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${sql} END`} AS "${name}"`;
   });
-  return [...selected, ...(isChecked ? ['x.checksum AS checksum'] : []), `${['0', ...sizes].join(' + ')} AS bytes`];
+  const checksums = isChecked ? checksumColumns(collection).map((column) => `x.${column} AS ${column}`) : [];
+  return [...selected, ...checksums, `${['0', ...sizes].join(' + ')} AS bytes`];
 }
 
 /**
