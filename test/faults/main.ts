@@ -5,6 +5,7 @@
 
 import { parseArgs } from 'node:util';
 import { archiveRows } from './archive-rows.ts';
+import { diskRows } from './disk-rows.ts';
 import { fleetRows } from './fleet-rows.ts';
 import { fleetUpgradeRow } from './fleet-upgrade-row.ts';
 import { foreignRow } from './foreign-row.ts';
@@ -16,12 +17,12 @@ import { allRows } from './rows.ts';
 import { standbyRows } from './standby-rows.ts';
 import { NO_OLDER_BUILD, olderProgram, upgradeRows } from './upgrade-rows.ts';
 
-const ROUNDS_DEFAULT = '3';
+const ROUNDS_DEFAULT = 3;
 /** Violations that are printed for each row. */
 const SHOWN_MAX = 10;
 
 const { values: flags } = parseArgs({
-  options: { row: { type: 'string', multiple: true }, rounds: { type: 'string', default: ROUNDS_DEFAULT }, from: { type: 'string' } },
+  options: { row: { type: 'string', multiple: true }, rounds: { type: 'string' }, from: { type: 'string' } },
 });
 let program: string | undefined;
 const fleetUpgrade = fleetUpgradeRow(() => program);
@@ -35,9 +36,10 @@ const known = [
   ...moveRows,
   ...standbyRows,
   foreignRow,
+  ...diskRows,
 ];
 const rows = flags.row === undefined ? known : known.filter(({ number }) => flags.row?.includes(String(number)));
-const rounds = Number(flags.rounds);
+const rounds = Number(flags.rounds ?? ROUNDS_DEFAULT);
 if (rows.length === 0 || !(rounds > 0)) {
   console.error(
     `Expected rows of ${known.map(({ number }) => number).join(', ')} and a number of rounds, but got ${process.argv.slice(2).join(' ')}`,
@@ -76,8 +78,9 @@ async function lineOf(row: AnyRow): Promise<string> {
   const lack = needsGo ? 'it needs Go 1.25 or newer' : 'run' in row ? undefined : row.whyLeftOut?.();
   if (lack !== undefined) return leftOut(row, lack);
   const begin = `| ${row.number} | ${row.fault} |`;
+  const wanted = flags.rounds === undefined && 'runRounds' in row ? (row.rounds ?? rounds) : rounds;
   try {
-    const { rounds: done, acknowledged, lost, doubled, longestPauseMs, failoversMs, missed = [], remarks = [] } = await runRow(row, rounds);
+    const { rounds: done, acknowledged, lost, doubled, longestPauseMs, failoversMs, missed = [], remarks = [] } = await runRow(row, wanted);
     isGood &&= lost.length + doubled.length + missed.length === 0;
     for (const text of [...lost.slice(0, SHOWN_MAX), ...doubled.slice(0, SHOWN_MAX), ...missed, ...remarks])
       console.log(`row ${row.number}: ${text}`);

@@ -38,6 +38,8 @@ export interface StandaloneRow extends Pick<Row, 'number' | 'fault'> {
 
 /** A fault of a fleet. All rounds use the same one. */
 export interface FleetRow extends Pick<StandaloneRow, 'number' | 'fault' | 'whyLeftOut'> {
+  /** How many there are without `--rounds`, if not as many as in other rows. */
+  readonly rounds?: number;
   runRounds(rounds: number): Promise<RowResult>;
 }
 
