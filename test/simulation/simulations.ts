@@ -40,6 +40,7 @@ const simulations: Readonly<Record<string, () => Promise<Simulation>>> = {
   replicas: async () => compose(await import('./replicas/world.ts'), await import('./replicas/planted-bugs.ts')),
   limits: async () => compose(await import('./limits/world.ts'), await import('./limits/planted-bugs.ts')),
   brokers: async () => compose(await import('./brokers/world.ts'), await import('./brokers/planted-bugs.ts')),
+  budgets: async () => compose(await import('./budgets/world.ts'), await import('./budgets/planted-bugs.ts')),
   operations: async () => compose(await import('./operations/world.ts'), await import('./operations/planted-bugs.ts')),
   restores: async () => compose(await import('./restores/world.ts'), await import('./restores/planted-bugs.ts')),
   suspensions: async () => compose(await import('./suspensions/world.ts'), await import('./suspensions/planted-bugs.ts')),

@@ -23,10 +23,13 @@ import { createSimDisk, type SimDisk } from '../../../broker/src/shell/platform/
 import { createSimNetwork, type SimNetwork } from '../../../broker/src/shell/platform/simulated/sim-network.ts';
 import { createSimPlatform, type SimPlatform } from '../../../broker/src/shell/platform/simulated/sim-platform.ts';
 import { createSimScheduler, type SimScheduler } from '../../../broker/src/shell/platform/simulated/sim-scheduler.ts';
+import { StoreSpace } from './store-space.ts';
 import type { Machines } from './world.ts';
 
 /** Small segments, so that logs are deleted and followers that are far behind need a snapshot. */
-const SEGMENT_BYTES = 64 * 1024;
+const SMALL_PARTS = { segmentBytes: 64 * 1024, waitingInMemoryMax: 0 };
+/** These brokers have no history that would release their log. */
+const NOTHING_EXPORTED = { exportedPosition: () => Number.MAX_SAFE_INTEGER };
 
 /** How much the clocks of two machines can differ at the start, and how much faster one can be than real time. */
 const CLOCK_OFFSET_MS_MAX = 5_000;
@@ -43,6 +46,7 @@ interface Machine {
   disk: SimDisk;
   isDiskBroken: boolean;
   stores: SimStores;
+  storeSpace: StoreSpace;
   /** The state and the log of each replica, by partition id. */
   sources: Map<number, ExportSource>;
   platform: SimPlatform | undefined;
@@ -66,6 +70,8 @@ export interface SimBrokersOptions {
   /** Duration of a sync of any disk, in milliseconds. */
   readonly syncMs: () => number;
   readonly areClocksWrong?: boolean;
+  /** Of each machine. Default: none, and brokers have no budgets. */
+  readonly limits?: { readonly heapBytes: number; readonly diskBytes: number } | undefined;
 }
 
 export class SimBrokers implements Machines {
@@ -100,7 +106,7 @@ export class SimBrokers implements Machines {
   /** `beside`: another cluster, with which this one shares the time and the story, but no network. */
   constructor(seed: number, options: SimBrokersOptions, beside?: { readonly cluster: Machines; readonly name: string }) {
     this.#random = createSeededRandom(seed);
-    this.options = { replicationFactor: 3, areClocksWrong: false, ...options };
+    this.options = { replicationFactor: 3, areClocksWrong: false, limits: undefined, ...options };
     this.#name = beside === undefined ? '' : `${beside.name}-`;
     this.story = beside?.cluster.story ?? [];
     this.scheduler = beside?.cluster.scheduler ?? createSimScheduler(createSeededRandom(seed + 1));
@@ -223,7 +229,9 @@ export class SimBrokers implements Machines {
         ? { offsetMs: this.#random.integer(CLOCK_OFFSET_MS_MAX), drift: this.#random.fraction() * CLOCK_DRIFT_MAX }
         : { offsetMs: this.clockOffsets.get(member) ?? 0 },
     });
-    machine.platform = Object.assign(platform, { build: this.builds.get(member) });
+    const { limits } = this.options;
+    const memoryLimits = limits && (() => ({ heapBytes: limits.heapBytes, containerBytes: Infinity }));
+    machine.platform = Object.assign(platform, { build: this.builds.get(member), memoryLimits });
     // A process that was killed while it opened a replica must not add that to those of the next process.
     const sources = new Map<number, ExportSource>();
     machine.sources = sources;
@@ -240,6 +248,11 @@ export class SimBrokers implements Machines {
       // A broker whose disk fails cannot start. It is killed soon, and tries again.
       else log(`${machine.isDiskBroken ? 'cannot start' : 'FAULT'}: ${error instanceof Error ? error.stack : String(error)}`);
     };
+    const openOnDisk: typeof stores.open = async (folder) => {
+      const opened = await stores.open(folder);
+      if ('store' in opened && isAlive()) machine.storeSpace.bind(opened.store, folder, () => platform.disk.space('/').freeBytes);
+      return opened;
+    };
     const assembly = new Assembly({
       config: this.#config(member),
       platform,
@@ -253,8 +266,8 @@ export class SimBrokers implements Machines {
           if (!this.losesCommand(command)) options.send(to, command);
           if (isAlive()) this.commandSent(member, command);
         };
-        const paged = { ...options, send, segmentBytes: SEGMENT_BYTES, waitingInMemoryMax: 0 };
-        const opened = await openPartition(paged, (folder) => stores.open(folder));
+        const paged = { ...options, send, ...(limits === undefined ? SMALL_PARTS : NOTHING_EXPORTED) };
+        const opened = await openPartition(paged, limits === undefined ? (folder) => stores.open(folder) : openOnDisk);
         if ('exportSource' in opened) sources.set(options.id, opened.exportSource);
         if ('partition' in opened && isAlive()) this.replicaOpened(member, opened.partition);
         return opened;
@@ -300,6 +313,7 @@ export class SimBrokers implements Machines {
     machine.disk = machine.disk.crash({ kind, random: this.#random });
     machine.isDiskBroken = false;
     machine.stores = machine.stores.crash((unflushed) => this.#random.integer(unflushed + 1));
+    machine.storeSpace.crash();
     for (const end of [...machine.waiting]) end();
     machine.waiting.clear();
   }
@@ -367,12 +381,16 @@ export class SimBrokers implements Machines {
   }
 
   #newMachine(kind: Machine['kind']): Machine {
-    const disk = createSimDisk({ scheduler: this.scheduler, syncMs: this.options.syncMs });
+    const { syncMs, limits } = this.options;
+    const storeSpace = new StoreSpace();
+    const size = limits && { capacityBytes: limits.diskBytes, otherBytes: () => storeSpace.bytes };
+    const disk = createSimDisk({ scheduler: this.scheduler, syncMs, ...size });
     return {
       kind,
       disk,
       isDiskBroken: false,
       stores: new SimStores(),
+      storeSpace,
       sources: new Map(),
       platform: undefined,
       member: undefined,

@@ -158,6 +158,15 @@ export class SimClients implements Part {
     return outcome;
   }
 
+  createLarge(payload: string): Promise<Result<{ readonly processInstanceKey: bigint }>> {
+    return this.#create('service-task', payload);
+  }
+
+  publishForNobody(payload: string, lifeMs: number): Promise<Result<{ readonly key: bigint }>> {
+    const message = { name: 'unawaited', correlationKey: String(++this.#label), variables: JSON.stringify({ payload }) };
+    return this.#call(publishMessage, PublishMessageRequest.fromPartial({ ...message, timeToLive: BigInt(lifeMs) }));
+  }
+
   async complete(job: SeenJob): Promise<Outcome> {
     this.promises.completing(job);
     const request = CompleteJobRequest.fromPartial({ jobKey: BigInt(job.key), variables: RESULT });
@@ -192,13 +201,13 @@ export class SimClients implements Part {
     return jobs;
   }
 
-  async #create(bpmnProcessId: string): Promise<void> {
+  async #create(bpmnProcessId: string, payload?: string): Promise<Result<{ readonly processInstanceKey: bigint }>> {
     const label = ++this.#label;
     if (bpmnProcessId === 'message-then-task') this.unpublished.add(label);
     this.promises.creating(label, 1);
-    const variables = JSON.stringify({ label, orderId: String(label) });
+    const variables = JSON.stringify({ label, orderId: String(label), payload });
     const request = CreateProcessInstanceRequest.fromPartial({ bpmnProcessId, version: -1, variables });
-    const isAwaited = bpmnProcessId === 'service-task' && label % AWAITED_EVERY === 0;
+    const isAwaited = bpmnProcessId === 'service-task' && payload === undefined && label % AWAITED_EVERY === 0;
     const result = await (isAwaited ? this.#awaitResult(label, request) : this.#call(createProcessInstance, request));
     if (isProblem(result) && result.code === status.NOT_FOUND)
       this.faults.push(`a partition has no process ${bpmnProcessId}: ${result.problem}`);
@@ -207,6 +216,7 @@ export class SimClients implements Part {
     if (key !== '' && other !== undefined) this.faults.push(`the instances ${other} and ${label} both have the key ${key}`);
     this.#labels.set(key, label);
     this.promises.created(label, outcomeOf(result), key);
+    return result;
   }
 
   /** The answer comes when the instance has ended, perhaps from another leader than the first one. */

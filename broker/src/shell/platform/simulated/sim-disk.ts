@@ -25,6 +25,8 @@ export type SimDiskFaultPlan = (operation: SimDiskOperation) => 'EIO' | 'ENOSPC'
 export interface SimDiskOptions {
   /** Size of the disk in bytes. Writes beyond it fail with ENOSPC. Default: no limit. */
   readonly capacityBytes?: number;
+  /** Space that is taken by what has no files here. Default: none. */
+  readonly otherBytes?: () => number;
   /** Gives the virtual time. Without it a sync takes no time. */
   readonly scheduler?: SimScheduler;
   /** Duration of a sync in milliseconds; default 0. */
@@ -194,7 +196,7 @@ class SimulatedDisk implements SimDisk {
   }
 
   #usedBytes(): number {
-    let sum = 0;
+    let sum = this.#options.otherBytes?.() ?? 0;
     for (const contents of new Set(this.#names.values())) sum += contents.sizeBytes();
     return sum;
   }
