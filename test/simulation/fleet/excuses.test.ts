@@ -1,12 +1,12 @@
 /** Each exemption of a fleet ends on both sides of its period. */
 import { expect, test } from 'vitest';
-import { wireKey } from '../../../broker/src/core/protocol/key.ts';
+import { partitionNumber, wireKey } from '../../../broker/src/core/protocol/key.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { emptyWorld } from '../world/empty-world.ts';
 import { FLEET_EXEMPTIONS } from '../world/exemptions.ts';
 import { instant } from '../world/world.ts';
 import { Excuses } from './excuses.ts';
-import type { Evidence } from './invariants.ts';
+import { answersAreRight, type Evidence, locksHold } from './invariants.ts';
 import { isCompletedAtCopy, mayMissInSecondOutage } from './move-invariants.ts';
 import { MoveLog } from './move-log.ts';
 import { dyingPeriods, endOrphanedLeases } from './orphaned-leases.ts';
@@ -44,7 +44,7 @@ test.each([
 ])('a lease from 1500 ms on is orphaned only if its job has not reached a worker since: $receivedMs ms', async ({ receivedMs, ended }) => {
   const excuses = new Excuses(emptyWorld());
   excuses.periods = [{ kind: 'dying', fromMs: 1_000, untilMs: 2_000 }];
-  const logs = { instances: new Map([[1n, { job: { key: 2n, leasedMs: 1_500 } }]]), moves: { frozenJobs: new Set() } };
+  const logs = { instances: new Map([[1n, { job: { key: 2n, leasedMs: 1_500 } }]]), moves: new MoveLog() };
   const workers = { receivedMs: new Map([[2n, receivedMs]]), lastOutcomes: new Map(), completed: new Set() };
   let calls = 0;
   await endOrphanedLeases({ call: () => calls++ } as unknown as SimFleet, { logs, workers, excuses } as unknown as Evidence);
@@ -98,6 +98,27 @@ test.each([
   note(atMs, 'MESSAGE', 'PUBLISHED', ping);
   if (isOffered) note(atMs, 'MESSAGE_SUBSCRIPTION', 'CORRELATING', ping);
   expect(moves.missedAtMs('v', 100)).toBe(isMissed ? atMs : undefined);
+});
+
+test.each([
+  { name: 'its own cluster', clusterId: 0, isExcused: true },
+  { name: 'the target of its move', clusterId: 1, isExcused: true },
+  { name: 'another cluster', clusterId: 2, isExcused: false },
+])('the lost seconds of $name explain a doubled job or lock, and a lost outcome: $isExcused', async ({ clusterId, isExcused }) => {
+  const [moves, excuses, partition] = [new MoveLog(), new Excuses(emptyWorld()), partitionNumber(0, 1)];
+  excuses.periods = [{ kind: 'lostSeconds', fromMs: 1_000, untilMs: 2_000, clusterId }];
+  const value = { moveKey: 9n, processInstanceKey: 5, clusterId: 1, rows: { jobs: [{ key: 6 }] } };
+  moves.note(partition, { valueType: 'INSTANCE_MOVE', intent: 'SEALED', value } as unknown as AnyRecord);
+  const job = { key: wireKey(partition, 6), leasedMs: 1_100 };
+  const holder = { key: wireKey(partition, 5), startedMs: 0, variables: { businessId: 'a' }, job };
+  const rival = { ...holder, key: wireKey(partitionNumber(2, 1), 5), startedMs: 1_500 };
+  const logs = { moves, copies: { all: [] }, of: () => [holder, rival], instances: new Map([[holder.key, holder]]) };
+  const outcomes = { completedTwice: [job.key], completed: new Set(), lastOutcomes: new Map([[job.key, instant(1_500)]]) };
+  const workers = { ...outcomes, receivedMs: new Map([[job.key, 1_200]]) };
+  const evidence = { logs, excuses, workers, clients: { faults: [] }, times: { of: () => [instant(1_500)] } } as unknown as Evidence;
+  let isEnded = false;
+  await endOrphanedLeases({ call: () => (isEnded = true) } as unknown as SimFleet, evidence);
+  expect([locksHold(evidence) === undefined, answersAreRight(evidence) === undefined, isEnded]).toEqual([isExcused, isExcused, isExcused]);
 });
 
 test('a period excuses only the breaches that are named for it', () => {

@@ -14,6 +14,7 @@ import { TICKS } from './models.ts';
 import {
   exposureOf,
   isCompletedAtCopy,
+  isExcusedAt,
   type MoveEvidence,
   mayCountAgain,
   mayMiss,
@@ -78,7 +79,8 @@ function mayDouble(evidence: Evidence, { label, effect, hasId }: Ask, effects: r
 }
 
 /** No two instances with one business id run at once, and no two that messages with one key have started. */
-const locksHold: Check = ({ logs, excuses }) => {
+export const locksHold: Check = (evidence) => {
+  const { logs, excuses } = evidence;
   const textOf = ({ processId, variables }: Instance): string | undefined =>
     processId === 'ordered' ? variables.key : variables.businessId;
   for (const instances of [logs.of('plain'), logs.of('ordered')])
@@ -86,7 +88,7 @@ const locksHold: Check = ({ logs, excuses }) => {
       const overlaps = (other: Instance): boolean =>
         other !== one && textOf(other) === textOf(one) && other.startedMs >= one.startedMs && other.startedMs < (one.endedMs ?? Infinity);
       const isExcused = ({ key, startedMs }: Instance): boolean =>
-        excuses.covers('lockTwice', `instance ${key}`, [instant(startedMs)]) ||
+        isExcusedAt(evidence, one.key, 'lockTwice', `instance ${key}`, [instant(startedMs)]) ||
         excuses.covers('idTwice', `instance ${key}`, [one.startedMs, startedMs].map(instant));
       const other = instances.filter(overlaps).find((instance) => !isExcused(instance));
       if (other !== undefined) return `text held twice: ${describe(other)} began while ${describe(one)} ran`;
@@ -167,10 +169,10 @@ const versionsHaveOneMeaning: Check = ({ logs, clients, workers }) => {
   return undefined;
 };
 
-const answersAreRight: Check = (evidence) => {
-  const { clients, workers, times, excuses } = evidence;
+export const answersAreRight: Check = (evidence) => {
+  const { clients, workers, times } = evidence;
   const twice = workers.completedTwice
-    .filter((key) => !excuses.covers('jobTwice', `job ${key}`, times.of(`job ${key}`)))
+    .filter((key) => !isExcusedAt(evidence, key, 'jobTwice', `job ${key}`, times.of(`job ${key}`)))
     .filter((key, index, all) => all.indexOf(key) < index || !isCompletedAtCopy(evidence, key));
   const [fault] = [...clients.faults, ...twice.map((key) => `job ${key} was completed twice`)];
   return fault && `wrong answer: ${fault}`;

@@ -34,6 +34,11 @@ export function mayMiss(evidence: MoveEvidence, breach: Breach, call: string, cl
   return evidence.excuses.covers(isUnwritten ? 'callLost' : breach, call, spans, clusterId);
 }
 
+/** Whether a breach is excused in a cluster that has had the instance or the job with this key. */
+export function isExcusedAt({ logs, excuses }: MoveEvidence, key: bigint, breach: Breach, call: string, spans: readonly Span[]): boolean {
+  return logs.moves.clustersOf(key).some((clusterId) => excuses.covers(breach, call, spans, clusterId));
+}
+
 /** Whether the copy of a released move has taken the outcome of this very job, so that the original must run it again. */
 export function isCompletedAtCopy({ logs, excuses }: MoveEvidence, jobKey: bigint): boolean {
   const firstOf = (key: bigint): bigint => logs.moves.firstKey(partitionOfKey(key), counterOfKey(key));
@@ -93,15 +98,13 @@ export function unfinishedMove(evidence: MoveEvidence): string | undefined {
   return mark && `old key lost: instance ${mark.firstKey} lacks the variable ${mark.name}`;
 }
 
-/** A ping that was offered to the source of a move, from the freeze until the end of that offer. Or one that came before its moving receiver had subscribed again. */
+/** A ping that came before its moving receiver had subscribed again. */
 function mayMissMoved({ logs, excuses, clusters }: MoveEvidence, ping: string): boolean {
-  const fromMs = logs.moves.departureOfReceiver(ping);
-  const spans = fromMs === undefined ? [] : logs.transits.of(ping).map(({ untilMs }) => ({ fromMs, untilMs }));
   const { clusterId, atMs = 0 } = logs.moves.unoffered(ping) ?? {};
   const brokers = clusters.find(({ id }) => id === clusterId)?.brokers ?? [];
   const stoodMs = Math.max(0, ...brokers.map((broker) => atMs - REOPEN_MS_MAX - runningSince(broker, atMs, REOPEN_MS_MAX)));
   const missedMs = logs.moves.missedAtMs(ping, REOPEN_MS_MAX + stoodMs);
-  return excuses.covers('movingMessage', ping, missedMs === undefined ? spans : [{ fromMs: missedMs - stoodMs, untilMs: missedMs }]);
+  return missedMs !== undefined && excuses.covers('movingMessage', ping, [{ fromMs: missedMs - stoodMs, untilMs: missedMs }]);
 }
 
 /** A ping that was published in a later outage than the one that had closed its subscription, which was not opened in between. */

@@ -35,6 +35,8 @@ export class MoveLog {
   readonly steps: string[] = [];
   /** The keys of the jobs that a move has frozen. */
   readonly frozenJobs = new Set<bigint>();
+  /** By first key: the clusters that moves have left, or were meant for. */
+  readonly #visited = new Map<bigint, readonly number[]>();
   readonly #firstKeys = new Map<bigint, bigint>();
   /** By partition and correlation key: the instance that has last subscribed to pings there. */
   readonly #subscribers = new Map<string, bigint>();
@@ -42,8 +44,8 @@ export class MoveLog {
   readonly #closedMs = new Map<string, number>();
   /** By the variables of an awaited ping. */
   readonly #published = new Map<string, Publication>();
-  /** By the variables of a ping: the instance that it was offered to. */
-  readonly #offeredTo = new Map<string, bigint>();
+  /** The variables of the pings that were offered. */
+  readonly #offered = new Set<string>();
 
   /** The variables of the pings that were published where their subscription had been opened. */
   get awaitedPings(): readonly string[] {
@@ -61,15 +63,14 @@ export class MoveLog {
     return [...this.#firstKeys].findLast(([, first]) => first === firstKey)?.[0] ?? firstKey;
   }
 
-  /** When the instance that a ping was offered to has been frozen for the move that took it away. */
-  departureOfReceiver(ping: string): number | undefined {
-    const key = this.#offeredTo.get(ping);
-    return [...this.sealed.values()].find(({ instanceKey, atSource }) => instanceKey === key && atSource !== 'thawed')?.sealedMs;
+  /** The clusters that have had an instance or a job. A target counts without an arrival, which may be in its lost seconds. */
+  clustersOf(key: bigint): readonly number[] {
+    return this.#visited.get(this.#firstKeys.get(key) ?? key) ?? [clusterOfKey(key)];
   }
 
   /** The publication of an awaited ping that was offered to nobody. */
   unoffered(ping: string): Publication | undefined {
-    return this.#offeredTo.has(ping) ? undefined : this.#published.get(ping);
+    return this.#offered.has(ping) ? undefined : this.#published.get(ping);
   }
 
   /** When a ping was published that was offered to nobody, if its receiver was frozen then, or at most `reopenMs` before. */
@@ -113,17 +114,25 @@ export class MoveLog {
       if (receiver !== undefined) this.#published.set(value.variables, { receiver, clusterId, atMs: timestampMs, closedMs });
     }
     if (valueType === 'MESSAGE_SUBSCRIPTION' && intent === 'CORRELATING' && value.messageName === 'ping')
-      this.#offeredTo.set(value.variables, value.processInstanceKey);
+      this.#offered.add(value.variables);
     if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATED' && !value.interrupting) {
       this.taken.push(value.variables);
       this.takenMs.set(value.variables, Math.min(timestampMs, this.takenMs.get(value.variables) ?? Infinity));
     }
   }
 
+  #noteFrozen(partition: number, { rows, processInstanceKey, clusterId }: RecordOf<'INSTANCE_MOVE'>['value']): void {
+    for (const { key } of rows.jobs) this.frozenJobs.add(wireKey(partition, key));
+    for (const counter of [processInstanceKey, ...rows.jobs.map(({ key }) => key)]) {
+      const first = this.firstKey(partition, counter);
+      this.#visited.set(first, [...this.clustersOf(first), clusterId]);
+    }
+  }
+
   #noteMove(partition: number, { intent, value, timestampMs: sealedMs }: RecordOf<'INSTANCE_MOVE'>): void {
     const instanceKey = wireKey(partition, value.processInstanceKey);
     if (intent === 'SEALED') this.sealed.set(value.moveKey, { instanceKey, sealedMs, arrivals: [], atSource: 'frozen' });
-    if (intent === 'SEALED') for (const { key } of value.rows.jobs) this.frozenJobs.add(wireKey(partition, key));
+    if (intent === 'SEALED') this.#noteFrozen(partition, value);
     const move = this.sealed.get(value.moveKey);
     if (move === undefined) return;
     if (intent === 'MOVED' || intent === 'REFUSED') move.endedMs = sealedMs;

@@ -4,7 +4,7 @@ import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { instant } from '../world/world.ts';
 import type { Period } from './excuses.ts';
 import type { Evidence } from './invariants.ts';
-import { isCompletedAtCopy } from './move-invariants.ts';
+import { isCompletedAtCopy, isExcusedAt } from './move-invariants.ts';
 import type { SimFleet } from './sim-fleet.ts';
 import { runningSince, type SimProcess } from './sim-process.ts';
 
@@ -46,10 +46,10 @@ export async function endOrphanedLeases(fleet: SimFleet, evidence: Evidence): Pr
     const isAtCopy = reported.length > 0 && isCompletedAtCopy(evidence, key);
     const isOrphaned =
       (!isReceived && excuses.covers('jobNotSent', call, [instant(leasedMs)], clusterOfKey(key))) ||
-      (!workers.completed.has(key) && excuses.covers('keyNotFound', call, reported)) ||
+      (!workers.completed.has(key) && isExcusedAt(evidence, key, 'keyNotFound', call, reported)) ||
       isAtCopy ||
-      (isLeasedLater && excuses.covers('outcomeLost', call, reported)) ||
-      (logs.moves.frozenJobs.has(key) && excuses.covers('movingLease', call, [held]));
+      (isLeasedLater && isExcusedAt(evidence, key, 'outcomeLost', call, reported)) ||
+      (logs.moves.frozenJobs.has(key) && isExcusedAt(evidence, key, 'movingLease', call, [held]));
     // The first key of such a job may lead to the copy.
     if (isOrphaned) await fleet.call(GatewayService.updateJobTimeout, { jobKey: isAtCopy ? logs.moves.lastKey(key) : key, timeout: 1n });
   }

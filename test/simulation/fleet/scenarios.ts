@@ -11,7 +11,7 @@ type Scenario = (actors: Actors) => Promise<void>;
 const SPREAD_MS = 1_500;
 const REPEATED_MS = 3_000;
 /** A move has ended by then, and no proxy knows yet that its subscriptions are late. Milliseconds. */
-const MOVE_MS = 30;
+export const MOVE_MS = 30;
 /** Calls of each kind. Proxies and hashes spread them over the clusters. */
 export const CALLS = 6;
 
@@ -25,13 +25,13 @@ function waitEverywhere({ fleet, clients }: Actors, key: string): Promise<readon
 }
 
 /** Creates instances of `roam`, and waits until they only wait for messages. */
-async function settleRoamers({ fleet, roamers }: Actors): Promise<void> {
+export async function settleRoamers({ fleet, roamers }: Actors): Promise<void> {
   await several(() => roamers.create());
   await fleet.pause(SPREAD_MS);
 }
 
 /** Asks for all instances of the other clusters to move to this one. */
-function moveAllTo({ fleet, mover }: Actors, target: SimCluster): void {
+export function moveAllTo({ fleet, mover }: Actors, target: SimCluster): void {
   for (const processInstanceKey of fleet.clusters.filter((cluster) => cluster !== target).flatMap(rootsOf))
     void mover.submit({ processInstanceKey, clusterId: target.id });
 }

@@ -1,5 +1,6 @@
 /** Faults of promotions that the simulation must find, each with the invariant that it must break. */
 import { FleetState } from '../../../broker/src/core/engine/state/fleet.ts';
+import { MessageSubscriptions } from '../../../broker/src/core/engine/state/message-subscriptions.ts';
 import { Timeline } from '../../../broker/src/core/engine/state/timeline.ts';
 import { OutputCommit } from '../../../broker/src/shell/gateway/link/output-commit.ts';
 import { DIRECTED, type PlantedFleetBug } from '../fleet/planted-bugs.ts';
@@ -94,6 +95,15 @@ export const plantedBugs: readonly PlantedPromotionBug[] = [
     scenario: 'the site has long sent nothing to other clusters',
     knobs: SILENT,
     member: slowArchive,
+  },
+  {
+    name: 'an offer ends with the former address of a moved instance',
+    breaks: /^message lost/,
+    occasion: 'destroyed',
+    scenario: 'instances have moved, and their messages wait at the former addresses',
+    // Any rate deploys `roam`. A random second ping would meet an open offer, and be missed.
+    knobs: { ...SILENT, moveRate: Number.MIN_VALUE },
+    member: method(MessageSubscriptions.prototype, 'successorOf', () => undefined),
   },
 ];
 

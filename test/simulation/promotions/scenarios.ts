@@ -1,6 +1,6 @@
 /** Directed calls around the forced promotion of cluster 0, which is the home. See also `../fleet/scenarios.ts`. */
 import type { Actors } from '../fleet/actors.ts';
-import { CALLS, several } from '../fleet/scenarios.ts';
+import { CALLS, MOVE_MS, moveAllTo, settleRoamers, several } from '../fleet/scenarios.ts';
 import { LOSS_MS_MAX } from '../world/archive-loss.ts';
 
 export interface Scenario {
@@ -38,6 +38,22 @@ export const scenarios = {
       // It joins until the subscriptions are open again.
       const repair = actors.fleet.strays.lose('MESSAGE_SUBSCRIPTION', 'CREATE');
       await inRounds(actors, () => actors.clients.repeatLast(CALLS));
+      repair();
+    },
+  },
+  'instances have moved, and their messages wait at the former addresses': {
+    async before(actors) {
+      const { fleet, roamers } = actors;
+      await Promise.all([settleRoamers(actors), settleRoamers(actors)]);
+      fleet.strays.lose('MESSAGE_SUBSCRIPTION', 'CREATE');
+      for (const cluster of fleet.clusters) moveAllTo(actors, cluster);
+      await fleet.pause(MOVE_MS);
+      await roamers.publishToAll('ping');
+      await fleet.pause(LOSS_MS_MAX);
+    },
+    async during({ fleet }) {
+      const repair = fleet.strays.lose('MESSAGE_SUBSCRIPTION', 'CREATE');
+      await fleet.pause(ROUNDS * ROUND_MS);
       repair();
     },
   },

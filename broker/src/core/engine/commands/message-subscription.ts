@@ -8,7 +8,7 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { answerCorrelation } from '../lifecycle/answers.ts';
-import { dropSubscription, isHeld, renewHeldOffer, reviewHeldOffer } from '../lifecycle/held-offers.ts';
+import { dropSubscription, isHeld, passToSuccessor, renewHeldOffer, reviewHeldOffer } from '../lifecycle/held-offers.ts';
 import { offerBuffered, rejectOffer, sendOffer } from '../lifecycle/messages.ts';
 import { isOfPairing, isPairingOver } from '../lifecycle/pairing.ts';
 import { askedBefore, decides, forward, partitionOf } from '../lifecycle/routing.ts';
@@ -90,7 +90,8 @@ function correlate(p: Processing, command: Command): Rejection | undefined {
 function reject(p: Processing, command: Command): Rejection | undefined {
   const found = offeredTo(p, command);
   if (isProblem(found)) return found;
-  rejectOffer(p, found.row);
+  if (passToSuccessor(p, found.row)) p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', found.key, { ...found.row.value, variables: '{}' });
+  else rejectOffer(p, found.row);
   return undefined;
 }
 
@@ -108,7 +109,7 @@ function remove(p: Processing, command: Command): Rejection | undefined {
   if (key !== undefined && row !== undefined) {
     p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', key, closing(row, value));
     if (row.state === 'CORRELATING' && row.value.messageKey === value.messageKey) answerCorrelation(p, row.value);
-    else if (row.state === 'CORRELATING') rejectOffer(p, row);
+    else if (row.state === 'CORRELATING' && !passToSuccessor(p, row)) rejectOffer(p, row);
   } else if (value.firstUnacknowledged >= 0 && !p.state.settledSubscriptions.has(value)) {
     p.emit('MESSAGE_SUBSCRIPTION', 'DELETED', -1, value);
   }

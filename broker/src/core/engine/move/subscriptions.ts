@@ -11,7 +11,7 @@ import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import { clusterIdOf } from '../fleet/membership.ts';
 import { isPairingOver, pairingWith, partitionIn } from '../lifecycle/pairing.ts';
 import { decides, partitionOf } from '../lifecycle/routing.ts';
-import { openMissingCopy } from '../lifecycle/subscription-copies.ts';
+import { openMissingCopy, unconfirmedPartitions } from '../lifecycle/subscription-copies.ts';
 import { firstCreating, sendSubscription, subscriptionRequest } from '../lifecycle/subscription-kinds.ts';
 import { type Processing, partitionIdOf } from '../processing.ts';
 
@@ -57,7 +57,11 @@ export function requestReaddressing(p: Processing, rows: InstanceRows): void {
 /** At the target: whether the partition of the message may still have the address of the source. */
 export function isReaddressing(p: Processing, key: number): boolean {
   const row = p.state.processMessageSubscriptions.get(key);
-  return row !== undefined && row.state !== 'CREATED';
+  if (row?.state !== 'CREATED') return row !== undefined;
+  // A promotion deletes the copies that would readdress. The source must keep its addresses until the new ones are open.
+  const renewed = p.state.linkedClusters.all.filter(({ isRolledBack }) => isRolledBack);
+  if (renewed.length === 0 || row.value.originalKey >= 0) return false;
+  return renewed.some(({ phase }) => phase === 'LEAVING') || unconfirmedPartitions(p, key).length > 0;
 }
 
 /** At the source, after a refusal: follows what has changed in the fleet, and asks for the offers that it has ignored. */

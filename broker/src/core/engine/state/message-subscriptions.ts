@@ -97,6 +97,15 @@ export class MessageSubscriptions {
     return this.#byName.get(nameOf(of)) ?? this.#byName.get(elementName(of));
   }
 
+  /** The free subscription that the element of another one has opened after its move. */
+  successorOf(former: Value<'MESSAGE_SUBSCRIPTION'>): number | undefined {
+    const free = this.#free.of(correlationOf(former));
+    return free.find(({ key }) => {
+      const value = this.table.get(key)?.value;
+      return value?.formerElementKey === former.elementInstanceKey && value.formerKey >= 0n;
+    })?.key;
+  }
+
   /** Returns the {@link firstFree} subscription of each process, the lowest element instance key first. */
   firstFreeOfEach(tenantId: string, messageName: string, correlationKey: string): readonly FreeSubscription[] {
     const group = groupName(tenantId, messageName, correlationKey);
