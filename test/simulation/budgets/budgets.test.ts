@@ -1,8 +1,13 @@
 /** Clusters with small disks fill up and recover by themselves, and planted bugs are found. */
-import { testEvent, testPlantedBugs } from '../seed-tests.ts';
+import { expect, test } from 'vitest';
+import { testPlantedBugs } from '../seed-tests.ts';
 import { plantedBugs, runPlanted, SMALL_DISKS } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-testEvent('full disks take work again after a restart', 1, (seed) => runSeed(seed, SMALL_DISKS), 'refused.disk');
+test('full disks take work again after each restart', { timeout: 600_000 }, async () => {
+  const { failure, marks } = await runSeed(1, SMALL_DISKS);
+  expect(failure).toBe('');
+  expect(marks?.['refused.disk']).toBeGreaterThan(0);
+});
 
 testPlantedBugs(plantedBugs, runPlanted);

@@ -9,7 +9,16 @@ interface PlantedBudgetBug extends Bug {
   readonly member: PlantedMember;
 }
 
-export const SMALL_DISKS: Fixed = { brokers: 3, gateways: 0, partitions: 1, diskMib: 32, backlog: 'jobs', payloadBytes: 400_000 };
+export const SMALL_DISKS: Fixed = {
+  ...CALM,
+  rounds: 4,
+  brokers: 3,
+  gateways: 0,
+  partitions: 1,
+  diskMib: 32,
+  backlog: 'jobs',
+  payloadBytes: 400_000,
+};
 
 export const plantedBugs: readonly PlantedBudgetBug[] = [
   {
@@ -20,7 +29,7 @@ export const plantedBugs: readonly PlantedBudgetBug[] = [
 ];
 
 export function runSound(_bug: PlantedBudgetBug, seed: number): Promise<Outcome> {
-  return runSeed(seed, { ...CALM, ...SMALL_DISKS, rounds: 4 });
+  return runSeed(seed, SMALL_DISKS);
 }
 
 export function runPlanted(bug: PlantedBudgetBug, seed: number): Promise<Outcome> {
