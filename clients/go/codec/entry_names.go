@@ -27,7 +27,8 @@ func (s *session) Alias(name string) string {
 
 func (s *session) HideStep(ctx context.Context, step variables.Entry) (variables.Entry, error) {
 	step.Message = s.SealText(step.Message, variables.MessageBytesMax)
-	if !s.HasSecret(step.Name) {
+	// An earlier worker would not find the alias, and run the step again. So it takes the option.
+	if !s.codec.sealsTexts || !s.HasSecret(step.Name) {
 		return step, nil
 	}
 	subject, err := s.subjectOfStep(nil)

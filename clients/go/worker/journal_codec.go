@@ -34,9 +34,10 @@ func (h *heldJob) hidden(ctx context.Context, entries []*millracepb.NewEntry) ([
 			}
 		case entry.GetSleep() != nil && h.codec.Alias(entry.Name) != entry.Name:
 			entry.Name = h.codec.Alias(entry.Name)
-		case h.codec.HasSecret(entry.Name) || h.codec.HasSecret(entry.GetWait().GetCorrelationKey()):
+		}
+		if (entry.Name == entries[index].Name && h.codec.HasSecret(entry.Name)) || h.codec.HasSecret(entry.GetWait().GetCorrelationKey()) {
 			plainNameWarning.Do(func() {
-				h.session.log.Warn("the name or key of a sleep, wait or call has a sealed value, which the broker stores in plain: use an id", "type", h.task.jobType)
+				h.session.log.Warn("the name or key of a step, sleep, wait or call has a sealed value, which the broker stores in plain: use an id", "type", h.task.jobType)
 			})
 		}
 	}

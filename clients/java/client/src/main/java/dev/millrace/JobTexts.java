@@ -47,7 +47,8 @@ final class JobTexts {
 
   /** The entry as the broker gets it. */
   NewEntry hide(NewEntry entry) {
-    if (entry.hasStep()) {
+    // An earlier worker would not find an alias, and run the step again. So it takes the option.
+    if (entry.hasStep() && subjects.codec.sealsTexts) {
       return hideStep(entry.toBuilder()).build();
     }
     var name = entry.getName();
@@ -57,7 +58,7 @@ final class JobTexts {
     var key = entry.getWait().getCorrelationKey();
     var isPlain = subjects.secrets.areIn(name) || subjects.secrets.areIn(key);
     if (isPlain && !HAS_WARNED.getAndSet(true)) {
-      LOG.warn("the broker stores the name or key of a sleep, wait or call with its sealed value");
+      LOG.warn("the broker stores a sealed value in the name or key of a step or wait: use an id");
     }
     return entry;
   }
