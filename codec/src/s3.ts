@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 import {
+  type _Object,
   DeleteObjectCommand,
   GetObjectCommand,
   PutObjectCommand,
@@ -16,6 +17,7 @@ import { checkedObjectId, OBJECT_ID } from './envelope.ts';
 import { checksumOf } from './s3-checksum.ts';
 import { checkedIdentity } from './store-marks.ts';
 import type { SweepableStore } from './stores.ts';
+import { warnOnce } from './warning.ts';
 
 /** Limits of the wait for a connection, for the next bytes, and for a whole call with its retries. In milliseconds. */
 const CONNECT_MS_MAX = 5_000;
@@ -36,6 +38,11 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
   checkNames('options of s3Store', options, { bucket: true, prefix: true, config: true });
   const { bucket, prefix = '', config = {} } = options;
   if (!bucket) throw new TypeError('Expected the name of a bucket, but got none');
+  if (/\/\/|(^|\/)\.\.?\//.test(prefix))
+    warnOnce(
+      'MILLRACE_CODEC_S3_PREFIX',
+      `Some services rewrite the prefix '${prefix}', and sweep then finds no object. Give a new store a prefix without //, ./ and ../`,
+    );
   const client = new S3Client({
     forcePathStyle: config.endpoint !== undefined,
     // The envelope has a digest, and many compatible services refuse the SDK's own.
@@ -48,6 +55,16 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
   const marks = `${prefix}.cluster-`;
   const markOf = (identity: string) => ({ Bucket: bucket, Key: marks + checkedIdentity(identity) });
   const limit = () => ({ abortSignal: AbortSignal.timeout(CALL_MS_MAX) });
+  /** `name` is the rest of the key. */
+  async function* listFrom(start: string): AsyncGenerator<_Object & { readonly name: string }> {
+    // Some services drop a leading slash from their keys.
+    const spellings = [start, start.replace(/^\//, '')];
+    for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: start }))
+      for (const { Key = '', ...listed } of Contents) {
+        const spelling = spellings.find((one) => Key.startsWith(one));
+        if (spelling !== undefined) yield { ...listed, name: Key.slice(spelling.length) };
+      }
+  }
   return {
     put: async (id, content) =>
       void (await client.send(new PutObjectCommand({ ...objectOf(id), Body: content, ...checksumOf(content) }), limit())),
@@ -60,26 +77,34 @@ export function s3Store(options: S3StoreOptions): SweepableStore {
       }
     },
     async *list() {
-      for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: prefix }))
-        for (const { Key = '', Size = 0, LastModified } of Contents) {
-          const id = Key.slice(prefix.length);
-          if (OBJECT_ID.test(id) && LastModified !== undefined) yield { id, bytes: Size, writtenAtMs: LastModified.getTime() };
-        }
+      for await (const { name: id, Size = 0, LastModified } of listFrom(prefix))
+        if (OBJECT_ID.test(id) && LastModified !== undefined) yield { id, bytes: Size, writtenAtMs: LastModified.getTime() };
     },
-    delete: async (id) => void (await client.send(new DeleteObjectCommand(objectOf(id)), limit())),
+    async delete(id) {
+      const { DeleteMarker } = await client.send(new DeleteObjectCommand(objectOf(id)), limit());
+      if (DeleteMarker === true)
+        warnOnce(
+          'MILLRACE_CODEC_S3_VERSIONS',
+          `The bucket '${bucket}' has versioning, so deleted bytes can remain until a lifecycle rule expires noncurrent versions`,
+        );
+    },
     clusterMarks: {
       async list() {
-        const identities: string[] = [];
-        for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: marks }))
-          identities.push(...Contents.map(({ Key = '' }) => Key.slice(marks.length)));
-        return identities;
+        const identities = new Set<string>();
+        // The marks of `folderStore` are folders, which end in a slash if the bucket is its mount or its copy.
+        for await (const { name } of listFrom(marks)) identities.add(name.replace(/\/$/, ''));
+        return [...identities];
       },
       add: async (identity) =>
         void (await client.send(
           new PutObjectCommand({ ...markOf(identity), Body: new Uint8Array(), ...checksumOf(new Uint8Array()) }),
           limit(),
         )),
-      remove: async (identity) => void (await client.send(new DeleteObjectCommand(markOf(identity)), limit())),
+      async remove(identity) {
+        const { Key } = markOf(identity);
+        for await (const { name } of listFrom(Key))
+          if (name === '' || name === '/') await client.send(new DeleteObjectCommand({ Bucket: bucket, Key: Key + name }), limit());
+      },
     },
   };
 }
