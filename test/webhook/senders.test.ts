@@ -37,3 +37,14 @@ test('next build needs no secret, and nothing verifies without one', () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   for (const secret of [undefined, '']) expect(hmac(secret, 'x')(Buffer.from('{}'), new Headers({ x: mac('{}', '') }))).toBe(false);
 });
+
+test.each([
+  ['', true],
+  ['[object Object]', true],
+  ['[]', false],
+])('a wrong signature is blamed on a body parser only if the length has changed: %j', async (body, isBlamed) => {
+  const headers = { 'x-hub-signature-256': `sha256=${mac('{}')}`, 'content-length': '2' };
+  const receive = webhook({} as never, { verify: github('secret'), job: () => undefined, onError: () => undefined });
+  const answer = await receive(new Request('http://localhost/hook', { method: 'POST', body, headers }));
+  expect([answer.status, (await answer.text()).includes('body parser')]).toEqual([401, isBlamed]);
+});

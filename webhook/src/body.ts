@@ -35,6 +35,13 @@ export async function readBody(request: Request, bytesMax: number, signal: Abort
   return Buffer.concat(chunks);
 }
 
+/** A request that is made behind a body parser, as in Express, has an empty or rewritten body without `bodyUsed`. */
+export function hintOfChange(bytes: Uint8Array, headers: Headers): string {
+  const sent = Number(headers.get('content-length') ?? bytes.length);
+  if (sent === bytes.length || headers.has('content-encoding')) return '';
+  return `. The body has ${bytes.length} bytes, but Content-Length is ${sent}: put no body parser before the webhook`;
+}
+
 /** Reads JSON, or the fields of a form. curl calls everything a form, so a JSON object is never read as one. */
 export function parseBody(bytes: Uint8Array, headers: Headers): unknown {
   try {

@@ -1,7 +1,7 @@
 /** Turns a verified request into a message or a job, and the outcome into a status. */
 import { createHash } from 'node:crypto';
 import { type Client, checkNames, type Duration, type EnqueueItem, MillraceError, parseDuration, type Variables } from '@millrace/client';
-import { parseBody, Refusal, readBody } from './body.ts';
+import { hintOfChange, parseBody, Refusal, readBody } from './body.ts';
 import { senderOf } from './senders.ts';
 import { invalid, type Verify } from './signatures.ts';
 
@@ -100,7 +100,7 @@ export function webhook<Body = Variables>(client: Commands, options: WebhookOpti
     const sending = { keepMs, signal: AbortSignal.timeout(Math.min(timeoutMs, TIMER_MS_MAX)) };
     const bytes = await readBody(request, bodyBytesMax, sending.signal);
     const verdict: unknown = await verify(bytes, headers);
-    if (verdict !== true) throw new Refusal(401, 'The signature is missing, wrong or too old');
+    if (verdict !== true) throw new Refusal(401, `The signature is missing, wrong or too old${hintOfChange(bytes, headers)}`);
     const body = parseBody(bytes, headers) as Body;
     const delivery = { headers, digest: createHash('sha256').update(bytes).digest('hex') };
     const greeting = await handshake?.(body, delivery);
