@@ -1,4 +1,5 @@
 /** A partition with little memory or a small disk pages out, refuses in time, accepts the cures, and recovers. */
+import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../broker/src/core/protocol/value-types.ts';
@@ -22,6 +23,13 @@ const newBudgets = () => ({
   memory: new MemoryBudget(BUDGET_BYTES, { info: () => {}, warn: () => {}, error: () => {} }),
   disk: new DiskClaims(1),
 });
+
+/** Admission must protect the memory by itself while messages come faster than they are paged out. */
+function budgetsThatKeepMessages(): ReturnType<typeof newBudgets> {
+  const budgets = newBudgets();
+  vi.spyOn(budgets.memory, 'excessRowBytes', 'get').mockReturnValue(0);
+  return budgets;
+}
 
 async function start(remains = newRemains(), budgets = newBudgets()) {
   const metrics: Record<string, number> = {};
@@ -53,7 +61,7 @@ test('a backlog of three times the budget is paged out, and every job of it runs
 });
 
 test('instances that wait in memory make room for messages, and the state stays the same', async () => {
-  const { partition, metrics, remains, pile } = await start();
+  const { partition, metrics, remains, pile } = await start(newRemains(), budgetsThatKeepMessages());
   await pile(10, create);
   await partition.pass(30_000);
   await partition.hash();
@@ -71,21 +79,77 @@ test.each([
   ['one byte', body],
   ['two bytes', '€'.repeat(body.length / 2)],
 ])('buffered messages with %s a character are refused until they expire, also after a restart, and jobs go on', async (_name, text) => {
-  const first = await start();
+  const first = await start(newRemains(), budgetsThatKeepMessages());
   const bytes = body.length * (await first.pile(100, () => publish(text)));
   expect(bytes / BUDGET_BYTES).toBeGreaterThan(0.6);
   expect(bytes / BUDGET_BYTES).toBeLessThan(0.85);
   await first.partition.close();
   const { store, elapsedMs } = first.partition;
-  const { partition, pile } = await start({ disk: first.remains.disk, store: store.crash(0), elapsedMs });
+  const { partition, pile } = await start({ disk: first.remains.disk, store: store.crash(0), elapsedMs }, budgetsThatKeepMessages());
   expect(await partition.submit(publish(text))).toMatchObject({ kind: 'exhausted', reason: expect.stringContaining('memory') });
   expect(await pile(3, create)).toBe(3);
   await partition.pass(70_000);
   expect(await pile(10, () => publish(text))).toBe(10);
 });
 
+test('messages of three times the budget are paged out, keep their ids over a restart, and expire', async () => {
+  const variables = JSON.stringify({ body });
+  const withId = (id: number): AnyCommand =>
+    commandOf('MESSAGE', 'PUBLISH', { name: 'paid', messageId: `${id}`, timeToLive: 60_000, variables });
+  const first = await start();
+  expect(await first.pile(150, withId)).toBe(150);
+  await first.partition.close();
+  const { store, elapsedMs } = first.partition;
+  const { partition, metrics } = await start({ disk: first.remains.disk, store: store.crash(0), elapsedMs });
+  expect(metrics['memoryBytes']).toBeLessThan(BUDGET_BYTES / 2);
+  expect(await partition.submit(withId(100))).toMatchObject({ record: { rejectionType: 'ALREADY_EXISTS' } });
+  await partition.pass(70_000);
+  expect(await partition.submit(withId(149))).toMatchObject({ record: { intent: 'PUBLISHED' } });
+  expect(metrics['memoryBytes']).toBeLessThan(3 * body.length);
+});
+
+test('failed jobs whose incidents exceed the budget are paged out', async () => {
+  const { partition, metrics, pile } = await start();
+  for (let label = 0; label < 150; label++) {
+    expect(await pile(1, () => create(label))).toBe(1);
+    const [job] = await partition.activate(1, LEASE_MS);
+    await partition.submit(commandOf('JOB', 'FAIL', { retries: 0, errorMessage: body }, Number(job?.key)), { exempt: true });
+  }
+  expect(metrics['memoryBytes']).toBeLessThan(0.75 * BUDGET_BYTES);
+});
+
+const timerStart = readFileSync(new URL('../models/service-task.bpmn', import.meta.url), 'utf8').replace(
+  /<bpmn:startEvent id="(\w+)"(?:[^>]*\/>|.*?<\/bpmn:startEvent>)/s,
+  '<bpmn:startEvent id="$1"><bpmn:timerEventDefinition><bpmn:timeCycle>R/PT10S</bpmn:timeCycle></bpmn:timerEventDefinition></bpmn:startEvent>',
+);
+const everyTenSeconds = { ...valueTypes.SCHEDULE.codec.initial.settings, processId: 'service-task', everyMs: 10_000, overlap: 'ALLOW' };
+
+test.each([
+  ['a schedule', commandOf('SCHEDULE', 'SET', { scheduleId: 'often', settings: everyTenSeconds })],
+  [
+    'a timer start event',
+    commandOf('DEPLOYMENT', 'CREATE', { resources: [{ resourceName: 'a.bpmn', resource: Buffer.from(timerStart) }] }),
+  ],
+])('%s waits while memory or disk are full, and then goes on', async (_name, command) => {
+  const budgets = newBudgets();
+  const { partition } = await start(newRemains(32 * MIB), budgets);
+  const startsWithin = (spanMs: number): Promise<number> =>
+    partition.pass(spanMs).then(async () => (await partition.activate(9, LEASE_MS)).length);
+  expect(await partition.submit(command)).toMatchObject({ record: { rejectionReason: '' } });
+  const admits = vi.spyOn(budgets.memory, 'admits').mockReturnValue(false);
+  expect(await startsWithin(25_000)).toBe(0);
+  admits.mockRestore();
+  expect(await startsWithin(1_000)).toBeGreaterThan(0);
+  const files = { tableBytes: 28 * MIB, temporaryBytes: () => 0 };
+  Object.assign(partition.store, { files });
+  await startsWithin(6_000);
+  expect(await startsWithin(25_000)).toBe(0);
+  files.tableBytes = 0;
+  expect(await startsWithin(35_000)).toBeGreaterThan(0);
+});
+
 test('equal messages count each, although a batch of the log has their text once', async () => {
-  const { partition, metrics } = await start();
+  const { partition, metrics } = await start(newRemains(), budgetsThatKeepMessages());
   const message = publish(body);
   for (let round = 0; round < 8; round++) await partition.all(Array.from({ length: 12 }, () => partition.partition.submit(message)));
   await partition.pass(6_000);

@@ -1,11 +1,13 @@
 /**
- * An engine with a memory that is too small for anything: after each step, all process instances that
+ * An engine with a memory that is too small for anything: after each step, all process instances and other rows that
  * can leave it are paged out. It must behave like one that has everything in memory.
  */
+
 import type { Engine } from '../../../broker/src/core/engine/engine.ts';
 import { type PageRow, pageIndexOf } from '../../../broker/src/core/engine/state/instance-pages.ts';
 import { compareJobs } from '../../../broker/src/core/engine/state/paged-jobs.ts';
 import type { MissingRows } from '../../../broker/src/core/engine/state/residency.ts';
+import type { RowChange } from '../../../broker/src/core/engine/state/table.ts';
 import type { Step } from '../../../broker/src/core/engine/step.ts';
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { decodeRow, encodeRow } from '../../../broker/src/shell/partition/store/row-codec.ts';
@@ -22,11 +24,19 @@ export class PagedEngine {
   readonly #instances = new Map<number, number>();
   /** Instances by table and key of each row in their pages. */
   readonly #owners = new Map<string, number>();
+  /** The rows that are in no page, by table and key. */
+  readonly #rows = new Map<string, Uint8Array>();
   readonly #process: (command: AnyRecord) => Step;
 
   constructor(engine: Engine) {
     this.engine = engine;
     this.#process = engine.process.bind(engine);
+    const due = engine.due.bind(engine);
+    engine.due = (nowMs, max, ...rest) => {
+      const missing = engine.missingAt(nowMs, max);
+      if (missing !== undefined) this.#load(missing);
+      return due(nowMs, max, ...rest);
+    };
   }
 
   process(command: AnyRecord): Step {
@@ -50,6 +60,7 @@ export class PagedEngine {
   /** Removes all instances from memory that may leave it. */
   pageOut(): void {
     const { pages } = this.engine.state;
+    this.#pageOutRows();
     for (const instance of pages.takeChanged(Number.MAX_SAFE_INTEGER)) {
       const change = pages.toPage(instance);
       for (const key of change?.before?.keys ?? []) this.#instances.delete(key);
@@ -72,14 +83,35 @@ export class PagedEngine {
 
   /** A row, in memory or not. */
   row(table: number, key: number | string): object | undefined {
-    const row = this.engine.state.tables.get(table)?.get(key);
+    const rows = this.engine.state.tables.get(table);
+    const row = rows?.peek(key) ?? (rows?.has(key) === true ? this.#storedRow(table, key) : undefined);
     const instance = this.#owners.get(`${table}/${key}`);
     if (row !== undefined || instance === undefined || this.engine.state.pages.isResident(instance)) return row;
     return this.#rowsOf(instance).find((one) => one.table === table && one.key === key)?.row;
   }
 
-  #load({ keys, queues }: MissingRows): void {
-    const { pages, residency, jobs } = this.engine.state;
+  #pageOutRows(): void {
+    for (const paged of this.engine.state.pagedTables) {
+      const changes: RowChange[] = [];
+      paged.table.takeDirty(changes);
+      for (const { table, key, row } of changes)
+        if (row === null) this.#rows.delete(`${table}/${key}`);
+        else this.#rows.set(`${table}/${key}`, encodeRow(row));
+      paged.table.written();
+      for (const [key] of [...paged.table.entries()]) paged.pageOut(key);
+    }
+  }
+
+  #storedRow(table: number, key: number | string): object {
+    return decodeRow(this.#rows.get(`${table}/${key}`) as Uint8Array);
+  }
+
+  #load({ keys, queues, rows }: MissingRows): void {
+    const { pages, residency, jobs, pagedTables } = this.engine.state;
+    for (const { table, keys: wanted } of rows) {
+      const paged = pagedTables.find((one) => one.table.id === table);
+      for (const key of wanted) if (paged?.has(key) === true) paged.pageIn(key, this.#storedRow(table, key));
+    }
     for (const key of keys) {
       const instance = this.#instances.get(key);
       if (instance === undefined || pages.isResident(instance)) residency.know(key);

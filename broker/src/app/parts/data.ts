@@ -51,7 +51,11 @@ export async function singleUpgrade(assembly: Assembly): Promise<void> {
 /** Works on batch operations while this broker leads the deployment partition. */
 export function batchOperations(assembly: Assembly): void {
   const local = assembly.get('member').replicas;
-  const runner = new BatchRunner({ gateway: assembly.get('gateway').context, operations: () => local.leading(1)?.state().batchOperations });
+  const runner = new BatchRunner({
+    gateway: assembly.get('gateway').context,
+    operations: () => local.leading(1)?.state().batchOperations,
+    whenLoaded: (read) => local.leading(1)?.whenLoaded?.(read),
+  });
   assembly.onStop(() => runner.stop());
 }
 

@@ -9,8 +9,16 @@ import type { State } from './state/state.ts';
 /**
  * Commands due at `nowMs`, at most `max` of each kind. Requests to other partitions without an answer are also due if
  * they were sent before `lostBeforeMs`. `isHeld`: only those requests are due, as in a paused partition.
+ * `holdsStarts`: timer start events wait.
  */
-export function dueCommands(state: State, nowMs: number, max: number, lostBeforeMs: number, isHeld: boolean): AnyCommand[] {
+export function dueCommands(
+  state: State,
+  nowMs: number,
+  max: number,
+  lostBeforeMs: number,
+  isHeld: boolean,
+  holdsStarts: boolean,
+): AnyCommand[] {
   const commands: AnyCommand[] = [];
   // In a paused partition, time stands still for everything but the requests to other partitions.
   const standsStill = isHeld || state.timeline.isPaused;
@@ -20,7 +28,7 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
     commands.push(dueCommand('HELD_COMMAND', 'RELEASE', key, { processInstanceKey }));
   }
   for (const key of state.fullQueues.checks.due(untilMs, max)) commands.push(dueCommand('FULL_QUEUE', 'CHECK', key));
-  commands.push(...timerCommands(state, untilMs, max));
+  commands.push(...timerCommands(state, untilMs, max, holdsStarts));
   for (const key of state.jobs.leases.due(untilMs, max)) commands.push(dueCommand('JOB', 'TIME_OUT', key));
   for (const index of [state.jobs.backoffs, state.jobs.delays])
     for (const key of index.due(untilMs, max)) commands.push(dueCommand('JOB', 'RECUR_AFTER_BACKOFF', key));
@@ -36,8 +44,9 @@ export function dueCommands(state: State, nowMs: number, max: number, lostBefore
 }
 
 /** Timers that are due together are sorted by the age of their elements, as in Zeebe 8.6. */
-function timerCommands(state: State, nowMs: number, max: number): AnyCommand[] {
-  const due = state.timers.due.due(nowMs, max).map((key) => ({ key, value: state.timers.get(key)?.value }));
+function timerCommands(state: State, nowMs: number, max: number, holdsStarts: boolean): AnyCommand[] {
+  const keys = [...state.timers.due.due(nowMs, max), ...(holdsStarts ? [] : state.timers.starts.due(nowMs, max))];
+  const due = keys.map((key) => ({ key, value: state.timers.get(key)?.value }));
   const rows = due.flatMap(({ key, value }) => (value === undefined ? [] : [{ key, value }]));
   rows.sort((a, b) => a.value.dueDate - b.value.dueDate || a.value.elementInstanceKey - b.value.elementInstanceKey || a.key - b.key);
   return rows.map(({ key, value }) => ({ valueType: 'TIMER', intent: 'TRIGGER', key, value }));

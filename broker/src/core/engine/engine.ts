@@ -14,7 +14,7 @@ import { postponeMoves } from './move/follow-ups.ts';
 import { callerObstacle } from './move/obstacles.ts';
 import { markedIfMoved } from './move/old-keys.ts';
 import { releaseObjects } from './object-references.ts';
-import { missingRowsOf } from './paging.ts';
+import { missingDueRows, missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
 import { DueSchedules } from './schedules/placement.ts';
 import { noteRunEnds, skipFailedTime } from './schedules/schedule-draft.ts';
@@ -143,14 +143,20 @@ export class Engine {
    *
    * Requests to other partitions are repeated after 10 seconds, and then less and less often. Those that
    * were sent before `lostBeforeMs` are due now. Default: none is. With `isHeld`, nothing but these requests is due.
+   * With `holdsStarts`, schedules and timer start events wait.
    */
-  due(nowMs: number, max: number, lostBeforeMs = -1, isHeld = false): AnyCommand[] {
-    const ofSchedules = isHeld ? [] : this.#schedules.commands(nowMs, max);
-    return [...dueCommands(this.state, nowMs, max, lostBeforeMs, isHeld), ...ofSchedules].map((command) => {
+  due(nowMs: number, max: number, lostBeforeMs = -1, isHeld = false, holdsStarts = false): AnyCommand[] {
+    const ofSchedules = isHeld ? [] : this.#schedules.commands(nowMs, max, holdsStarts);
+    return [...dueCommands(this.state, nowMs, max, lostBeforeMs, isHeld, holdsStarts), ...ofSchedules].map((command) => {
       if (command.valueType !== 'INSTANCE_MOVE') return command;
       const caller = this.#callers.results.get(command.value.processInstanceKey);
       return { ...command, value: { ...command.value, ...callerObstacle(caller, nowMs) } };
     });
+  }
+
+  /** Returns what must be loaded before {@link due} can name it, at most `max` rows of each kind. */
+  missingAt(nowMs: number, max: number): MissingRows | undefined {
+    return this.state.timeline.isPaused ? undefined : missingDueRows(this.state, nowMs, max);
   }
 
   /** The time of the next due command; undefined if there is none. Milliseconds since 1970. */

@@ -1,21 +1,113 @@
-/** Finds what records need of the process instances that are paged out. */
+/** Foresees what is needed of the rows that are paged out, so that few reads bring it. No result depends on this. */
 import type { AnyRecord } from '../protocol/record.ts';
-import type { MissingRows } from './state/residency.ts';
+import type { Value } from '../protocol/value-types.ts';
+import { messageOf } from './enqueue/held-ids.ts';
+import type { MissingRows, TableKeys } from './state/residency.ts';
 import type { State } from './state/state.ts';
 
-/** Returns the keys by which these records name paged-out instances; undefined without any. */
-export function missingRowsOf({ residency, elements, jobs, userTasks }: State, records: readonly AnyRecord[]): MissingRows | undefined {
-  if (!residency.isUsed) return undefined;
-  const keys = new Set<number>();
-  const add = (key: number): void => {
-    if (residency.isUnknown(key) && [jobs, elements, userTasks].every(({ table }) => !table.has(key))) keys.add(key);
-  };
-  for (const record of records) {
-    if (record.valueType === 'JOB' || record.valueType === 'JOURNAL' || record.valueType === 'USER_TASK') add(record.key);
-    else if (record.valueType === 'JOB_BATCH') for (const key of record.value.jobKeys) add(key);
-    else if (record.valueType === 'PROCESS_INSTANCE' && record.intent === 'CANCEL') add(record.key);
-    else if ('processInstanceKey' in record.value && typeof record.value.processInstanceKey === 'number')
-      add(record.value.processInstanceKey);
+/** Returns what these records name and is not in memory; undefined without any. Once it is loaded, it may lead to further rows. */
+export function missingRowsOf(state: State, records: readonly AnyRecord[]): MissingRows | undefined {
+  const hasRows = state.hasPagedRows;
+  if (!state.residency.isUsed && !hasRows) return undefined;
+  const needs = new Needs(state, hasRows);
+  for (const record of records) needs.add(record);
+  return needs.missing();
+}
+
+/** Returns the first `max` paged-out rows of each table that are due. They become commands only when they are in memory. */
+export function missingDueRows({ timers, jobs, messages }: State, nowMs: number, max: number): MissingRows | undefined {
+  const rows = [timers.paged, jobs.pagedDelays, messages.paged]
+    .filter(({ dates }) => dates.firstRank <= nowMs)
+    .map(({ table, dates }) => ({ table: table.id, keys: dates.range(Number.NEGATIVE_INFINITY, nowMs, max) }));
+  return rows.length === 0 ? undefined : { keys: [], queues: [], rows };
+}
+
+interface PagedTable {
+  readonly table: { readonly id: number };
+  has(key: number): boolean;
+}
+
+class Needs {
+  readonly #state: State;
+  /** Whether anything but pages is paged out. */
+  readonly #hasRows: boolean;
+  readonly #keys = new Set<number>();
+  readonly #rows = new Map<number, Set<number>>();
+  #lastInstance = -1;
+
+  constructor(state: State, hasRows: boolean) {
+    this.#state = state;
+    this.#hasRows = hasRows;
   }
-  return keys.size === 0 ? undefined : { keys: [...keys], queues: [] };
+
+  add(record: AnyRecord): void {
+    if (record.valueType === 'JOB' || record.valueType === 'JOURNAL' || record.valueType === 'USER_TASK') this.#instance(record.key);
+    else if (record.valueType === 'JOB_BATCH') for (const key of record.value.jobKeys) this.#page(key);
+    else if (record.valueType === 'PROCESS_INSTANCE' && record.intent === 'CANCEL') this.#instance(record.key);
+    else if (record.valueType === 'INCIDENT' && record.intent === 'RESOLVE') this.#incident(record.key);
+    else if ('processInstanceKey' in record.value && typeof record.value.processInstanceKey === 'number')
+      this.#instance(record.value.processInstanceKey);
+    if (this.#hasRows) this.#named(record);
+  }
+
+  missing(): MissingRows | undefined {
+    const rows = Array.from(this.#rows, ([table, keys]): TableKeys => ({ table, keys: [...keys] }));
+    return this.#keys.size + rows.length === 0 ? undefined : { keys: [...this.#keys], queues: [], rows };
+  }
+
+  #named(record: AnyRecord): void {
+    const { messages, creations } = this.#state;
+    if (record.valueType === 'MESSAGE') this.#row(messages.paged, record.key);
+    else if (record.valueType === 'MESSAGE_BATCH') for (const key of record.value.messageKeys) this.#row(messages.paged, key);
+    else if (record.valueType === 'MESSAGE_SUBSCRIPTION') this.#row(messages.paged, record.value.messageKey);
+    else if (record.valueType === 'PROCESS_INSTANCE_CREATION' && record.intent === 'ENQUEUE' && record.value.businessId !== '') {
+      this.#all(creations.paged, creations.pagedWith(record.value));
+      this.#heldId(record.value);
+    }
+  }
+
+  /** Returns the process instance of a job, an element instance or a user task, if it is in memory. */
+  #page(key: number): number | undefined {
+    const { residency, elements, jobs, userTasks } = this.#state;
+    if (!this.#hasRows && !residency.isUnknown(key)) return undefined;
+    const instance = (jobs.table.get(key)?.value ?? elements.table.get(key) ?? userTasks.table.get(key)?.value)?.processInstanceKey;
+    if (instance === undefined && residency.isUnknown(key)) this.#keys.add(key);
+    return instance;
+  }
+
+  /** The page with this key, and then the other rows of its instance. */
+  #instance(named: number): void {
+    const instance = this.#page(named);
+    if (!this.#hasRows || instance === undefined || instance === this.#lastInstance) return;
+    this.#lastInstance = instance;
+    const { pages, creations, timers, incidents, jobs } = this.#state;
+    const creation = this.#row(creations.paged, instance) ? undefined : creations.get(instance)?.value;
+    if (creation !== undefined && creation.enqueued.runKey >= 0n) this.#heldId(creation);
+    for (const key of [instance, jobs.table.get(named)?.value.elementInstanceKey ?? named, ...pages.keysOf(instance)]) {
+      this.#row(jobs.pagedDelays, key);
+      this.#all(timers.paged, timers.byElement.paged.of(key));
+      this.#all(incidents.paged, incidents.byElement.paged.of(key));
+    }
+  }
+
+  #incident(key: number): void {
+    const { incidents } = this.#state;
+    if (!this.#row(incidents.paged, key)) this.#instance(incidents.get(key)?.value.processInstanceKey ?? -1);
+  }
+
+  #heldId(creation: Value<'PROCESS_INSTANCE_CREATION'>): void {
+    const { messages } = this.#state;
+    if (messages.paged.size > 0) this.#all(messages.paged, messages.pagedWithId(messageOf(creation, 0)));
+  }
+
+  /** Returns whether the row is paged out. */
+  #row(paged: PagedTable, key: number): boolean {
+    const isMissing = paged.has(key);
+    if (isMissing) this.#all(paged, [key]);
+    return isMissing;
+  }
+
+  #all({ table: { id } }: PagedTable, keys: readonly number[]): void {
+    for (const key of keys) this.#rows.set(id, (this.#rows.get(id) ?? new Set<number>()).add(key));
+  }
 }

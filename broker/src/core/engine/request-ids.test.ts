@@ -2,12 +2,15 @@
  * Tests commands with a request id. For ten minutes a repeated command writes nothing and gets the
  * first answer. A rejected command is processed again.
  */
+
 import { expect, test } from 'vitest';
 import { partitionOfMessage } from '../protocol/partition-of-message.ts';
 import { type AnyRecord, PROCESS_REQUESTS_MAX } from '../protocol/record.ts';
 import { valueTypes } from '../protocol/value-types.ts';
 import { AgeIndex } from './state/heap.ts';
+import { PagedRows } from './state/paged-rows.ts';
 import { REQUEST_KEPT_MS, Requests } from './state/requests.ts';
+import { Residency } from './state/residency.ts';
 import { Table } from './state/table.ts';
 import { TABLES } from './state/tables.ts';
 import { UndoLog } from './state/undo-log.ts';
@@ -145,7 +148,7 @@ test('who waits for a result and asks again gets it, before the instance has end
 
   // A restart loads what the store has of it.
   const rows = [...(cluster.engines[0]?.state.requests.creates.entries() ?? [])];
-  const restarted = new Requests(new UndoLog()).creates;
+  const restarted = new Requests(new UndoLog(), new Residency()).creates;
   for (const [name, row] of rows) restarted.load(name, row);
   expect([...restarted.entries()]).toEqual(rows);
   expect(rows.map(([, { result }]) => result?.variables)).toEqual(['{"a":1,"b":2}', '{"b":2}']);
@@ -220,7 +223,7 @@ test('a create that a data folder of version 0.1 remembers is answered', () => {
 test('rows loaded in another order are forgotten in the same one', () => {
   const remembered = (rows: readonly (readonly [string, number])[]): string[] => {
     const table = new Table<string, { readonly atMs: number }>('requests', new UndoLog());
-    const order = new AgeIndex(table, 100);
+    const order = new AgeIndex(new PagedRows(table, new Residency()), 100);
     for (const [key, atMs] of rows) table.load(key, { atMs });
     order.expireFew(110);
     return [...table.entries()].map(([key]) => key).sort();

@@ -15,6 +15,7 @@ import type { EntryRow } from './state/journals.ts';
 import type { State } from './state/state.ts';
 import { completeRow } from './state/stored-rows.ts';
 import type { SuspensionRow } from './state/suspensions.ts';
+import type { TableRow } from './state/table.ts';
 import { TABLES, type TableName } from './state/tables.ts';
 import { type VariableRow, variableRowOf } from './state/variables.ts';
 
@@ -83,8 +84,26 @@ export function pageRecords(rows: readonly PageRow[], moment: Moment): Records {
   );
 }
 
-/** Returns events that describe everything in memory that runs or waits: first instances, then what belongs to them. */
-export function instanceRecords(state: State, moment: Moment): Records {
+/** The events of rows that are paged out one by one. The other tables have none. */
+const ROW_EVENTS = new Map<number, readonly [ValueTypeName, string]>([
+  [TABLES.creations, ['PROCESS_INSTANCE_CREATION', 'CREATED']],
+  [TABLES.incidents, ['INCIDENT', 'CREATED']],
+  [TABLES.timers, ['TIMER', 'CREATED']],
+  [TABLES.messages, ['MESSAGE', 'PUBLISHED']],
+]);
+
+/** Returns the event of a row that is paged out, if it has one. It belongs behind {@link instanceRecords}. */
+export function rowRecords({ table, key, row }: TableRow, moment: Moment): Records {
+  const [valueType, intent = ''] = ROW_EVENTS.get(table) ?? [];
+  if (valueType === undefined) return [];
+  return events([[Number(key), row as Pick<Told, 'value'>]], ({ value }, own) => ({ ...moment, key: own, valueType, intent, value }));
+}
+
+/**
+ * Returns events that describe everything in memory that runs or waits: first instances, then what belongs to them. `pagedItems` must
+ * have the paged-out rows of batch operations before the events are taken.
+ */
+export function instanceRecords(state: State, moment: Moment, pagedItems: ReadonlyMap<TableRow['key'], object> = new Map()): Records {
   const tell = tellAt(moment);
   const { elements, variables, jobs, userTasks } = state;
   return chain([
@@ -108,7 +127,7 @@ export function instanceRecords(state: State, moment: Moment): Records {
     tell(state.messageStarts.table.entries(), 'MESSAGE_START_EVENT_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(state.signalSubscriptions.table.entries(), 'SIGNAL_SUBSCRIPTION', 'CREATED', valueOfRow),
     tell(state.conditionalSubscriptions.table.entries(), 'CONDITIONAL_SUBSCRIPTION', 'CREATED', valueOfRow),
-    tell(withItems(state.batchOperations), 'BATCH_OPERATION', 'CREATED', valueOfRow),
+    tell(withItems(state.batchOperations), 'BATCH_OPERATION', 'CREATED', ({ value, items }) => ({ ...value, items: items(pagedItems) })),
   ]);
 }
 
@@ -143,11 +162,10 @@ function suspensionsOf({ suspensions }: State, ofInstances: boolean): readonly (
 }
 
 /** Each event of a snapshot has a key of its own. So one event has an operation and all items that are left. */
-function withItems(operations: BatchOperations): readonly (readonly [number, { readonly value: Value<'BATCH_OPERATION'> }])[] {
-  return Array.from(operations.table.entries(), ([key, { value, total }]) => [
-    key,
-    { value: { ...value, items: operations.openItems(key, total) } },
-  ]);
+function withItems(
+  operations: BatchOperations,
+): readonly (readonly [number, { readonly value: Value<'BATCH_OPERATION'>; readonly items: ReturnType<BatchOperations['itemsNow']> }])[] {
+  return Array.from(operations.table.entries(), ([key, { value }]) => [key, { value, items: operations.itemsNow(key) }]);
 }
 
 interface RunningRows {

@@ -28,6 +28,9 @@ export const GRADUAL_GROWTH: readonly HeapStep[] = [
   LARGEST,
 ];
 
+/** In a small container, the largest young generation alone would take a third of the memory. */
+export const LITTLE_GROWTH: readonly HeapStep[] = [{ semiSpaceMib: 8, oldPercent: 30, collectionShareMax: Number.POSITIVE_INFINITY }];
+
 /** Working time from which the cost of collections is judged, in milliseconds. */
 const WINDOW_MS = 1_000;
 /** One long pause may be the machine's fault, so only this many costly windows in a row count. */

@@ -1,7 +1,9 @@
 /** Settings of V8's garbage collector and optimizing compiler for a server. docs/decisions.md has their measured effects. */
+
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { DIRECT_GROWTH, GRADUAL_GROWTH, sizeHeapsByCost } from './heap-sizing.ts';
+import { DIRECT_GROWTH, GRADUAL_GROWTH, LITTLE_GROWTH, sizeHeapsByCost } from './heap-sizing.ts';
+import { memoryLimits } from './memory-limits.ts';
 
 /**
  * If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One burst is
@@ -20,6 +22,9 @@ const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
 /** It shortens the warm-up of a cluster. A single broker has less code to compile, and gains more from inlining. */
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=250';
 
+/** Below this limit, memory is scarcer than time. Node gives its heap half of a container. */
+const SMALL_HEAP_BYTES = 384 * 1024 * 1024;
+
 /** Other servers are gateways, proxies and standbys. */
 type ServerRole = 'single-broker' | 'cluster-broker' | 'other';
 
@@ -35,5 +40,7 @@ export function applyServerSettings(role: ServerRole = 'other'): void {
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
   if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, ...(role === 'single-broker' ? [] : [LESS_INLINING]));
   for (const flag of flags) setFlagsFromString(flag);
-  sizeHeapsByCost(role === 'cluster-broker' ? GRADUAL_GROWTH : DIRECT_GROWTH);
+  const { heapBytes, containerBytes } = memoryLimits();
+  if (Math.min(heapBytes, containerBytes / 2) < SMALL_HEAP_BYTES) sizeHeapsByCost(LITTLE_GROWTH);
+  else sizeHeapsByCost(role === 'cluster-broker' ? GRADUAL_GROWTH : DIRECT_GROWTH);
 }

@@ -2,6 +2,8 @@
  * Processors of BATCH_OPERATION. They only record how far an action with many items is. The broker that
  * leads this partition does the work, see `shell/gateway/service/batch-operations`.
  */
+import { rejection } from '../../protocol/record.ts';
+import { BATCH_ITEMS_MAX } from '../../protocol/values/batch-operation.ts';
 import type { Processors } from '../processing.ts';
 
 export const batchOperationCommands: Processors<'BATCH_OPERATION'> = {
@@ -10,6 +12,10 @@ export const batchOperationCommands: Processors<'BATCH_OPERATION'> = {
     return undefined;
   },
   ADD_ITEMS(p, { key, value }) {
+    // A place beyond the reserved keys would be one of the next operation.
+    const max = BATCH_ITEMS_MAX * (1 + (p.state.batchOperations.table.get(key)?.value.reservedKeys ?? 0));
+    if (value.items.some(({ place }) => place >= max))
+      return rejection('INVALID_ARGUMENT', `Expected at most ${max} items in batch operation ${key}, but there are more, or it has ended`);
     p.answer(p.emit('BATCH_OPERATION', 'ITEMS_ADDED', key, value));
     return undefined;
   },

@@ -10,7 +10,7 @@ import { offerToSubscriptions, sendOffer } from '../lifecycle/messages.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { PIECES } from '../state/counter-pieces.ts';
-import { LEAVING, type MessageRow } from '../state/messages.ts';
+import { groupOf, LEAVING, type MessageRow } from '../state/messages.ts';
 import { expireMessage } from './message.ts';
 
 /** Most messages that one command looks at. */
@@ -27,6 +27,7 @@ export function moveBuffer(p: Processing): Rejection | undefined {
   let isBusy = false;
   for (const group of movableGroups(p)) {
     isBusy = true;
+    if (fleetDeliveries.pending.total >= DELIVERIES_MAX || !p.hasRoom) break;
     for (const key of group) {
       const row = messages.get(key);
       if (row === undefined || offered.has(key) || fleetDeliveries.pending.total >= DELIVERIES_MAX || !p.hasRoom) break;
@@ -43,19 +44,22 @@ export function moveBuffer(p: Processing): Rejection | undefined {
 }
 
 /** Yields the keys of messages with one name and correlation key in their order. Those that wait for a start lock stay with it. */
-function* movableGroups(p: Processing): Iterable<readonly number[]> {
+function* movableGroups(p: Processing): Iterable<Iterable<number>> {
   const { messages, messageStarts } = p.state;
-  const seen = new Set<number>();
-  for (let piece = 0; piece < PIECES; piece++)
-    for (const key of messages.table.countersOf(piece)) {
-      if (seen.size >= SEEN_MAX) return;
+  const groups = new Set<string>();
+  let seen = 0;
+  for (let piece = 0; piece < PIECES; piece++) {
+    const keys = messages.table.countersOf(piece);
+    for (const [index, key] of keys.entries()) {
+      if (seen++ >= SEEN_MAX) return;
+      messages.paged.requireFrom(keys, index);
       const value = messages.get(key)?.value;
-      if (value === undefined || seen.has(key)) continue;
-      const group = messages.alike(value).slice(0, SEEN_MAX);
-      for (const member of group) seen.add(member);
+      if (value === undefined || groups.has(groupOf(value))) continue;
+      groups.add(groupOf(value));
       const isLocked = processesStartedBy(p, value).some((id) => messageStarts.isLocked(value.tenantId, id, value.correlationKey));
-      if (!isLocked && decides(p, value.correlationKey)) yield group;
+      if (!isLocked && decides(p, value.correlationKey)) yield messages.alike(value);
     }
+  }
 }
 
 function send(p: Processing, messageKey: number, { value, processIds }: MessageRow): void {
@@ -72,7 +76,7 @@ export function bufferMoved(p: Processing, message: Value<'MESSAGE'>): void {
   const { messages } = p.state;
   // A message comes back if the drain ends while it is under way.
   if (messages.hasId(message))
-    for (const key of messages.alike(message).filter((one) => messages.get(one)?.value.messageId === message.messageId)) {
+    for (const key of [...messages.alike(message)].filter((one) => messages.get(one)?.value.messageId === message.messageId)) {
       if (messages.get(key)?.value.onlyProcessId !== LEAVING) return;
       expireMessage(p, key);
     }

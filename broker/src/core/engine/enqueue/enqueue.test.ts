@@ -169,6 +169,17 @@ describe('an id', () => {
     expect(cluster.enqueue({}, id).repeated).toBe(false);
   });
 
+  test('that outlasts its request tells a repeat from a second call, without a row for the request', () => {
+    const cluster = new Jobs();
+    const enqueue = (requestId: string) => cluster.enqueue({ keepIdMs: HOUR_MS }, { ...id, requestId });
+    const first = enqueue('r');
+    const answers = [first, { ...first, repeated: true }, { ...first, repeated: true }];
+    expect(['r', 's', ''].map(enqueue)).toEqual(answers);
+    cluster.finish();
+    expect(['r', 's', ''].map(enqueue)).toEqual(answers);
+    expect([first.repeated, cluster.engines[0]?.state.requests.creates.size]).toEqual([false, 0]);
+  });
+
   class Fleet extends MovingFleet {
     /** Deploys before the clusters join, because no engine is the home. */
     override begin(clusterId: number, partitionCount: number): void {
@@ -261,13 +272,13 @@ test.each(['COMPLETE', 'FAIL'] as const)('all watches are answered after %s, and
 test('a tenant that has used up the ids leaves the others a share', () => {
   const cluster = new Jobs([]);
   for (const [tenantId, max] of [
-    ['south', 1_000_000],
+    ['south', 10_000_000],
     ['north', 10_000],
   ] as const) {
     cluster.deployType('mail', tenantId);
     cluster.engines[0]?.state.messages.heldIds.add(tenantId, max - 1);
     expect(cluster.enqueue({}, { tenantId, businessId: 'last' }).repeated).toBe(false);
-    expect(() => cluster.enqueue({}, { tenantId, businessId: 'more' })).toThrow('at most 1000000 ids');
+    expect(() => cluster.enqueue({}, { tenantId, businessId: 'more' })).toThrow('at most 10000000 ids');
   }
 });
 

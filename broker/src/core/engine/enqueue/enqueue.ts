@@ -1,7 +1,7 @@
 /** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
 import { verdict } from '../../protocol/claim.ts';
 import { documentMembers } from '../../protocol/document.ts';
-import { wireKey } from '../../protocol/key.ts';
+import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
@@ -14,7 +14,7 @@ import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { isDelayed } from '../state/jobs.ts';
-import { HELD_IDS, holdId, runKeyOf } from './held-ids.ts';
+import { HELD_IDS, holderOf, holdId, notesRequest } from './held-ids.ts';
 import { delayOf, jobDefinitionWithId, startJob } from './start-job.ts';
 
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
@@ -46,8 +46,10 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   created.version = version;
   created.variables = '{}';
   if (holdsId) created.enqueued = { ...options, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
+  const isNoted = holdsId && notesRequest(p, value);
+  if (isNoted) created.requestId = '';
   p.answer(p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created));
-  if (holdsId) holdId(p, created);
+  if (holdsId) holdId(p, created, isNoted ? [value.requestId] : []);
   startJob(p, instance, options);
   return undefined;
 }
@@ -62,9 +64,13 @@ function answerPart(p: Processing, value: Creation): boolean {
 /** Answers with the run that has the id, and returns true, if there is one. */
 function join(p: Processing, value: Creation): boolean {
   const running = p.state.creations.runningWith(value).at(-1);
-  const runKey = runKeyOf(p, value) ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
-  if (runKey !== undefined) p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, joined(value, runKey)));
-  return runKey !== undefined;
+  const holder = holderOf(p, value);
+  const runKey = holder?.runKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
+  if (runKey === undefined) return false;
+  const answer = joined(value, runKey);
+  if (holder?.isOwn !== true) p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, answer));
+  else p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, { ...answer, processInstanceKey: counterOfKey(runKey) }));
+  return true;
 }
 
 /** Gives a run with the id that is still delayed the new input, options and time, and returns true, if there is one. */

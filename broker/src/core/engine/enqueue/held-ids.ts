@@ -2,6 +2,7 @@
  * Holds the ids of enqueued jobs. A held id is a buffered message with a reserved name, whose correlation key is the id. So it expires,
  * follows a change of the routing, leaves a draining cluster, and is reported in a fleet, as any message with an id.
  */
+
 import { heldIdName, isHeldId } from '../../protocol/job-definition.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -10,12 +11,13 @@ import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { LEAVING } from '../state/messages.ts';
+import { REQUEST_KEPT_MS } from '../state/requests.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 type Message = Value<'MESSAGE'>;
 
 /** The ids that one partition holds: those of running jobs, and those that are kept after the end. */
-export const HELD_IDS: SharedLimit = { sharedMax: 1_000_000, tenantShare: 10_000, totalMax: 1_250_000 };
+export const HELD_IDS: SharedLimit = { sharedMax: 10_000_000, tenantShare: 10_000, totalMax: 12_500_000 };
 
 /** An id is held for so long after the delay, in case the end of its run is lost with a cluster. Milliseconds. */
 const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
@@ -23,19 +25,28 @@ const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
 /** Name and correlation key say which id is held, so all have the same message id. */
 const MESSAGE_ID = 'id';
 
-/** The key with which the run began that holds the id of a command; undefined if the id is free. */
-export function runKeyOf(p: Processing, creation: Creation): bigint | undefined {
-  const held = p.state.messages.get(p.state.messages.keyOfId(messageOf(creation, 0)) ?? -1)?.value;
-  const digits = held !== undefined && held.deadline > p.nowMs ? /^\{"key":"(\d{1,19})"\}$/.exec(held.variables)?.[1] : undefined;
-  return digits === undefined ? undefined : BigInt.asIntN(64, BigInt(digits));
+/** An earlier build would answer the repeat of a request like a second call with the id. */
+const REQUEST_IN_ID_LEVEL = 4;
+
+/** Whether the id of a new run outlasts its request. Then it notes the request, which saves a row for each job. */
+export function notesRequest(p: Processing, { requestId, enqueued }: Creation): boolean {
+  return requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS && p.state.partition.level >= REQUEST_IN_ID_LEVEL;
 }
 
-/** Takes the id of a new run. */
-export function holdId(p: Processing, creation: Creation): void {
+/** The key with which the run began that holds the id of a command, and whether the same request began it. Undefined: the id is free. */
+export function holderOf(p: Processing, creation: Creation): { readonly runKey: bigint; readonly isOwn: boolean } | undefined {
+  const held = p.state.messages.get(p.state.messages.keyOfId(messageOf(creation, 0)) ?? -1)?.value;
+  const digits = held !== undefined && held.deadline > p.nowMs ? /^\{"key":"(\d{1,19})"\}$/.exec(held.variables)?.[1] : undefined;
+  if (held === undefined || digits === undefined) return undefined;
+  return { runKey: BigInt.asIntN(64, BigInt(digits)), isOwn: held.processIds.includes(creation.requestId) };
+}
+
+/** Takes the id of a new run. No process gets this message, so its list of takers has `requestIds`: see {@link notesRequest}. */
+export function holdId(p: Processing, creation: Creation, requestIds: readonly string[]): void {
   const held = messageOf(creation, creation.enqueued.delayMs + RUNNING_MS_MAX);
   const expired = p.state.messages.keyOfId(held);
   if (expired !== undefined) p.emitWhole('MESSAGE', 'EXPIRED', expired, held);
-  p.emitWhole('MESSAGE', 'PUBLISHED', p.nextKey(), { ...held, deadline: p.nowMs + held.timeToLive });
+  p.emitWhole('MESSAGE', 'PUBLISHED', p.nextKey(), { ...held, processIds: requestIds, deadline: p.nowMs + held.timeToLive });
 }
 
 /** Must be called before an instance ends. Its id stays taken for `keepIdMs`, wherever it is held. */
@@ -60,7 +71,8 @@ export function shortenHold(p: Processing, kept: Message): boolean {
   return true;
 }
 
-function messageOf({ tenantId, businessId, enqueued }: Creation, timeToLive: number): Message {
+/** The message that holds the id of a creation. */
+export function messageOf({ tenantId, businessId, enqueued }: Creation, timeToLive: number): Message {
   const variables = `{"key":"${enqueued.runKey}"}`;
   const name = heldIdName(enqueued.idScope);
   return message.codec.complete({ tenantId, name, correlationKey: businessId, messageId: MESSAGE_ID, timeToLive, variables });

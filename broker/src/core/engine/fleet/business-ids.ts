@@ -18,6 +18,7 @@ export function withinLimits(names: Iterable<string>): readonly string[] {
 
 /** Those of `names` that an instance has here. A frozen one does not count, because the target of its move may have it, too. */
 export function runningAmong({ creations, moves }: State, names: readonly string[]): readonly string[] {
+  creations.requireHolders(names);
   return names.filter((name) => {
     const key = creations.holderOf(name);
     return key !== undefined && moves.departureOf(key)?.phase !== 'SEALED';

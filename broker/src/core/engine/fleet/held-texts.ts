@@ -2,6 +2,7 @@
  * Finds the texts that a partition holds although another cluster owns them, and its strays. Within an era it gets no further ones, so
  * each row needs one look, and what was found only shrinks. It only reads the state.
  */
+
 import type { FleetEntry, FleetList } from '../../protocol/fleet-list.ts';
 import { isHeldId } from '../../protocol/job-definition.ts';
 import { isPlace } from '../../protocol/message-places.ts';
@@ -10,6 +11,7 @@ import { scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
 import { PIECES } from '../state/counter-pieces.ts';
 import { requestIdOf } from '../state/enqueue-requests.ts';
 import { LEAVING } from '../state/messages.ts';
+import type { PagedRows } from '../state/paged-rows.ts';
 import type { RequestRow } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import type { Table } from '../state/table.ts';
@@ -35,6 +37,9 @@ export class HeldTextSearch {
   readonly #isOfOthers: (text: string) => boolean;
   /** Undefined when all were seen. */
   #rows: Iterator<HeldText> | undefined;
+  /** The row that is looked at, and the number of those before it in this step. A step that lacks the row goes on there. */
+  #next: IteratorResult<HeldText> | undefined;
+  #seen = 0;
   /** Each row with the hash of its text, in the order in which they were last seen. */
   readonly #found = new Map<HeldText, number>();
 
@@ -55,11 +60,13 @@ export class HeldTextSearch {
       this.#found.delete(row);
       if (this.#look(row) && ++kept === KEPT_ROWS_MAX) break;
     }
-    for (let seen = 0; seen < SEEN_ROWS_MAX && this.#rows !== undefined && !this.isFull; seen++) {
-      const next = this.#rows.next();
-      if (next.done === true) this.#rows = undefined;
-      else this.#look(next.value);
+    for (; this.#seen < SEEN_ROWS_MAX && this.#rows !== undefined && !this.isFull; this.#seen++) {
+      this.#next ??= this.#rows.next();
+      if (this.#next.done === true) this.#rows = undefined;
+      else this.#look(this.#next.value);
+      this.#next = undefined;
     }
+    this.#seen = 0;
     return this.#rows === undefined ? [...this.#found.values()] : undefined;
   }
 
@@ -77,16 +84,16 @@ function* heldTexts({ creations, messageStarts, messages, requests, enqueueReque
     const name = scheduleName(tenantId, scheduleId);
     yield () => ((schedules.keyOf(name) ?? schedules.frozen(name)) === undefined ? '' : scheduleText(scheduleId));
   }
-  yield* textsOf(creations.table, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
+  yield* pagedTextsOf(creations.paged, ({ value, isCalled }) => (isCalled === true ? '' : value.businessId));
   yield* textsOf(messageStarts.locks, ({ correlationKey }) => correlationKey);
-  yield* textsOf(messages.table, ({ value }) => (value.messageId === '' ? '' : textOfMessage(value)));
-  for (const table of [requests.creates, requests.table]) for (const [name] of table.entries()) yield () => textOfRequest(table.get(name));
-  for (const [name] of enqueueRequests.table.entries()) yield () => (enqueueRequests.table.has(name) ? requestIdOf(name) : '');
+  yield* pagedTextsOf(messages.paged, ({ value }) => (value.messageId === '' ? '' : textOfMessage(value)));
+  for (const { paged } of [requests.createsByAge, requests.byAge]) yield* textsAt(paged, paged.allKeys(), textOfRequest);
+  for (const name of enqueueRequests.byAge.paged.allKeys()) yield () => (enqueueRequests.table.has(name) ? requestIdOf(name) : '');
 }
 
 /** An offer can outlast its message, and a start lock draws the messages for its process. */
 function* keysOfMessages({ messages, messageSubscriptions, messageStarts }: State): Generator<HeldText> {
-  yield* textsOf(messages.table, ({ value }) => (isHeldId(value) || value.onlyProcessId === LEAVING ? '' : value.correlationKey));
+  yield* pagedTextsOf(messages.paged, ({ value }) => (isHeldId(value) || value.onlyProcessId === LEAVING ? '' : value.correlationKey));
   for (const key of messageSubscriptions.offers.keys())
     yield () => {
       const row = messageSubscriptions.get(key);
@@ -104,9 +111,32 @@ function* textsOf<R extends object>(table: Table<number, R>, textOf: (row: R) =>
       };
 }
 
-function textOfRequest(row: RequestRow | undefined): string {
-  const value = row?.value;
-  if (value === undefined || value.requestId === '') return '';
+function* pagedTextsOf<R extends object>(paged: PagedRows<number, R>, textOf: (row: R) => string): Generator<HeldText> {
+  for (let piece = 0; piece < PIECES; piece++) yield* textsAt(paged, paged.table.countersOf(piece), textOf);
+}
+
+/** Where rows are paged out, each is loaded for its first look only. */
+function* textsAt<K extends number | string, R extends object>(
+  paged: PagedRows<K, R>,
+  keys: readonly K[],
+  textOf: (row: R) => string,
+): Generator<HeldText> {
+  const isPaging = paged.size > 0;
+  for (const [index, key] of keys.entries()) {
+    let text: string | undefined;
+    yield () => {
+      if (text !== undefined && paged.has(key)) return text;
+      paged.requireFrom(keys, index);
+      const row = paged.table.get(key);
+      if (isPaging && text === undefined) paged.pageOut(key);
+      text = row === undefined ? '' : textOf(row);
+      return text;
+    };
+  }
+}
+
+function textOfRequest({ value }: RequestRow): string {
+  if (value.requestId === '') return '';
   if ('correlationKey' in value) return textOfMessage(value);
   return ('businessId' in value && value.businessId) || value.requestId;
 }

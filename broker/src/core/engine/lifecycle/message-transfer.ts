@@ -26,6 +26,8 @@ const SLICE_ROWS_MAX = 1_000;
 const SLICE_LENGTH_MAX = 1024 * 1024;
 /** Most rows that one command looks at. */
 const SEEN_ROWS_MAX = 5_000;
+/** Characters of variables in these rows, which are in memory together. */
+const SEEN_LENGTH_MAX = 8 * SLICE_LENGTH_MAX;
 /** Time until an offer is repeated that holds the transfer up, in milliseconds, and how many are at once. */
 const OFFER_RETRY_MS = 1_000;
 const OFFERS_REPEATED_MAX = 100;
@@ -120,7 +122,7 @@ function nextSlice(p: Processing, from: Place): Pick<Slice, 'until' | 'partition
   if (from.table === STAGES.others) return { until: stage('deployment'), partitions: others.filter((id) => id !== 1) };
   if (from.table === STAGES.deployment) return { until: stage('end'), partitions: others.filter((id) => id === 1) };
   const partitions = new Set<number>();
-  let [seen, rows, length] = [0, 0, 0];
+  let [seen, seenLength, rows, length] = [0, 0, 0, 0];
   for (const place of placesBehind(p, from)) {
     const correlationKey = correlationKeyAt(p, place);
     if (hasLeft(p, correlationKey)) {
@@ -128,7 +130,8 @@ function nextSlice(p: Processing, from: Place): Pick<Slice, 'until' | 'partition
       length += lengthAt(p, place);
       rows++;
     }
-    if (++seen === SEEN_ROWS_MAX || rows === SLICE_ROWS_MAX || length >= SLICE_LENGTH_MAX)
+    seenLength += lengthAt(p, place);
+    if (++seen === SEEN_ROWS_MAX || seenLength >= SEEN_LENGTH_MAX || rows === SLICE_ROWS_MAX || length >= SLICE_LENGTH_MAX)
       return { until: place, partitions: [...partitions] };
   }
   return { until: stage('others'), partitions: [...partitions] };
@@ -212,8 +215,13 @@ function* placesBehind(p: Processing, from: Place): Generator<Place> {
   const { messages, messageSubscriptions, messageStarts } = p.state;
   const tables = [messages.table, messageSubscriptions.table, messageStarts.locks];
   for (let { table, piece, key: after } = from; table < tables.length; table++, piece = 0) {
-    for (; piece < PIECES; piece++, after = -1)
-      for (const key of tables[table]?.countersOf(piece) ?? []) if (key > after) yield { table, piece, key };
+    for (; piece < PIECES; piece++, after = -1) {
+      const keys = tables[table]?.countersOf(piece).filter((key) => key > after) ?? [];
+      for (const [index, key] of keys.entries()) {
+        if (table === STAGES.messages) messages.paged.requireFrom(keys, index);
+        yield { table, piece, key };
+      }
+    }
   }
 }
 

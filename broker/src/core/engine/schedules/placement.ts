@@ -67,11 +67,11 @@ export class DueSchedules {
     return Number.isFinite(first) ? first : undefined;
   }
 
-  /** At most `max` of each kind. */
-  commands(nowMs: number, max: number): AnyCommand[] {
+  /** At most `max` of each kind. `holdsStarts`: schedules only move. */
+  commands(nowMs: number, max: number, holdsStarts: boolean): AnyCommand[] {
     if (this.#isIdle) return [];
     const moves = this.#currentMoves().due(nowMs, Math.min(max, this.#freeMoves));
-    const triggers = this.#place.state.schedules.due.due(nowMs, max);
+    const triggers = holdsStarts ? [] : this.#place.state.schedules.due.due(nowMs, max);
     return [
       ...triggers.map((key) => dueCommand('SCHEDULE', 'TRIGGER', key)),
       ...moves.map((key) => dueCommand('SCHEDULE', 'MOVE', Number(key))),

@@ -1,6 +1,9 @@
 /** The actions with many items that have not ended, and the items that are left. */
+
 import type { Value } from '../../protocol/value-types.ts';
 import { BATCH_ITEMS_MAX } from '../../protocol/values/batch-operation.ts';
+import { PagedRows } from './paged-rows.ts';
+import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -31,11 +34,13 @@ interface BatchItemsRow {
 /** The running batch operations of the deployment partition. */
 export class BatchOperations {
   readonly table: Table<number, BatchOperationRow>;
+  readonly paged: PagedRows<RowKey, BatchItemsRow>;
   readonly #items: Table<RowKey, BatchItemsRow>;
 
-  constructor(undoLog: UndoLog) {
+  constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('batch-operations', undoLog);
     this.#items = new Table('batch-items', undoLog);
+    this.paged = new PagedRows(this.#items, residency, { stays: (_row, key) => typeof key === 'string' });
   }
 
   create(key: number, value: Batch, createdMs: number): void {
@@ -71,7 +76,7 @@ export class BatchOperations {
     const row = this.table.get(key);
     if (row === undefined) return;
     if (state !== 'CANCELED' && state !== 'COMPLETED') return this.table.put(key, { ...row, value: { ...row.value, state } });
-    for (const rowKey of rowKeys(key, row.total)) this.#items.delete(rowKey);
+    for (const rowKey of rowKeys(key, row.total)) this.paged.delete(rowKey);
     this.table.delete(key);
   }
 
@@ -83,6 +88,12 @@ export class BatchOperations {
       found.push(...(this.#items.get(rowKey)?.items ?? []));
     }
     return found.slice(0, max);
+  }
+
+  /** Returns a function for all items that are open now. It gets the rows that are paged out now. */
+  itemsNow(key: number): (paged: ReadonlyMap<RowKey, object>) => BatchItems {
+    const rows = Array.from(rowKeys(key, this.table.get(key)?.total ?? 0), (rowKey) => ({ rowKey, row: this.#items.peek(rowKey) }));
+    return (paged) => rows.flatMap(({ rowKey, row }) => (row ?? (paged.get(rowKey) as BatchItemsRow | undefined))?.items ?? []);
   }
 }
 

@@ -1,6 +1,7 @@
 /** What a create asked for beyond the instance itself: tags, a business id, and an early end. */
 import type { Value } from '../../protocol/value-types.ts';
-import { indexBy } from './group-index.ts';
+import { PagedIndex, PagedRows, ROWS_AHEAD } from './paged-rows.ts';
+import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -20,15 +21,17 @@ export const ALL_VARIABLES = '*';
 /** Creations by process instance key, while the instance runs. */
 export class Creations {
   readonly table: Table<number, CreationRow>;
+  readonly paged: PagedRows<number, CreationRow>;
   readonly #byBusinessId;
   readonly #byAwaiting;
 
-  constructor(undoLog: UndoLog) {
+  constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('creations', undoLog);
-    this.#byBusinessId = indexBy(this.table, ({ value, isCalled }) =>
-      value.businessId === '' || isCalled === true ? undefined : businessName(value.tenantId, value.bpmnProcessId, value.businessId),
+    this.paged = new PagedRows(this.table, residency);
+    this.#byBusinessId = new PagedIndex(this.paged, ({ value, isCalled }) =>
+      value.businessId === '' || isCalled === true ? [] : [businessName(value.tenantId, value.bpmnProcessId, value.businessId)],
     );
-    this.#byAwaiting = indexBy(this.table, ({ value }) => (value.awaitedBy > 0 ? value.awaitedBy : undefined));
+    this.#byAwaiting = new PagedIndex(this.paged, ({ value }) => (value.awaitedBy > 0 ? [value.awaitedBy] : []));
   }
 
   /** The creation of a running instance whose result this request awaits. */
@@ -62,12 +65,22 @@ export class Creations {
 
   /** Whether an instance of a process that was not called, with this business id is running. */
   isRunning(tenantId: string, bpmnProcessId: string, businessId: string): boolean {
-    return this.#byBusinessId.count(businessName(tenantId, bpmnProcessId, businessId)) > 0;
+    return this.holderOf(businessName(tenantId, bpmnProcessId, businessId)) !== undefined;
   }
 
   /** The running instances that were not called and have the business id of a creation, the oldest first. */
   runningWith({ tenantId, bpmnProcessId, businessId }: Value<'PROCESS_INSTANCE_CREATION'>): readonly number[] {
     return this.#byBusinessId.keys(businessName(tenantId, bpmnProcessId, businessId));
+  }
+
+  /** The paged-out rows that {@link runningWith} needs. */
+  pagedWith({ tenantId, bpmnProcessId, businessId }: Value<'PROCESS_INSTANCE_CREATION'>): readonly number[] {
+    return this.paged.size === 0 ? [] : this.#byBusinessId.paged.of(businessName(tenantId, bpmnProcessId, businessId));
+  }
+
+  /** Stops unless the rows with these {@link businessNames} are in memory. So they are read together. */
+  requireHolders(names: readonly string[]): void {
+    this.paged.require(names.flatMap((name) => this.#byBusinessId.paged.of(name)));
   }
 
   /** The running instance with a result of {@link businessNames}. */
@@ -76,8 +89,9 @@ export class Creations {
   }
 
   /** Tenant, process id and business id of each running instance that was not called, with line feeds between them. */
-  businessNames(): Iterable<string> {
-    return this.#byBusinessId.groups();
+  *businessNames(): Iterable<string> {
+    yield* this.#byBusinessId.resident.groups();
+    this.paged.require(this.#byBusinessId.paged.hashes.range(0, Number.POSITIVE_INFINITY, ROWS_AHEAD));
   }
 
   /**

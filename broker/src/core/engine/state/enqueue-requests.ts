@@ -2,10 +2,13 @@
  * The request ids of enqueued jobs without an id. SDKs send one with every job, so a row has only what an answer needs, and the
  * jobs of one call share it.
  */
+
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { AgeIndex } from './heap.ts';
+import { PagedRows } from './paged-rows.ts';
 import { REQUEST_KEPT_MS } from './requests.ts';
+import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -20,9 +23,9 @@ export class EnqueueRequests {
   readonly table: Table<string, EnqueueRequestRow>;
   readonly byAge: AgeIndex<EnqueueRequestRow>;
 
-  constructor(undoLog: UndoLog) {
+  constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('enqueue-requests', undoLog);
-    this.byAge = new AgeIndex(this.table, REQUEST_KEPT_MS);
+    this.byAge = new AgeIndex(new PagedRows(this.table, residency, { dateOf: ({ atMs }) => atMs }), REQUEST_KEPT_MS);
   }
 
   /** The instance that an earlier command with the same request id and part has started; -1 if there is none. */

@@ -1,4 +1,6 @@
 /** A binary heap, and the two indexes of a table that are built on it: by due date and by age. */
+import type { PagedRows } from './paged-rows.ts';
+import type { RankedKeys } from './ranked-keys.ts';
 import type { Table } from './table.ts';
 
 /** Entries that are looked at when one becomes outdated. With three, at most about half of all are outdated. */
@@ -119,7 +121,11 @@ export class DueIndex<R extends object> {
     (entry) => this.#isCurrent(entry),
   );
 
-  constructor(table: Table<number, R>, dueOf: (row: R) => number | undefined) {
+  readonly #paged: RankedKeys<number> | undefined;
+
+  /** `paged`: the due dates of the rows that are paged out. Only {@link next} includes them. */
+  constructor(table: Table<number, R>, dueOf: (row: R) => number | undefined, paged?: RankedKeys<number>) {
+    this.#paged = paged;
     this.#table = table;
     this.#dueOf = dueOf;
     table.watch((key, before, after) => {
@@ -138,10 +144,11 @@ export class DueIndex<R extends object> {
 
   /** The earliest due date; undefined when nothing waits. */
   next(): number | undefined {
+    const paged = this.#paged === undefined || this.#paged.size === 0 ? undefined : this.#paged.firstRank;
     for (;;) {
       const first = this.#heap.peek();
-      if (first === undefined) return undefined;
-      if (this.#isCurrent(first)) return first.dueAtMs;
+      if (first === undefined) return paged;
+      if (this.#isCurrent(first)) return Math.min(first.dueAtMs, paged ?? first.dueAtMs);
       this.#heap.pop();
     }
   }
@@ -149,13 +156,14 @@ export class DueIndex<R extends object> {
   /**
    * Keys due at `nowMs` or before, earliest first, at most `max`. They stay in the heap until their
    * row changes: the caller turns them into commands and asks again only when those are processed.
+   * They end before the first row that is paged out.
    */
   due(nowMs: number, max: number): number[] {
     const taken: Entry[] = [];
     const keys = new Set<number>();
     while (keys.size < max) {
       const first = this.#heap.peek();
-      if (first === undefined || first.dueAtMs > nowMs) break;
+      if (first === undefined || first.dueAtMs > nowMs || this.#paged?.beginsBefore(first.dueAtMs, first.key) === true) break;
       this.#heap.pop();
       if (!this.#isCurrent(first) || keys.has(first.key)) continue;
       taken.push(first);
@@ -188,7 +196,7 @@ export class DueIndex<R extends object> {
   }
 
   #isCurrent(entry: Entry): boolean {
-    const row = this.#table.get(entry.key);
+    const row = this.#table.peek(entry.key);
     return row !== undefined && this.#dueOf(row) === entry.dueAtMs;
   }
 }
@@ -215,15 +223,19 @@ interface Age {
  * alone, not on how they came in: a restart forgets the same. It watches its table.
  */
 export class AgeIndex<R extends { readonly atMs: number }> {
-  readonly #table: Table<string, R>;
+  readonly paged: PagedRows<string, R>;
   readonly #keptMs: number;
-  readonly #order = new Heap<Age>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.key < b.key));
+  readonly #order = new Heap<Age>(
+    (a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.key < b.key),
+    (age) => this.#isCurrent(age),
+  );
 
-  /** `keptMs`: how long a row is remembered at least. */
-  constructor(table: Table<string, R>, keptMs: number) {
-    this.#table = table;
+  /** `paged`: the rows, with `atMs` as their date. `keptMs`: how long a row is remembered at least. */
+  constructor(paged: PagedRows<string, R>, keptMs: number) {
+    this.paged = paged;
     this.#keptMs = keptMs;
-    table.watch((key, before, after) => {
+    paged.table.watch((key, before, after) => {
+      if (after === undefined && paged.isMoving) this.#order.dropSomeOutdated();
       if (after !== undefined && before?.atMs !== after.atMs) this.#order.push({ key, atMs: after.atMs });
     });
   }
@@ -252,15 +264,26 @@ export class AgeIndex<R extends { readonly atMs: number }> {
     for (let left = max; left > 0; left--) {
       const oldest = this.#oldest();
       if (oldest === undefined || oldest.atMs >= nowMs - this.#keptMs) return;
-      this.#order.pop();
-      this.#table.delete(oldest.key);
+      if (oldest === this.#order.peek()) this.#order.pop();
+      this.paged.delete(oldest.key, oldest.atMs);
     }
   }
 
+  #isCurrent({ key, atMs }: Age): boolean {
+    return this.paged.table.peek(key)?.atMs === atMs;
+  }
+
   #oldest(): Age | undefined {
+    const { dates } = this.paged;
+    const resident = this.#oldestResident();
+    if (dates.size === 0 || (resident !== undefined && !dates.beginsBefore(resident.atMs, resident.key))) return resident;
+    return { key: dates.firstKey as string, atMs: dates.firstRank };
+  }
+
+  #oldestResident(): Age | undefined {
     for (;;) {
       const oldest = this.#order.peek();
-      if (oldest === undefined || this.#table.get(oldest.key)?.atMs === oldest.atMs) return oldest;
+      if (oldest === undefined || this.#isCurrent(oldest)) return oldest;
       // A row that was put again, or undone, has left an older entry behind.
       this.#order.pop();
     }

@@ -137,6 +137,11 @@ export class InstancePages {
     return this.#stored.get(instance) !== undefined;
   }
 
+  /** See {@link PageIndex.keys}: of the stored page of an instance in memory. */
+  keysOf(instance: number): readonly number[] {
+    return this.#stored.get(instance)?.keys ?? [];
+  }
+
   /** All instances of {@link isResident}. */
   *residentInstances(): Iterable<number> {
     for (const [instance] of this.#stored.entries()) yield instance;

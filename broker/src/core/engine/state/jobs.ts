@@ -1,11 +1,11 @@
 /** What waits for work or for a person: jobs, user tasks and incidents. */
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
-import { GroupIndex, indexBy } from './group-index.ts';
 import { DueIndex, Heap } from './heap.ts';
 import { type JobLanes, laneOf } from './job-lanes.ts';
 import { compareJobs, PagedJobs, type WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
+import { PagedIndex, PagedRows } from './paged-rows.ts';
 import type { Residency } from './residency.ts';
 import { SortedKeys } from './sorted-keys.ts';
 import { Table } from './table.ts';
@@ -31,7 +31,7 @@ export function isDelayed({ state, value }: JobRow): boolean {
   return state === 'FAILED' && value.recurringTime >= 0 && isUntried(value);
 }
 
-/** What stays in memory of a delayed job, so that its instance can be paged out. */
+/** The date of a delayed job, apart from it so that its instance can be paged out. */
 interface DelayRow {
   readonly dueAtMs: number;
   readonly processInstanceKey: number;
@@ -53,6 +53,7 @@ export class Jobs {
   readonly backoffs: DueIndex<JobRow>;
   /** Delayed jobs. */
   readonly delays: DueIndex<DelayRow>;
+  readonly pagedDelays: PagedRows<number, DelayRow>;
   readonly #delayed: Table<number, DelayRow>;
   readonly #residency: Residency;
 
@@ -76,7 +77,15 @@ export class Jobs {
         : undefined,
     );
     this.#delayed = new Table('delayed-jobs', undoLog);
-    this.delays = new DueIndex(this.#delayed, (row) => (isBanned(row.processInstanceKey) ? undefined : row.dueAtMs));
+    this.pagedDelays = new PagedRows(this.#delayed, residency, {
+      dateOf: (row) => row.dueAtMs,
+      stays: (row) => isBanned(row.processInstanceKey),
+    });
+    this.delays = new DueIndex(
+      this.#delayed,
+      (row) => (isBanned(row.processInstanceKey) ? undefined : row.dueAtMs),
+      this.pagedDelays.dates,
+    );
   }
 
   get(key: number): JobRow | undefined {
@@ -299,24 +308,23 @@ export interface IncidentRow {
 /** Incidents: by key, by element instance and by job. */
 export class Incidents {
   readonly table: Table<number, IncidentRow>;
-  readonly #ofElement;
+  readonly paged: PagedRows<number, IncidentRow>;
+  readonly byElement: PagedIndex<number, IncidentRow>;
   readonly #ofJob;
   /** By the process instance and by each of its callers. */
-  readonly #within = new GroupIndex<number, number>();
+  readonly #within;
 
-  constructor(undoLog: UndoLog) {
+  constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('incidents', undoLog);
-    this.#ofElement = indexBy(this.table, (row) => row.value.elementInstanceKey);
-    this.#ofJob = indexBy(this.table, (row) => (row.value.jobKey < 0 ? undefined : row.value.jobKey));
-    this.table.watch((key, before, after) => {
-      for (const [instance = -1] of before?.value.elementInstancePath ?? []) this.#within.remove(instance, key);
-      for (const [instance = -1] of after?.value.elementInstancePath ?? []) this.#within.add(instance, key);
-    });
+    this.paged = new PagedRows(this.table, residency);
+    this.byElement = new PagedIndex(this.paged, ({ value }) => [value.elementInstanceKey]);
+    this.#ofJob = new PagedIndex(this.paged, ({ value }) => (value.jobKey < 0 ? [] : [value.jobKey]));
+    this.#within = new PagedIndex(this.paged, ({ value }) => value.elementInstancePath.map(([instance = -1]) => instance));
   }
 
   /** Whether a process instance, or one that it has called, has an open incident. */
   isAnyIn(processInstanceKey: number): boolean {
-    return this.#within.count(processInstanceKey) > 0;
+    return this.#within.resident.has(processInstanceKey) || this.#within.first(processInstanceKey) !== undefined;
   }
 
   /** The oldest of these. */
@@ -330,7 +338,7 @@ export class Incidents {
 
   /** Open incidents of one element instance, its job's included. */
   ofElement(elementInstanceKey: number): readonly number[] {
-    return this.#ofElement.keys(elementInstanceKey);
+    return this.byElement.keys(elementInstanceKey);
   }
 
   ofJob(jobKey: number): number | undefined {

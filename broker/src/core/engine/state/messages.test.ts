@@ -3,10 +3,12 @@
  * remembered position, and must find the same message as a search from the start, also after an
  * undo.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../protocol/value-types.ts';
 import { Messages } from './messages.ts';
+import { Residency } from './residency.ts';
 import { UndoLog } from './undo-log.ts';
 
 const group = { tenantId: '<default>', name: 'paid', correlationKey: 'k' };
@@ -30,7 +32,7 @@ test('the oldest message for a process is found, whatever was given, taken back,
   fc.assert(
     fc.property(fc.array(move, { minLength: 60, maxLength: 300 }), (moves) => {
       const undoLog = new UndoLog();
-      const messages = new Messages(undoLog);
+      const messages = new Messages(undoLog, new Residency());
       let next = 1;
       const change = (kind: string, at: number, bpmnProcessId: string): void => {
         const keys = [...messages.table.entries()].map(([key]) => key);

@@ -2,9 +2,10 @@
 import { isHeldId } from '../../protocol/job-definition.ts';
 import { TenantUse } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { groupName, OrderedGroups } from './group-index.ts';
+import { GroupIndex, groupName, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
-import { PagedMap } from './paged-map.ts';
+import { type PagedGroups, PagedRows, ROWS_AHEAD } from './paged-rows.ts';
+import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -40,33 +41,40 @@ const SCANNED_MAX = 16;
  */
 export class Messages {
   readonly table: Table<number, MessageRow>;
+  readonly paged: PagedRows<number, MessageRow>;
   readonly deadlines: DueIndex<MessageRow>;
   /** Messages that hold the id of a job. */
   readonly heldIds = new TenantUse();
   readonly #byName = new OrderedGroups<number>((a, b) => a - b);
-  readonly #byId = new PagedMap<string, number>();
+  readonly #byId = new GroupIndex<string, number>();
+  readonly #pagedByName: PagedGroups<number>;
+  /** Without held ids, which are alone with their name and correlation key. */
+  readonly #pagedById: PagedGroups<number>;
   /**
    * By group and process id: every message with a lower key was given to the process. Only of
    * groups in which many were.
    */
   readonly #correlatedBelow = new Map<string, Map<string, number>>();
 
-  constructor(undoLog: UndoLog) {
+  constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('messages', undoLog);
-    this.deadlines = new DueIndex(this.table, (row) => row.value.deadline);
+    this.paged = new PagedRows(this.table, residency, { dateOf: ({ value }) => value.deadline });
+    this.#pagedByName = this.paged.groupedBy(({ value }) => [groupOf(value)]);
+    this.#pagedById = this.paged.groupedBy(({ value }) => (value.messageId === '' || isHeldId(value) ? [] : [idName(value)]));
+    this.deadlines = new DueIndex(this.table, (row) => row.value.deadline, this.paged.dates);
     this.table.watch((key, before, after) => {
       const value = (after ?? before)?.value;
       if (value === undefined) return;
       if (after !== undefined && this.#correlatedBelow.size > 0) this.#uncorrelated(key, after);
       if (before !== undefined && after !== undefined) return;
-      if (isHeldId(value)) this.heldIds.add(value.tenantId, after === undefined ? -1 : 1);
-      const group = groupName(value.tenantId, value.name, value.correlationKey);
+      if (isHeldId(value) && !this.paged.isMoving) this.heldIds.add(value.tenantId, after === undefined ? -1 : 1);
+      const group = groupOf(value);
       if (after === undefined) this.#leave(group, key);
       else this.#byName.add(group, key);
       if (value.messageId === '' || value.timeToLive <= 0) return;
       const id = idName(value);
-      if (after !== undefined) this.#byId.set(id, key);
-      else if (this.#byId.get(id) === key) this.#byId.delete(id);
+      if (after !== undefined) this.#byId.add(id, key);
+      else this.#byId.remove(id, key);
     });
   }
 
@@ -84,18 +92,26 @@ export class Messages {
     nowMs: number,
     subscriptionKey = Number.POSITIVE_INFINITY,
   ): number | undefined {
-    const group = groupName(of.tenantId, of.name, of.correlationKey);
+    const group = groupOf(of);
     const keys = this.#byName.of(group);
-    const from = this.#byName.placeOf(group, this.#correlatedBelow.get(group)?.get(bpmnProcessId) ?? 0);
+    const fromKey = this.#correlatedBelow.get(group)?.get(bpmnProcessId) ?? 0;
+    const from = this.#byName.placeOf(group, fromKey);
+    const [firstPaged] = this.#pagedByName.of(group, 1, fromKey);
+    const end = firstPaged === undefined ? keys.length : this.#byName.placeOf(group, firstPaged);
     let at = from;
-    while (at < keys.length && this.table.get(keys[at] as number)?.processIds.includes(bpmnProcessId) === true) at++;
-    if (at - from > SCANNED_MAX) this.#remember(group, bpmnProcessId, (keys[at - 1] as number) + 1);
-    for (; at < keys.length; at++) {
+    while (at < end && this.table.get(keys[at] as number)?.processIds.includes(bpmnProcessId) === true) at++;
+    const passed = at - from > SCANNED_MAX ? at : from;
+    if (passed > from) this.#remember(group, bpmnProcessId, (keys[passed - 1] as number) + 1);
+    for (; at < end; at++) {
       const key = keys[at] as number;
       const row = this.table.get(key);
       if (row === undefined || row.value.deadline <= nowMs || isSpentFor(row, bpmnProcessId)) continue;
       if (row.value.timeToLive > 0 || key > subscriptionKey) return key;
     }
+    if (firstPaged === undefined) return undefined;
+    // Otherwise the first search after a start would fill the memory with the messages that the process has had.
+    for (const key of keys.slice(from, passed)) this.paged.pageOut(key);
+    this.paged.require(this.#pagedByName.of(group, ROWS_AHEAD, firstPaged));
     return undefined;
   }
 
@@ -106,12 +122,25 @@ export class Messages {
 
   /** The key of the message that {@link hasId} finds. */
   keyOfId(value: Value<'MESSAGE'>): number | undefined {
-    return value.messageId === '' ? undefined : this.#byId.get(idName(value));
+    if (value.messageId === '') return undefined;
+    if (this.paged.size > 0) this.paged.require(this.pagedWithId(value));
+    return this.#byId.keys(idName(value)).at(-1);
   }
 
-  /** The keys of the messages with the same name and correlation key, the oldest first. */
-  alike({ tenantId, name, correlationKey }: Value<'MESSAGE'>): readonly number[] {
-    return this.#byName.of(groupName(tenantId, name, correlationKey));
+  /** The paged-out rows that {@link keyOfId} needs. */
+  pagedWithId(value: Value<'MESSAGE'>): readonly number[] {
+    return isHeldId(value) ? this.#pagedByName.of(groupOf(value)) : this.#pagedById.of(idName(value));
+  }
+
+  /** The keys of the messages with the same name and correlation key, the oldest first. Each is loaded when its turn comes. */
+  *alike(value: Value<'MESSAGE'>): Iterable<number> {
+    const group = groupOf(value);
+    const keys = [...this.#pagedByName.of(group), ...this.#byName.of(group)].sort((one, other) => one - other);
+    for (const [index, key] of keys.entries()) {
+      this.paged.requireFrom(keys, index);
+      const row = this.get(key);
+      if (row !== undefined && groupOf(row.value) === group) yield key;
+    }
   }
 
   /** See {@link LEAVING}. */
@@ -141,14 +170,20 @@ export class Messages {
 
   /** A message that was taken back, or whose giving was undone. */
   #uncorrelated(key: number, { value, processIds }: MessageRow): void {
-    const remembered = this.#correlatedBelow.get(groupName(value.tenantId, value.name, value.correlationKey));
+    const remembered = this.#correlatedBelow.get(groupOf(value));
     for (const [id, below] of remembered ?? []) if (key < below && !processIds.includes(id)) remembered?.set(id, key);
   }
 
   #leave(group: string, key: number): void {
     this.#byName.remove(group, key);
-    if (this.#byName.of(group).length === 0) this.#correlatedBelow.delete(group);
+    if (this.#correlatedBelow.size > 0 && this.#byName.of(group).length + this.#pagedByName.of(group, 1).length === 0)
+      this.#correlatedBelow.delete(group);
   }
+}
+
+/** Names the messages that are alike. */
+export function groupOf({ tenantId, name, correlationKey }: Pick<Value<'MESSAGE'>, 'tenantId' | 'name' | 'correlationKey'>): string {
+  return groupName(tenantId, name, correlationKey);
 }
 
 function idName(value: Value<'MESSAGE'>): string {

@@ -1,8 +1,11 @@
 /** Request ids of clients: with one, a command can be repeated safely. */
+
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { indexBy } from './group-index.ts';
 import { AgeIndex } from './heap.ts';
+import { PagedRows } from './paged-rows.ts';
+import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -40,11 +43,12 @@ export class Requests {
   readonly byAge: AgeIndex<RequestRow>;
   readonly #correlating;
 
-  constructor(undoLog: UndoLog) {
+  constructor(undoLog: UndoLog, residency: Residency) {
     this.creates = new Table('create-requests', undoLog);
     this.table = new Table('requests', undoLog);
-    this.createsByAge = new AgeIndex(this.creates, REQUEST_KEPT_MS);
-    this.byAge = new AgeIndex(this.table, REQUEST_KEPT_MS);
+    const paging = { dateOf: ({ atMs }: RequestRow) => atMs, stays: ({ intent }: RequestRow) => intent === 'CORRELATING' };
+    this.createsByAge = new AgeIndex(new PagedRows(this.creates, residency, paging), REQUEST_KEPT_MS);
+    this.byAge = new AgeIndex(new PagedRows(this.table, residency, paging), REQUEST_KEPT_MS);
     this.#correlating = indexBy(this.table, (row) => (row.intent === 'CORRELATING' ? row.key : undefined));
   }
 

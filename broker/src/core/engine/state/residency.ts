@@ -1,5 +1,11 @@
-/** Which rows of process instances are in memory, and what a step lacked. */
+/** Which rows are in memory, and what a step lacked. */
 import { PagedMap } from './paged-map.ts';
+
+/** Rows of one table. */
+export interface TableKeys {
+  readonly table: number;
+  readonly keys: readonly (number | string)[];
+}
 
 /** What a step needs and is not in memory. Load it, and process the record again. */
 export interface MissingRows {
@@ -7,6 +13,8 @@ export interface MissingRows {
   readonly keys: readonly number[];
   /** Names of queues whose next jobs are not known. */
   readonly queues: readonly string[];
+  /** Rows that are in no page: see `paged-rows.ts`. */
+  readonly rows: readonly TableKeys[];
 }
 
 /** Stops a step that needs rows which are not in memory. The engine undoes it. */
@@ -26,6 +34,7 @@ export class Residency {
   #known = new PagedMap<number, true>();
   #keys: number[] = [];
   #queues: string[] = [];
+  #rows: TableKeys[] = [];
 
   /** Whether anything was ever paged out. */
   get isUsed(): boolean {
@@ -54,15 +63,22 @@ export class Residency {
     throw new RowsMissing(`Expected the next jobs of ${names.join(', ')} in memory, but they are in the store`);
   }
 
+  /** Stops the step, because these rows of a table are needed. */
+  stopForRows(table: number, keys: TableKeys['keys']): never {
+    this.#rows.push({ table, keys });
+    throw new RowsMissing(`Expected row ${keys[0]} of table ${table} in memory, but it is in the store`);
+  }
+
   /** Stops a step that went on although something was missing. */
   check(): void {
-    if (this.#keys.length > 0 || this.#queues.length > 0) throw new RowsMissing('Expected all rows in memory, but some are in the store');
+    if (this.#isAnyMissing) throw new RowsMissing('Expected all rows in memory, but some are in the store');
   }
 
   /** Returns what the last step lacked; undefined if it had everything. */
   takeMissing(): MissingRows | undefined {
-    if (this.#keys.length === 0 && this.#queues.length === 0) return undefined;
-    const missing = { keys: this.#keys, queues: this.#queues };
+    if (!this.#isAnyMissing) return undefined;
+    const missing = { keys: this.#keys, queues: this.#queues, rows: this.#rows };
+    this.#rows = [];
     this.#keys = [];
     this.#queues = [];
     return missing;
@@ -79,5 +95,9 @@ export class Residency {
   pagedOut(key: number): void {
     this.#known.delete(key);
     if (key > this.#highestKey) this.#highestKey = key;
+  }
+
+  get #isAnyMissing(): boolean {
+    return this.#keys.length + this.#queues.length + this.#rows.length > 0;
   }
 }

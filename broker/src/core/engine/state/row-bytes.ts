@@ -17,6 +17,7 @@ export function rowBytes(key: number | string, row: object): number {
 
 function valueBytes(value: unknown): number {
   if (typeof value === 'string') return textBytes(value);
+  if (typeof value === 'bigint') return OBJECT_BYTES;
   if (typeof value !== 'object' || value === null) return 0;
   if (value instanceof Uint8Array) return OBJECT_BYTES + value.length;
   let bytes = OBJECT_BYTES;
@@ -25,7 +26,7 @@ function valueBytes(value: unknown): number {
   return bytes;
 }
 
-function textBytes(text: string): number {
+export function textBytes(text: string): number {
   const { length } = text;
   if (length === 0) return 0;
   return TEXT_BYTES + (length >= LONG_TEXT_LENGTH && WIDE_CHARACTER.test(text) ? 2 * length : length);

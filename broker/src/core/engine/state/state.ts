@@ -27,6 +27,7 @@ import {
 import { MessageTransfers } from './message-transfers.ts';
 import { Messages } from './messages.ts';
 import { Moves } from './moves.ts';
+import type { PagedRows } from './paged-rows.ts';
 import { PartitionRemoval } from './partition-removal.ts';
 import { PartitionState } from './partition-state.ts';
 import { PermitLinks } from './permit-links.ts';
@@ -76,16 +77,16 @@ export class State {
   readonly jobs = new Jobs(this.undoLog, this.residency, this.#isBanned, new JobLanes(this.undoLog, this.jobLimits, this.partition));
   readonly userTasks = new UserTasks(this.undoLog, this.residency);
   readonly pages = new InstancePages(this.residency, this);
-  readonly incidents = new Incidents(this.undoLog);
+  readonly incidents = new Incidents(this.undoLog, this.residency);
   readonly triggers = new EventTriggers(this.undoLog);
   readonly definitions = new Definitions(this.undoLog);
-  readonly timers = new Timers(this.undoLog, this.#isBanned);
+  readonly timers = new Timers(this.undoLog, this.residency, this.#isBanned);
   readonly suspensions = new Suspensions(this.undoLog);
   readonly fullQueues = new FullQueues(this.undoLog);
   readonly moves = new Moves(this.undoLog, this.partition, this.elements);
   readonly schedules = new Schedules(this.undoLog, this.moves);
-  readonly creations = new Creations(this.undoLog);
-  readonly messages = new Messages(this.undoLog);
+  readonly creations = new Creations(this.undoLog, this.residency);
+  readonly messages = new Messages(this.undoLog, this.residency);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog);
   readonly settledSubscriptions = new SettledSubscriptions(this.undoLog);
   readonly processMessageSubscriptions = new ProcessMessageSubscriptions(this.undoLog, this.#isBanned);
@@ -93,8 +94,8 @@ export class State {
   readonly signalSubscriptions = new SignalSubscriptions(this.undoLog);
   readonly messageDeliveries = new Deliveries(this.undoLog, 'message-deliveries', 'MESSAGE');
   readonly handledRequests = new HandledRequests(this.undoLog);
-  readonly requests = new Requests(this.undoLog);
-  readonly enqueueRequests = new EnqueueRequests(this.undoLog);
+  readonly requests = new Requests(this.undoLog, this.residency);
+  readonly enqueueRequests = new EnqueueRequests(this.undoLog, this.residency);
   /** All requests that are remembered for a while. */
   readonly requestAges = [this.requests.createsByAge, this.requests.byAge, this.enqueueRequests.byAge];
   readonly erasures = new Erasures(this.undoLog, this.requestAges);
@@ -112,9 +113,14 @@ export class State {
     ({ resourceId }) => resourceId,
   );
   readonly decisions = new Decisions(this.undoLog);
-  readonly batchOperations = new BatchOperations(this.undoLog);
+  readonly batchOperations = new BatchOperations(this.undoLog, this.residency);
   readonly timeline = new Timeline(this.undoLog);
   readonly fleet = new FleetState(this.undoLog, this.timeline, this.partition);
+  /** The tables whose rows are paged out one by one. */
+  readonly pagedTables = [
+    ...[this.creations, this.incidents, this.timers, this.messages, this.batchOperations, ...this.requestAges].map(({ paged }) => paged),
+    this.jobs.pagedDelays,
+  ] as unknown as readonly PagedRows[];
   /** The requests to other partitions that are repeated at a time. */
   readonly repeatIndexes: readonly Pick<ResendIndex<object>, 'next' | 'commands'>[] = [
     this.messageSubscriptions.offers,
@@ -132,6 +138,7 @@ export class State {
   /** Everything that becomes due at a time. */
   readonly dueIndexes: readonly { next(): number | undefined }[] = [
     this.timers.due,
+    this.timers.starts,
     this.suspensions,
     this.fullQueues.checks,
     this.jobs.leases,
@@ -152,6 +159,11 @@ export class State {
   /** The lowest key of a signal or a message that another partition has not acknowledged. Call it while there is one. */
   get firstUnacknowledged(): number {
     return Math.min(this.signals.firstKey, this.messageDeliveries.firstKey);
+  }
+
+  /** Whether a row of {@link pagedTables} is paged out. */
+  get hasPagedRows(): boolean {
+    return this.pagedTables.some(({ size }) => size > 0);
   }
 
   /** Every table by its number, for stores and digests. */

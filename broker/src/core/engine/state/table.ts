@@ -17,6 +17,20 @@ export interface RowChange {
   readonly row: object | null;
 }
 
+/** One row, with the number of its table. */
+export interface TableRow extends RowChange {
+  readonly row: object;
+}
+
+/** What a table needs to know of its rows that only the store has. See `paged-rows.ts`. */
+export interface AbsentRows<K> {
+  readonly size: number;
+  has(key: K): boolean;
+  /** See {@link Table.countersOf}. */
+  keysOf(piece: number): readonly K[];
+  require(keys: readonly K[]): void;
+}
+
 /** Holds a row. It stays the same object while the row is replaced, so whoever has it need not look for the row again. */
 export interface Cell<R> {
   /** After the row was deleted: the last one. */
@@ -26,7 +40,7 @@ export interface Cell<R> {
 interface OwnCell<K, R> {
   readonly key: K;
   row: R;
-  /** Its index among the cells that have changed since they were stored; {@link STORED} for the others. */
+  /** Its index among the cells that have changed since they were stored; {@link STORED} or a hand-over for the others. */
   place: number;
   /** The store has never had a row of this key. */
   isNew: boolean;
@@ -34,6 +48,7 @@ interface OwnCell<K, R> {
   bytes: number;
 }
 
+/** Each hand-over to the store gives its cells the next lower number. */
 const STORED = -1;
 
 /**
@@ -63,6 +78,10 @@ export class Table<K extends number | string, R extends object> implements Undoa
   #lastCell: OwnCell<K, R> | undefined;
   #bytes = 0;
   #deletedBytes = 0;
+  #absent: AbsentRows<K> | undefined;
+  /** The last hand-over, and the last one that the store is known to have. */
+  #taken = STORED;
+  #written = STORED;
 
   constructor(name: TableName, undoLog: UndoLog) {
     this.id = TABLES[name];
@@ -73,7 +92,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   get size(): number {
-    return this.#cells.size;
+    return this.#cells.size + (this.#absent?.size ?? 0);
   }
 
   /** Number of keys that the next {@link takeDirty} hands over. */
@@ -99,16 +118,23 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   get(key: K): R | undefined {
+    return this.cell(key)?.row;
+  }
+
+  /** Like {@link get}, but a row that is not in memory is undefined, too. */
+  peek(key: K): R | undefined {
     return this.#find(key)?.row;
   }
 
   /** Returns the cell of a row, for those who need the row again after it has changed. */
   cell(key: K): Cell<R> | undefined {
-    return this.#find(key);
+    const cell = this.#find(key);
+    if (cell === undefined) this.#require(key);
+    return cell;
   }
 
   has(key: K): boolean {
-    return this.#find(key) !== undefined;
+    return this.#find(key) !== undefined || this.#absent?.has(key) === true;
   }
 
   put(key: K, row: R): void {
@@ -120,10 +146,36 @@ export class Table<K extends number | string, R extends object> implements Undoa
 
   delete(key: K): void {
     const before = this.#remove(key);
-    if (before === undefined) return;
+    if (before === undefined) return this.#require(key);
     if (this.#payloadOf) this.#undoLog.drop(this.#payloadOf(before), '');
     this.#undoLog.record(this, key, before);
     this.#tell(key, before, undefined);
+  }
+
+  /** From now on, rows may be in the store only. Reading or changing one of them stops the step. */
+  pageWith(absent: AbsentRows<K>): void {
+    this.#absent = absent;
+  }
+
+  /** Deletes a row that only the store has. `undone` is called if the step is undone. */
+  deleteAbsent(key: K, undone: () => void): void {
+    const restore = (): void => {
+      this.#deleted.delete(key);
+      undone();
+    };
+    this.#deleted.set(key, true);
+    this.#undoLog.record({ restore }, key, undefined);
+  }
+
+  /** The store has all rows that were handed over. */
+  written(): void {
+    this.#written = this.#taken;
+  }
+
+  /** Returns a row in memory if the store has it as it is. */
+  storedRow(key: K): R | undefined {
+    const cell = this.#find(key);
+    return cell !== undefined && cell.place <= STORED && cell.place >= this.#written ? cell.row : undefined;
   }
 
   /** Calls `watcher` at every change from now on, restores and loads included. */
@@ -136,14 +188,15 @@ export class Table<K extends number | string, R extends object> implements Undoa
     this.#tell(key as K, before, row as R | undefined);
   }
 
-  /** Puts a row that came from the store: neither undone with the step nor stored again. */
-  load(key: K, stored: R): void {
+  /** Puts a row that came from the store: neither undone with the step nor stored again. Returns it with all members. */
+  load(key: K, stored: R): R {
     const row = completeRow(this.name, stored);
     const cell = this.#find(key);
     const before = cell?.row;
     if (cell !== undefined) cell.row = row;
     this.#weigh(cell ?? this.#add(key, row, false));
     this.#tell(key, before, row);
+    return row;
   }
 
   /** Forgets a row that the store has. It is neither deleted nor changed. */
@@ -160,7 +213,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   moveToPage(key: K): boolean {
     const cell = this.#ownCell(key);
     const { isNew } = cell;
-    if (cell.place !== STORED) this.#weigh(cell);
+    if (cell.place > STORED) this.#weigh(cell);
     cell.isNew = false;
     this.#unmark(cell);
     return !isNew;
@@ -173,6 +226,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
     this.#mark(cell);
   }
 
+  /** The rows in memory. */
   *entries(): IterableIterator<[K, R]> {
     for (const [key, { row }] of this.#cells.entries()) yield [key, row];
   }
@@ -182,20 +236,27 @@ export class Table<K extends number | string, R extends object> implements Undoa
    * first. So the order depends on the rows alone.
    */
   countersOf(piece: number): readonly number[] {
-    return this.#cells.countersOf(piece);
+    const keys = this.#cells.countersOf(piece);
+    const absent = (this.#absent?.keysOf(piece) ?? []) as readonly number[];
+    return absent.length === 0 ? keys : absent.concat(keys).sort((one, other) => one - other);
   }
 
   /** The rows changed since the last call; what came and went meanwhile is not among them. */
   takeDirty(into: RowChange[]): void {
     this.weighChanged();
+    this.#taken--;
     for (const cell of this.#changed) {
-      cell.place = STORED;
+      cell.place = this.#taken;
       cell.isNew = false;
       into.push({ table: this.id, key: cell.key, row: cell.row });
     }
     for (const [key] of this.#deleted.entries()) into.push({ table: this.id, key, row: null });
     this.#changed = [];
     this.#deleted = new PagedMap();
+  }
+
+  #require(key: K): void {
+    if (this.#absent?.has(key) === true) this.#absent.require([key]);
   }
 
   #find(key: K): OwnCell<K, R> | undefined {
@@ -228,6 +289,7 @@ export class Table<K extends number | string, R extends object> implements Undoa
   #set(key: K, row: R): R | undefined {
     const cell = this.#find(key);
     if (cell === undefined) {
+      this.#require(key);
       this.#add(key, row, true);
       return undefined;
     }
@@ -265,12 +327,12 @@ export class Table<K extends number | string, R extends object> implements Undoa
   }
 
   #mark(cell: OwnCell<K, R>): void {
-    if (cell.place === STORED) cell.place = this.#changed.push(cell) - 1;
+    if (cell.place <= STORED) cell.place = this.#changed.push(cell) - 1;
   }
 
   /** Takes a cell from the changed ones. The last one moves into its place. */
   #unmark(cell: OwnCell<K, R>): void {
-    if (cell.place === STORED) return;
+    if (cell.place <= STORED) return;
     const last = this.#changed.pop() as OwnCell<K, R>;
     if (last !== cell) this.#changed[cell.place] = last;
     last.place = cell.place;

@@ -2,9 +2,12 @@
  * What makes events go on, other than messages: timers, signals, conditions and compensation, and
  * triggers that are not handled yet.
  */
+
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy, OrderedGroups } from './group-index.ts';
 import { DueIndex } from './heap.ts';
+import { PagedIndex, PagedRows } from './paged-rows.ts';
+import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -101,17 +104,25 @@ export interface TimerRow {
 /** Timers: by due date, by element instance and by process definition. */
 export class Timers {
   readonly table: Table<number, TimerRow>;
+  readonly paged: PagedRows<number, TimerRow>;
+  /** Timers of element instances. */
   readonly due: DueIndex<TimerRow>;
-  readonly #ofElement;
+  /** Timers of start events. They stay in memory. */
+  readonly starts: DueIndex<TimerRow>;
+  readonly byElement: PagedIndex<number, TimerRow>;
   readonly #ofProcess;
 
   /**
    * `isBanned` tells of a process instance that takes no more commands: its timers never come due.
    */
-  constructor(undoLog: UndoLog, isBanned: (processInstanceKey: number) => boolean) {
+  constructor(undoLog: UndoLog, residency: Residency, isBanned: (processInstanceKey: number) => boolean) {
     this.table = new Table('timers', undoLog);
-    this.due = new DueIndex(this.table, (row) => (row.isHeld || isBanned(row.value.processInstanceKey) ? undefined : row.value.dueDate));
-    this.#ofElement = indexBy(this.table, (row) => (row.value.elementInstanceKey < 0 ? undefined : row.value.elementInstanceKey));
+    const dateOf = ({ value, isHeld }: TimerRow): number | undefined => (isHeld ? undefined : value.dueDate);
+    const stays = ({ value }: TimerRow): boolean => value.elementInstanceKey < 0 || isBanned(value.processInstanceKey);
+    this.paged = new PagedRows(this.table, residency, { dateOf, stays });
+    this.due = new DueIndex(this.table, (row) => (stays(row) ? undefined : dateOf(row)), this.paged.dates);
+    this.starts = new DueIndex(this.table, (row) => (row.value.elementInstanceKey < 0 ? dateOf(row) : undefined));
+    this.byElement = new PagedIndex(this.paged, ({ value }) => (value.elementInstanceKey < 0 ? [] : [value.elementInstanceKey]));
     this.#ofProcess = indexBy(this.table, (row) => (row.value.elementInstanceKey < 0 ? row.value.processDefinitionKey : undefined));
   }
 
@@ -121,7 +132,7 @@ export class Timers {
 
   /** Open timers of an element instance. */
   ofElement(elementInstanceKey: number): readonly number[] {
-    return this.#ofElement.keys(elementInstanceKey);
+    return this.byElement.keys(elementInstanceKey);
   }
 
   /** Start timers of a process definition. */

@@ -25,6 +25,13 @@ export type BatchOperationState = (typeof BATCH_OPERATION_STATES)[number];
 export const BATCH_ITEMS_MAX = 100_000;
 /** From this feature level, an operation with more items reserves the keys behind its own. */
 export const LARGE_BATCH_LEVEL = 4;
+/** Most items from that level on. All must be written within the ten minutes that an operation has to begin. */
+export const LARGE_BATCH_ITEMS_MAX = 10_000_000;
+
+/** The keys that an operation with so many items needs behind its own. */
+export function keysToReserve(itemCount: number): number {
+  return Math.max(0, Math.ceil(itemCount / BATCH_ITEMS_MAX) - 1);
+}
 
 /**
  * BATCH_OPERATION: one action with a fixed list of items. The engine only writes it down. The broker

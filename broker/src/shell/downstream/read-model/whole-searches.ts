@@ -18,31 +18,34 @@ type WholeSearch<C extends CollectionName> = Pick<Search<C>, 'filter' | 'sort' |
 };
 
 /** Returns the items of all pages of a search, at most `max`. */
-export function allItems<C extends CollectionName>(
+export async function allItems<C extends CollectionName>(
   readModel: ReadModel,
   collection: C,
   search: WholeSearch<C>,
   max: number,
   options: QuestionOptions,
 ): Promise<readonly Item<C>[] | QuestionProblem> {
-  return pickFromAll(readModel, collection, { ...search, pick: (item) => item }, max, options);
+  const found: Item<C>[] = [];
+  return (await visitAll(readModel, collection, { ...search, visit: (item) => found.push(item) }, max, options)) ?? found;
 }
 
-/** The same, but it keeps only what `pick` returns for each item. */
-export async function pickFromAll<C extends CollectionName, T>(
+/** The same, but it gives each item to `visit`, and keeps none. */
+export async function visitAll<C extends CollectionName>(
   readModel: ReadModel,
   collection: C,
-  { isWanted, pick, ...search }: WholeSearch<C> & { readonly pick: (item: Item<C>) => T },
+  { isWanted, visit, ...search }: WholeSearch<C> & { readonly visit: (item: Item<C>) => void },
   max: number,
   options: QuestionOptions,
-): Promise<readonly T[] | QuestionProblem> {
-  const found: T[] = [];
+): Promise<QuestionProblem | undefined> {
+  let count = 0;
   for (let after: string | undefined; ; ) {
-    const limit = Math.min(PAGE, max - found.length);
+    const limit = Math.min(PAGE, max - count);
     const page = await readModel.search(collection, { ...search, page: { limit, after }, mayShorten: true }, options);
     if (isProblem<QuestionProblem>(page)) return page;
-    found.push(...(isWanted === undefined ? page.items : page.items.filter(isWanted)).map(pick));
-    if (found.length >= max || page.endCursor === null || (page.items.length < limit && !page.isShortened)) return found;
+    const items = isWanted === undefined ? page.items : page.items.filter(isWanted);
+    for (const item of items) visit(item);
+    count += items.length;
+    if (count >= max || page.endCursor === null || (page.items.length < limit && !page.isShortened)) return undefined;
     after = page.endCursor;
   }
 }

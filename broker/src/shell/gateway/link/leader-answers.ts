@@ -35,17 +35,19 @@ export function answerAsLeader(
     loads.set(partitionId, { atMs, creates, perSecond });
     return perSecond;
   };
-  requests.answer('fleetReports', async (_, details) =>
-    [...replicas.byId.keys()].flatMap((partitionId) => {
-      const replica = replicas.leading(partitionId);
-      const report = replica?.fleetReport?.(details);
+  requests.answer('fleetReports', async (_, details) => {
+    const ids = [...replicas.byId.keys()];
+    const reportOf = async (id: number) => await replicas.leading(id)?.whenLoaded?.(() => replicas.leading(id)?.fleetReport?.(details));
+    const reports = await Promise.all(ids.map(reportOf));
+    return ids.flatMap((partitionId, index) => {
+      const [replica, report] = [replicas.leading(partitionId), reports[index]];
       if (replica === undefined || report === undefined) return [];
       const { term, inbox } = replica.partition.status();
       const found = partitionId === 1 ? problems() : [];
       const load = { backlog: inbox.commands, instancesPerSecond: loadOf(partitionId), utilization: measure() };
       return { ...report, ...load, partitionId, term, problems: found, settings: settings(), lacksSubscriptions: hold.lacksSubscriptions };
-    }),
-  );
+    });
+  });
   requests.answer('linkCommands', async (_, { address, commands }) => {
     const refusal = receive(replicas.leading(address.partitionId), address, Buffer.from(commands, 'base64'), hold);
     return refusal === undefined ? {} : { refusal: { code: refusal.code, text: refusal.problem } };

@@ -3,7 +3,7 @@
 import { clusterOfKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
-import { BATCH_ITEMS_MAX } from '../../../core/protocol/values/batch-operation.ts';
+import { keysToReserve } from '../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
 import type { Freshness, PositionToken, QuestionOptions, QuestionProblem, ReadModel } from '../../downstream/read-model/questions.ts';
 import {
@@ -15,7 +15,7 @@ import {
   writeBatch,
 } from './batch-operations/batch-records.ts';
 import type { BatchPlan } from './batch-operations/item-commands.ts';
-import type { BatchItem } from './batch-operations/items.ts';
+import { type BatchItem, type ChosenItems, visitItems } from './batch-operations/item-list.ts';
 import { type BatchHead, itemRecords, type WrittenBatch } from './batch-operations/start-batch.ts';
 import { type DeleteHistoryRequest, deleteHistory } from './commands/delete-history.ts';
 import { type ErasureView, inspectErasure } from './erasure/inspect-erasure.ts';
@@ -43,7 +43,7 @@ export interface Repairs {
   processedPosition(key: bigint): Promise<PositionToken | Refusal>;
   /** Asks all clusters what has become of keys. */
   readonly locate: Locate;
-  startBatch(head: BatchHead, plan: BatchPlan, items: readonly BatchItem[], requester: Requester): Promise<WrittenBatch | Refusal>;
+  startBatch(head: BatchHead, plan: BatchPlan, items: ChosenItems, requester: Requester): Promise<WrittenBatch | Refusal>;
   changeBatch(change: BatchChange, requester: Requester): Promise<WrittenBatch | Refusal>;
   deleteHistory(request: DeleteHistoryRequest, requester: Requester): Promise<WrittenCommand | Refusal>;
   /** Resolves with the position of the last event of each partition that has written one. */
@@ -77,14 +77,18 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
     async startBatch(head, plan, items, requester) {
       // These commands do not follow a key to another cluster.
       const isLocal = head.operationType === 'DELETE_PROCESS_INSTANCE' || head.operationType === 'MOVE_PROCESS_INSTANCE';
-      const abroad = isLocal ? items.find(({ itemKey }) => clusterOfKey(BigInt(itemKey)) !== context().cluster.clusterId) : undefined;
+      let abroad: BatchItem | undefined;
+      if (isLocal)
+        await visitItems(items, (item) => {
+          if (clusterOfKey(BigInt(item.itemKey)) !== context().cluster.clusterId) abroad ??= item;
+        });
       if (abroad !== undefined)
         return refuse(
           status.FAILED_PRECONDITION,
           `the filter leads to instance ${abroad.itemKey} in another cluster: send the request to a proxy`,
         );
       const actor = actorName(requester);
-      const reservedKeys = Math.max(0, Math.ceil(items.length / BATCH_ITEMS_MAX) - 1);
+      const reservedKeys = keysToReserve(items.length);
       const created = await writeBatch(
         context(),
         'CREATE',

@@ -207,6 +207,8 @@ export type OpenedPartition =
       activationsAnswered(): Promise<void>;
       /** What the log adds up to, as far as this replica has applied it. */
       state(): State;
+      /** Calls `read`, which reads the state, again until the rows that it needs are in memory. Rejects if the store cannot be read. */
+      whenLoaded?<T>(read: () => T): Promise<T>;
       /** What this partition adds to the report of its cluster. */
       fleetReport?(details: ReportDetails): PartitionReport;
       /** The members of the group, as this replica knows them. */

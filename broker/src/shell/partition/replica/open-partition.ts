@@ -56,6 +56,7 @@ export async function openPartition(
     leases: () => new Map([...replica.state.jobs.leases.dueDates()].filter(([key]) => !replica.state.moves.cameLeased(key))),
     activationsAnswered: () => replica.dispatch.answered(),
     state: () => replica.state,
+    whenLoaded: (read) => replica.pagedRows.whenLoaded(read),
     fleetReport: (details) => {
       const report = partitionReport(replica.state, engineConfigOf(options), platform.clock.nowMs(), details);
       return { ...report, behind: [...new Set([...report.behind, ...replica.laggingClusters()])] };

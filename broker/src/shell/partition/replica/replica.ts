@@ -38,6 +38,7 @@ import { SnapshotSender } from './snapshot/snapshot-transfer.ts';
 import type { ReplicaParts } from './state/log-and-state.ts';
 import { referencedObjects } from './state/referenced-objects.ts';
 import { ReplicaContents } from './state/replica-contents.ts';
+import type { RowStore } from './state/row-store.ts';
 import { stateDigest } from './state/state-digest.ts';
 
 /** See {@link ReplicaOptions.keptLogBytes}. */
@@ -160,6 +161,11 @@ export class Replica implements Partition, CommittedLog {
   /** What the log adds up to, as far as this replica has applied it. */
   get state(): State {
     return this.#contents.machine.engine.state;
+  }
+
+  /** The rows that {@link state} has only in the store. */
+  get pagedRows(): RowStore {
+    return this.#contents.machine.pages.rows;
   }
 
   get diskState(): DiskState {

@@ -38,6 +38,8 @@ const ROWS_PER_TURN = 2_048;
  * Rows that an iterator reads with one call. With the default of 8 a scan takes four times as long.
  */
 const ROWS_PER_READ = 1000;
+/** The same where a row may have megabytes. */
+const LARGE_ROWS_PER_READ = 64;
 /**
  * Format of keys and rows. A store with a higher format is refused. Since format 2, rows may omit
  * the names of their members. Since format 3, process instances that wait are pages. Format 4
@@ -210,7 +212,7 @@ class RocksStore implements StateStore {
   load(visit: RowVisitor, firstTable = 0, lastTable = TABLE_MAX): Promise<StoreProblem | undefined> {
     return this.#inTurn('loaded', async () => {
       const range = { gte: tableStart(firstTable), lt: tableStart(lastTable + 1) };
-      for await (const { key, value } of this.#database.iterator(range, { capacity: ROWS_PER_READ })) {
+      for await (const { key, value } of this.#database.iterator(range, { capacity: LARGE_ROWS_PER_READ })) {
         const decoded = decodeRowKey(key);
         visit(decoded.table, decoded.key, this.#codec.decode(value));
       }
@@ -296,7 +298,7 @@ class RocksStore implements StateStore {
   #rowsNow(firstTable: number, lastTable: number): RowReader {
     // An iterator alone begins in a thread, after writes that came later.
     const snapshot = this.#database.snapshot();
-    const stream = snapshot.iterator({ gte: tableStart(firstTable), lt: tableStart(lastTable + 1) }, { capacity: ROWS_PER_READ });
+    const stream = snapshot.iterator({ gte: tableStart(firstTable), lt: tableStart(lastTable + 1) }, { capacity: LARGE_ROWS_PER_READ });
     const rows = stream[Symbol.asyncIterator]();
     const failed = (error: unknown): never => {
       this.#noteDamage(error);

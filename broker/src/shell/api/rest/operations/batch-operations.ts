@@ -5,13 +5,13 @@ import { status } from '../../../../core/protocol/status.ts';
 import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
 import type { BatchControl } from '../../../gateway/service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../../gateway/service/batch-operations/item-commands.ts';
-import { type BatchItem, type Choice, chosenItems, itemsMaxOf } from '../../../gateway/service/batch-operations/items.ts';
+import type { ChosenItems } from '../../../gateway/service/batch-operations/item-list.ts';
+import { type Choice, chosenItems, itemsMaxOf } from '../../../gateway/service/batch-operations/items.ts';
 import { sourcePartitions } from '../../../gateway/service/batch-operations/move-plan.ts';
 import { type BatchAction, batchScope, startBatch, type WrittenBatch } from '../../../gateway/service/batch-operations/start-batch.ts';
 import { type OperationName, operations } from '../../../gateway/service/operations.ts';
 import { changeableInstance, scopeOf } from '../../../gateway/service/queries.ts';
 import type { BatchChange } from '../../../gateway/service/repairs.ts';
-import { memoryLimits } from '../../../platform/memory-limits.ts';
 import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import {
@@ -41,12 +41,12 @@ async function itemsOf(
   name: OperationName,
   request: RestRequest,
   context: RestContext,
-): Promise<readonly BatchItem[]> {
+): Promise<ChosenItems> {
   const scope = accepted(batchScope(type, operations[name], request.caller));
   const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
   // An instance that has moved has a history at each of its places.
   const oldKeys = type === 'DELETE_PROCESS_INSTANCE' ? 'both' : 'followed';
-  const itemsMax = itemsMaxOf(context.gateway.cluster.upgrade?.level, memoryLimits().heapBytes);
+  const itemsMax = itemsMaxOf(context.gateway.cluster.upgrade?.level);
   return await read(
     request,
     context,

@@ -10,7 +10,7 @@ import {
 import type { PositionToken, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
 import { canChange, notChangeable } from '../../service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../service/batch-operations/item-commands.ts';
-import type { BatchItem } from '../../service/batch-operations/items.ts';
+import { type ChosenItems, ItemList, visitItems } from '../../service/batch-operations/item-list.ts';
 import { type BatchHead, itemRecords, type WrittenBatch } from '../../service/batch-operations/start-batch.ts';
 import { type Refusal, refuse } from '../../service/refusal.ts';
 import type { BatchChange } from '../../service/repairs.ts';
@@ -31,10 +31,10 @@ interface Placed {
 /** All parts get their items before any begins, so a failure until then has changed no instance. */
 export async function startParts(
   clusters: Clusters,
-  { head, plan, items }: { readonly head: BatchHead; readonly plan: BatchPlan; readonly items: readonly BatchItem[] },
+  { head, plan, items }: { readonly head: BatchHead; readonly plan: BatchPlan; readonly items: ChosenItems },
   requester: Requester,
 ): Promise<WrittenBatch | Refusal> {
-  const shares = sharesOf(clusters, items, plan.sourceClusterId);
+  const shares = await sharesOf(clusters, items, plan.sourceClusterId);
   if (isProblem(shares)) return shares;
   const ids = [...shares.keys()].map(({ id }) => id);
   const created: Placed[] = [];
@@ -48,7 +48,7 @@ export async function startParts(
     const { operationType: type, bpmnProcessId: processId, tenantId } = head;
     const part = await write(
       cluster,
-      { create: { type, processId, tenantId, plan: planOfPart(ownPlan, ids, created[0]?.key) } },
+      { create: { type, processId, tenantId, itemCount: own.length, plan: planOfPart(ownPlan, ids, created[0]?.key) } },
       requester,
     );
     if (isProblem<Refusal>(part)) return await giveUp(part);
@@ -94,18 +94,23 @@ export async function changeParts(
 }
 
 /** Returns the items of each cluster that has some. An operation without items is still written: a move in its source. */
-function sharesOf(
+async function sharesOf(
   clusters: Clusters,
-  items: readonly BatchItem[],
+  items: ChosenItems,
   sourceId: number | undefined,
-): ReadonlyMap<ProxiedCluster, readonly BatchItem[]> | Refusal {
-  const shares = new Map<ProxiedCluster, BatchItem[]>();
-  for (const item of items) {
-    const cluster = clusters.ofId(clusterOfKey(item.itemKey) ?? -1);
-    if (isProblem(cluster)) return cluster;
-    const own = shares.get(cluster) ?? [];
-    shares.set(cluster, own);
+): Promise<ReadonlyMap<ProxiedCluster, ChosenItems> | Refusal> {
+  const byId = new Map<number, ItemList>();
+  await visitItems(items, (item) => {
+    const id = clusterOfKey(item.itemKey) ?? -1;
+    const own = byId.get(id) ?? new ItemList();
+    byId.set(id, own);
     own.push(item);
+  });
+  const shares = new Map<ProxiedCluster, ChosenItems>();
+  for (const [id, own] of byId) {
+    const cluster = clusters.ofId(id);
+    if (isProblem(cluster)) return cluster;
+    shares.set(cluster, own);
   }
   if (shares.size > 0) return shares;
   const source = sourceId === undefined ? undefined : clusters.ofId(sourceId);

@@ -1,6 +1,8 @@
 /** How the operations of several tenants divide the steps of the runner. */
+
 import { expect, test } from 'vitest';
 import { BatchOperations } from '../../../../core/engine/state/batch-operations.ts';
+import { Residency } from '../../../../core/engine/state/residency.ts';
 import { UndoLog } from '../../../../core/engine/state/undo-log.ts';
 import { batchOperation } from '../../../../core/protocol/values/batch-operation.ts';
 import type { GatewayContext } from '../gateway-context.ts';
@@ -8,7 +10,7 @@ import { BatchRunner } from './batch-runner.ts';
 
 /** Runs an endless operation for each entry of `tenantIds`, and returns how many items each has got. */
 async function itemsAfter(steps: number, tenantIds: readonly string[]): Promise<number[]> {
-  const operations = new BatchOperations(new UndoLog());
+  const operations = new BatchOperations(new UndoLog(), new Residency());
   const items = Array.from({ length: 100 }, (_, place) => ({ place, itemKey: 1n, processInstanceKey: 1n, error: '', jobKey: -1n }));
   for (const [key, tenantId] of tenantIds.entries()) {
     operations.create(key, batchOperation.codec.complete({ state: 'ACTIVE', tenantId, startedBy: String(key) }), 1);
@@ -25,7 +27,7 @@ async function itemsAfter(steps: number, tenantIds: readonly string[]): Promise<
       call.answer({});
     },
   } as unknown as GatewayContext;
-  new BatchRunner({ gateway, operations: () => operations });
+  new BatchRunner({ gateway, operations: () => operations, whenLoaded: async (read) => read() });
   for (let step = 0; step < steps; step++) {
     for (const run of due.splice(0)) run();
     await new Promise(setImmediate);

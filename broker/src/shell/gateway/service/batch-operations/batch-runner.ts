@@ -28,6 +28,8 @@ export interface BatchRunnerParts {
   readonly gateway: GatewayContext;
   /** The running operations; undefined while another broker leads the deployment partition. */
   operations(): BatchOperations | undefined;
+  /** Calls `read` when the items that it needs are in memory. Undefined while another broker leads. */
+  whenLoaded<T>(read: () => T): Promise<T> | undefined;
 }
 
 type Operation = BatchOperationRow['value'];
@@ -112,7 +114,8 @@ class Lane {
     const all = [...(operations()?.table.entries() ?? [])].filter(
       ([, { value }]) => (value.operationType === 'MOVE_PROCESS_INSTANCE') === this.#isForMoves,
     );
-    const uncertain = (this.#uncertain ??= this.#takenOver(all));
+    const uncertain = (this.#uncertain ??= await this.#parts.whenLoaded(() => this.#takenOver(all)));
+    if (uncertain === undefined) return false;
     for (const known of [uncertain, this.#rateLimits])
       for (const key of known.keys()) if (operations()?.table.get(key) === undefined) known.delete(key);
     const oldestMs = gateway.clock.nowMs() - ADDING_MS_MAX;
@@ -151,7 +154,7 @@ class Lane {
   /** Works on the next items of an operation. */
   async #advance(operationKey: number, operation: Operation, count: number, uncertain: Set<number>): Promise<void> {
     const { gateway, operations } = this.#parts;
-    const open = operations()?.openItems(operationKey, count);
+    const open = await this.#parts.whenLoaded(() => operations()?.openItems(operationKey, count));
     if (open === undefined) return;
     const key = this.#wireKey(operationKey);
     const plan = JSON.parse(operation.plan) as BatchPlan;

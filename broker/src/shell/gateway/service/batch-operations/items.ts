@@ -1,30 +1,24 @@
 /** Finds what an action with many items is done with. */
+import { RankedKeys } from '../../../../core/engine/state/ranked-keys.ts';
+import { counterOfKey, partitionOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { BATCH_ITEMS_MAX, type BatchOperationType, LARGE_BATCH_LEVEL } from '../../../../core/protocol/values/batch-operation.ts';
+import {
+  BATCH_ITEMS_MAX,
+  type BatchOperationType,
+  LARGE_BATCH_ITEMS_MAX,
+  LARGE_BATCH_LEVEL,
+} from '../../../../core/protocol/values/batch-operation.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { Filter, QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
-import { both, pickFromAll } from '../../../downstream/read-model/whole-searches.ts';
+import { both, visitAll } from '../../../downstream/read-model/whole-searches.ts';
+import { type BatchItem, type ChosenItems, ItemList, piecesOf } from './item-list.ts';
 
 /** Items are looked up by so many keys with one question. */
 const KEYS_PER_QUESTION = 5_000;
 
-/** An item takes about a third of this while it is listed and in the state. The rest of the heap is for other work. */
-const HEAP_BYTES_PER_ITEM = 1_024;
-
-/** Returns the most items of one operation. `level`: that of the cluster; undefined at a proxy. */
-export function itemsMaxOf(level: number | undefined, heapBytes: number): number {
-  return Math.max(BATCH_ITEMS_MAX, (level ?? 0) >= LARGE_BATCH_LEVEL ? Math.floor(heapBytes / HEAP_BYTES_PER_ITEM) : 0);
-}
-
-/** One thing to act on. */
-export interface BatchItem {
-  /** Key of an incident or a process instance. */
-  readonly itemKey: string;
-  readonly processInstanceKey: string;
-  readonly processDefinitionId: string;
-  readonly tenantId: string;
-  /** The job of an incident that cannot be resolved before the job has new tries. */
-  readonly jobKey?: string | undefined;
+/** Returns the most items of one operation. `level`: that of the cluster; undefined at a proxy, whose clusters each check their part. */
+export function itemsMaxOf(level = LARGE_BATCH_LEVEL): number {
+  return level >= LARGE_BATCH_LEVEL ? LARGE_BATCH_ITEMS_MAX : BATCH_ITEMS_MAX;
 }
 
 /** Which items somebody has chosen. The two filters apply to open incidents and running instances; for a deletion, to finished ones. */
@@ -38,7 +32,7 @@ export interface Choice {
   readonly limit?: number | undefined;
 }
 
-type Items = readonly BatchItem[] | QuestionProblem;
+type Items = ChosenItems | QuestionProblem;
 
 const RUNNING: Filter<'processInstances'> = { state: { $in: ['ACTIVE', 'SUSPENDED'] } };
 
@@ -62,7 +56,7 @@ export async function chosenItems(
   const { instances = {}, incidents, incidentKeys, limit = Number.POSITIVE_INFINITY } = choice;
   const wanted = Math.min(limit, itemsMax + 1);
   const bounded = (items: Items): Items => (!isProblem<QuestionProblem>(items) && items.length > itemsMax ? tooMany(itemsMax) : items);
-  const incidentsOf = async (filters: readonly Filter<'incidents'>[]): Promise<Items> =>
+  const incidentsOf = async (filters: Iterable<Filter<'incidents'>>): Promise<Items> =>
     bounded(await openIncidents(readModel, filters, wanted, options));
   const isRetry = type === 'RESOLVE_INCIDENT';
   if (isRetry && incidents !== undefined) return await incidentsOf([incidents]);
@@ -70,36 +64,43 @@ export async function chosenItems(
     return await incidentsOf(inPieces(incidentKeys).map((some) => ({ incidentKey: { $in: some } })));
   // In the order of keys, a move with a limit would take all its instances from one partition.
   const sort = type === 'MOVE_PROCESS_INSTANCE' ? ([{ field: 'startDate' }] as const) : [];
-  const search = { filter: both(instances, ELIGIBLE[type] ?? RUNNING), sort, pick: instanceItem };
-  const found = bounded(await pickFromAll(readModel, 'processInstances', search, isRetry ? itemsMax + 1 : wanted, options));
-  if (isProblem<QuestionProblem>(found) || !isRetry) return found;
-  const keys = found.map(({ processInstanceKey }) => processInstanceKey);
-  return await incidentsOf(inPieces(keys).map((some) => ({ ancestorProcessInstanceKey: { $in: some } })));
+  const listed = new ItemList();
+  const visit = (instance: Item<'processInstances'>): void => listed.push(instanceItem(instance));
+  const search = { filter: both(instances, ELIGIBLE[type] ?? RUNNING), sort, visit };
+  const found = bounded((await visitAll(readModel, 'processInstances', search, isRetry ? itemsMax + 1 : wanted, options)) ?? listed);
+  return isProblem<QuestionProblem>(found) || !isRetry ? found : await incidentsOf(filtersWithin(found));
+}
+
+function* filtersWithin(instances: ChosenItems): Iterable<Filter<'incidents'>> {
+  for (const some of piecesOf(instances, KEYS_PER_QUESTION))
+    yield { ancestorProcessInstanceKey: { $in: some.map(({ itemKey }) => itemKey) } };
 }
 
 /** Cuts keys into those of one question. */
 export function inPieces(keys: readonly string[]): readonly (readonly string[])[] {
-  return Array.from({ length: Math.ceil(keys.length / KEYS_PER_QUESTION) }, (_, index) =>
-    keys.slice(index * KEYS_PER_QUESTION, (index + 1) * KEYS_PER_QUESTION),
-  );
+  return [...piecesOf(keys, KEYS_PER_QUESTION)];
 }
 
 async function openIncidents(
   readModel: ReadModel,
-  filters: readonly Filter<'incidents'>[],
+  filters: Iterable<Filter<'incidents'>>,
   wanted: number,
   options: QuestionOptions,
 ): Promise<Items> {
   // Two filters can find the same incident: one by a caller, and one by the instance that it called.
-  const items = new Map<string, BatchItem>();
+  const seen = new RankedKeys<number>(Uint16Array);
+  const items = new ItemList();
+  const visit = (incident: Item<'incidents'>): void => {
+    const key = BigInt(incident.incidentKey);
+    seen.add(partitionOfKey(key), counterOfKey(key));
+    if (items.length < Math.min(seen.size, wanted)) items.push(incidentItem(incident));
+  };
   for (const filter of filters) {
-    const search = { filter: both(filter, { state: 'ACTIVE' }), pick: incidentItem };
-    const found = await pickFromAll(readModel, 'incidents', search, wanted, options);
-    if (isProblem<QuestionProblem>(found)) return found;
-    for (const item of found) items.set(item.itemKey, item);
-    if (items.size >= wanted) break;
+    const problem = await visitAll(readModel, 'incidents', { filter: both(filter, { state: 'ACTIVE' }), visit }, wanted, options);
+    if (problem !== undefined) return problem;
+    if (items.length >= wanted) break;
   }
-  return [...items.values()].slice(0, wanted);
+  return items;
 }
 
 function instanceItem({ processInstanceKey, processDefinitionId, tenantId }: Item<'processInstances'>): BatchItem {
@@ -112,6 +113,5 @@ function incidentItem({ incidentKey, processInstanceKey, processDefinitionId, te
 }
 
 function tooMany(itemsMax: number): QuestionProblem {
-  const cause = itemsMax > BATCH_ITEMS_MAX ? ', for which the broker has no memory' : '';
-  return { kind: 'invalid', problem: `the filter matches more than ${itemsMax} items${cause}: choose fewer, and the others later` };
+  return { kind: 'invalid', problem: `the filter matches more than ${itemsMax} items: choose fewer, and the others later` };
 }

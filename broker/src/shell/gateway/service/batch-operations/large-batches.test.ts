@@ -44,6 +44,6 @@ test.each([7, 2 ** 46 + 5])('the history knows the place of a late item of opera
 });
 
 test('only a cluster whose brokers all reserve keys takes one', () => {
-  const limits = [undefined, LARGE_BATCH_LEVEL - 1, LARGE_BATCH_LEVEL].map((level) => itemsMaxOf(level, 2 ** 30));
-  expect(limits).toEqual([BATCH_ITEMS_MAX, BATCH_ITEMS_MAX, 2 ** 20]);
+  const limits = [undefined, LARGE_BATCH_LEVEL - 1, LARGE_BATCH_LEVEL].map((level) => itemsMaxOf(level));
+  expect(limits).toEqual([10_000_000, BATCH_ITEMS_MAX, 10_000_000]);
 });

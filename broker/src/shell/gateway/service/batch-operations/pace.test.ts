@@ -1,6 +1,8 @@
 /** The speed of the runner against a simulated partition, by simulated time. */
+
 import { expect, test } from 'vitest';
 import { BatchOperations } from '../../../../core/engine/state/batch-operations.ts';
+import { Residency } from '../../../../core/engine/state/residency.ts';
 import { UndoLog } from '../../../../core/engine/state/undo-log.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { batchOperation } from '../../../../core/protocol/values/batch-operation.ts';
@@ -15,7 +17,7 @@ import { BatchRunner } from './batch-runner.ts';
 function start(plan: object, commandMs: number) {
   const scheduler = createSimScheduler(createSeededRandom(1));
   const { clock, timers } = createSimPlatform(scheduler, createSeededRandom(2));
-  const operations = new BatchOperations(new UndoLog());
+  const operations = new BatchOperations(new UndoLog(), new Residency());
   operations.create(1, batchOperation.codec.complete({ state: 'ACTIVE', plan: JSON.stringify(plan) }), 1);
   operations.addItems(
     1,
@@ -31,7 +33,7 @@ function start(plan: object, commandMs: number) {
     timers.schedule(queueMs, () => call.answer({}));
   };
   const gateway = { clock, timers, router: { deploymentNumber: 1 }, submit } as unknown as GatewayContext;
-  new BatchRunner({ gateway, operations: () => operations });
+  new BatchRunner({ gateway, operations: () => operations, whenLoaded: async (read) => read() });
   /** Items per second, once the pace has settled. */
   const rate = async (): Promise<number> => {
     await scheduler.runFor(4_000);

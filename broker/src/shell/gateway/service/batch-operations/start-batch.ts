@@ -11,7 +11,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 import type { Batch } from './batch-records.ts';
 import type { BatchPlan } from './item-commands.ts';
-import type { BatchItem } from './items.ts';
+import { type ChosenItems, piecesOf, visitItems } from './item-list.ts';
 
 /** Items that are written with one record. */
 const ITEMS_PER_RECORD = 5_000;
@@ -47,21 +47,27 @@ export type BatchHead = Pick<Batch, 'operationType' | 'bpmnProcessId' | 'tenantI
 /** Writes an operation with its items. The broker begins when all of them are there. */
 export async function startBatch(
   { type, plan }: BatchAction,
-  items: readonly BatchItem[],
+  items: ChosenItems,
   context: ServiceContext,
   requester: Requester,
 ): Promise<WrittenBatch | Refusal> {
-  const bpmnProcessId = theOnly(items.map(({ processDefinitionId }) => processDefinitionId));
-  const tenantId = tenantOf(items, requester.caller?.grant(operations.createBatchOperation).tenantIds);
+  const [processIds, tenantIds] = [new Set<string>(), new Set<string>()];
+  await visitItems(items, (item) => {
+    processIds.add(item.processDefinitionId);
+    tenantIds.add(item.tenantId);
+  });
+  const bpmnProcessId = theOnly(processIds);
+  const tenantId = tenantOf(tenantIds, requester.caller?.grant(operations.createBatchOperation).tenantIds);
   if (isProblem(tenantId)) return tenantId;
   return await context.repairs.startBatch({ operationType: type, bpmnProcessId, tenantId }, plan, items, requester);
 }
 
 /** Returns items as they are written, in pieces that fit into one record each. */
-export function* itemRecords(items: readonly BatchItem[]): Iterable<Batch['items']> {
-  for (let first = 0; first < items.length; first += ITEMS_PER_RECORD)
-    yield items.slice(first, first + ITEMS_PER_RECORD).map(({ itemKey, processInstanceKey, jobKey }, index) => ({
-      place: first + index,
+export function* itemRecords(items: ChosenItems): Iterable<Batch['items']> {
+  let place = 0;
+  for (const some of piecesOf(items, ITEMS_PER_RECORD))
+    yield some.map(({ itemKey, processInstanceKey, jobKey }) => ({
+      place: place++,
       itemKey: BigInt(itemKey),
       processInstanceKey: BigInt(processInstanceKey),
       error: '',
@@ -70,15 +76,15 @@ export function* itemRecords(items: readonly BatchItem[]): Iterable<Batch['items
 }
 
 /** Returns the tenant to which an operation belongs. `allowed`: those of the caller, who must see it later; undefined for all. */
-function tenantOf(items: readonly BatchItem[], allowed: readonly string[] | undefined): string | Refusal {
-  const tenantId = theOnly(items.map((item) => item.tenantId));
+function tenantOf(tenantIds: ReadonlySet<string>, allowed: readonly string[] | undefined): string | Refusal {
+  const tenantId = theOnly(tenantIds);
   if (allowed === undefined || tenantId !== '') return tenantId;
-  if (items.length === 0) return allowed[0] ?? '';
+  if (tenantIds.size === 0) return allowed[0] ?? '';
   return refuse(status.INVALID_ARGUMENT, 'the items belong to several tenants: choose one with the filter tenantId');
 }
 
 /** Returns the text that all are; empty if they differ. */
-function theOnly(texts: readonly string[]): string {
-  const [first = '', ...others] = new Set(texts);
+function theOnly(texts: ReadonlySet<string>): string {
+  const [first = '', ...others] = texts;
   return others.length === 0 ? first : '';
 }

@@ -144,7 +144,7 @@ function responseOf(record: AnyRecord, partition: Partition, positions: Position
   const { intent, value } = creation;
   const repeated = intent === 'JOINED';
   return {
-    processInstanceKey: repeated ? value.enqueued.runKey : wireKey(partition.number, value.processInstanceKey),
+    processInstanceKey: value.enqueued.runKey >= 0n ? value.enqueued.runKey : wireKey(partition.number, value.processInstanceKey),
     repeated,
     positions,
   };

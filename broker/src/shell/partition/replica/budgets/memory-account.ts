@@ -35,7 +35,7 @@ export class MemoryAccount {
       if (after !== undefined) this.#payloadBytes += after.value.length;
     });
     state.messages.table.watch((_key, _before, after) => {
-      if (after !== undefined) this.#payloadBytes += after.value.variables.length;
+      if (after !== undefined && !state.messages.paged.isMoving) this.#payloadBytes += after.value.variables.length;
     });
     this.report();
   }
@@ -60,7 +60,7 @@ export class MemoryAccount {
 
   /** Whether pages come into memory faster than they leave it. Then the store must write before more are read. */
   get isBehind(): boolean {
-    return this.#pagedInBytes > PAGED_IN_MAX * this.#ownBytes && this.budget.mustPage;
+    return this.#pagedInBytes > PAGED_IN_MAX * this.#ownBytes && this.budget.isShort;
   }
 
   /** Whether the store should write now, so that memory becomes free. */
@@ -77,7 +77,7 @@ export class MemoryAccount {
     let changedBytes = 0;
     for (const table of this.#state.tables.values()) changedBytes += table.weighChanged();
     this.report();
-    this.#isWriteWanted = this.budget.mustPage || changedBytes > CHANGED_MAX * this.#ownBytes;
+    this.#isWriteWanted = this.budget.isShort || changedBytes > CHANGED_MAX * this.#ownBytes;
   }
 
   pagedIn(bytes: number): void {

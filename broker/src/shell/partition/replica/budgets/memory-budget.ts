@@ -23,6 +23,10 @@ const REFUSED_FROM: Readonly<Record<CommandEffect, number>> = {
 };
 /** The share of the budget for process instances that could be paged out. It shrinks when other rows need the room. */
 const INSTANCES_SHARE = { max: 1 / 4, min: 1 / 32 };
+/** The same for the other rows that could be paged out: of what the rest leaves, and at least of the whole budget. */
+const ROWS_SHARE = { ofRest: 1 / 8, min: 1 / 32 };
+/** So much of their share stays when they exceed it. */
+const ROWS_KEPT = 3 / 4;
 /** A warning is repeated only after the use was this far below its limit. */
 const RECOVERED_SHARE = 0.9;
 
@@ -33,11 +37,12 @@ const CURE =
 interface MemoryUse {
   all: number;
   instances: number;
-  incidents: number;
+  /** Of the other tables whose rows can be paged out. */
+  rows: number;
 }
 
-const KINDS = ['all', 'instances', 'incidents'] as const;
-const NO_USE: Readonly<MemoryUse> = { all: 0, instances: 0, incidents: 0 };
+const KINDS = ['all', 'instances', 'rows'] as const;
+const NO_USE: Readonly<MemoryUse> = { all: 0, instances: 0, rows: 0 };
 
 /** `processes`: how many brokers share the container. */
 export function memoryBudgetBytes({ heapBytes, containerBytes }: MemoryLimits, processes: number): number {
@@ -69,10 +74,22 @@ export class MemoryBudget {
     return instances > Math.max(INSTANCES_SHARE.min * this.bytes, roomBytes);
   }
 
-  /** Whether jobs must stay on the disk, because those that run, back off or have failed fill the memory. */
+  /** The bytes of other rows that must leave the memory. */
+  get excessRowBytes(): number {
+    const { all, instances, rows } = this.#sum;
+    const roomBytes = Math.max(ROWS_SHARE.min * this.bytes, ROWS_SHARE.ofRest * (this.bytes - (all - instances - rows)));
+    return rows > roomBytes ? rows - ROWS_KEPT * roomBytes : 0;
+  }
+
+  /** Whether anything must leave the memory. */
+  get isShort(): boolean {
+    return this.mustPage || this.excessRowBytes > 0;
+  }
+
+  /** Whether jobs must stay on the disk, because those that run or back off fill the memory. */
   get holdsJobsBack(): boolean {
-    const { all, instances, incidents } = this.#sum;
-    return all > REFUSED_FROM.continues * this.bytes && instances + incidents > INSTANCES_SHARE.max * this.bytes;
+    const { all, instances } = this.#sum;
+    return all > REFUSED_FROM.continues * this.bytes && instances > INSTANCES_SHARE.max * this.bytes;
   }
 
   /** `comingBytes`: of the command, and of what else was accepted and is in no state. */
@@ -83,10 +100,14 @@ export class MemoryBudget {
   }
 
   /** Notes what a replica has in memory, and returns its bytes. */
-  note(partitionId: number, { tables, pages, incidents }: State): number {
-    let all = 0;
+  note(partitionId: number, { tables, pages, pagedTables }: State): number {
+    let [all, rows] = [0, 0];
+    for (const paged of pagedTables) {
+      all += paged.bytes;
+      rows += paged.table.bytes;
+    }
     for (const { bytes } of tables.values()) all += bytes;
-    this.#replace(partitionId, { all, instances: pages.bytes, incidents: incidents.table.bytes });
+    this.#replace(partitionId, { all, instances: pages.bytes, rows });
     if (this.admits('buffers', (1 - RECOVERED_SHARE) * this.bytes)) this.#hasWarned = false;
     return all;
   }

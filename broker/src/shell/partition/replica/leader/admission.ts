@@ -42,6 +42,12 @@ export class Admission {
     return this.#queues.inbox.isFull || this.#parts.pages.refusal() !== undefined;
   }
 
+  /** Whether memory or disk are too full for the instances that no caller asks for. */
+  get holdsStarts(): boolean {
+    const { disk, pages } = this.#parts;
+    return disk.refusal(false) !== undefined || pages.memory?.budget.admits('begins', pages.memory.unweighedBytes) === false;
+  }
+
   /** See {@link Partition.submit}. */
   submit(command: AnyCommand, options: SubmitOptions): Promise<Answer> {
     const { engine, metrics } = this.#parts;

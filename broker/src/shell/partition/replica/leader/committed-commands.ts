@@ -1,10 +1,12 @@
 /** Processes the committed commands of a partition, in the order of the log. */
+
 import { queueName } from '../../../../core/engine/state/jobs.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import type { Effect, Step } from '../../../../core/engine/step.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
 import { type AnyRecord, variablesOf } from '../../../../core/protocol/record.ts';
 import { JobForecast } from '../jobs/job-forecast.ts';
+import { RECORDS_AHEAD } from '../state/page-store.ts';
 import { proofOf, withCause } from './causes.ts';
 import type { DueCommands } from './due-commands.ts';
 import { count, type PartitionLoopParts } from './loop-parts.ts';
@@ -102,10 +104,11 @@ export class CommittedCommands {
     const commands = this.#waiting;
     let missing = pages.memory?.isBehind === true ? undefined : engine.missingFor(commands);
     let next = 0;
+    const foresee = (): MissingRows | undefined => engine.missingFor(next === 0 ? commands : commands.slice(next, next + RECORDS_AHEAD));
     while (next < commands.length && (next < UNMEASURED_COMMANDS || batch.bytes < EVENTS_BYTES_MAX)) {
       // Thousands of commands, or a few slow ones, must not hold up the heartbeats of a leader.
       if (pieces.isOver) await pieces.next();
-      const problem = missing && (await pages.load(missing));
+      const problem = missing && (await pages.loadAhead(missing, foresee));
       if (problem !== undefined) return problem;
       if (this.#stages.phase.hasStopped) break;
       missing = this.#process(commands[next] as AnyRecord);

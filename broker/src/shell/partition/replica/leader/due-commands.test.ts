@@ -17,7 +17,7 @@ test('a new leader repeats what is not answered, and so does one that can reach 
   } as unknown as Engine;
   const clock = new LogClock({ nowMs: () => nowMs, monotonicMs: () => nowMs }, 0, () => undefined);
   let wakes = 0;
-  const due = new DueCommands({ engine, clock, timers: systemTimers }, () => wakes++);
+  const due = new DueCommands({ engine, clock, timers: systemTimers, holdsStarts: () => false, load: async () => {} }, () => wakes++);
   /** Collects commands until there is none, and sends each request. */
   const sent = (): number => {
     let count = 0;

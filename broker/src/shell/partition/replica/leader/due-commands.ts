@@ -4,6 +4,7 @@
 
 import type { Engine } from '../../../../core/engine/engine.ts';
 import type { FleetState } from '../../../../core/engine/state/fleet.ts';
+import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import type { Cancel, Timers } from '../../../platform/timers.ts';
 import type { LogClock } from './log-clock.ts';
@@ -16,6 +17,9 @@ const DUE_COMMANDS_MAX = 500;
  */
 const WAIT_MS_MAX = 60_000;
 
+/** While starts are held, the due dates are looked at so often, in milliseconds. */
+const HELD_LOOK_MS = 100;
+
 /** What {@link DueCommands} needs of its partition. */
 export interface DueCommandsParts {
   readonly engine: Engine;
@@ -23,6 +27,10 @@ export interface DueCommandsParts {
   readonly timers: Timers;
   /** Whether timers, time-outs and expiries must wait. `repeatRequests` is called when that ends. Default: they need not. */
   readonly holdsDueWork?: ((known: FleetState) => boolean) | undefined;
+  /** Whether the broker has no room for the instances that schedules and timer start events would start. */
+  holdsStarts(): boolean;
+  /** Brings rows into memory. */
+  load(missing: MissingRows): Promise<void>;
 }
 
 /**
@@ -44,6 +52,9 @@ export class DueCommands {
   /** Requests that were sent earlier may be lost, and are repeated now. Undefined: none is. */
   #lostBeforeMs: number | undefined;
 
+  /** Of due rows that were paged out. Each load is followed by one collection, so that few of them are in memory. */
+  #rows: 'unread' | 'loading' | 'loaded' = 'unread';
+
   /** `wake` is called when commands may be due. */
   constructor(parts: DueCommandsParts, wake: () => void) {
     this.#parts = parts;
@@ -52,7 +63,7 @@ export class DueCommands {
 
   /** Returns the commands that are due now. Without any, it sets a timer for the next due date. */
   collect(): readonly AnyCommand[] {
-    if (this.#collected > 0 || this.#appended.size > 0) return [];
+    if (this.#collected > 0 || this.#appended.size > 0 || this.#rows === 'loading') return [];
     const { engine, clock } = this.#parts;
     // After a restore, the limit of the hold counts from the end of the pause.
     const isHeld = !engine.state.timeline.isPaused && this.#parts.holdsDueWork?.(engine.state.fleet) === true;
@@ -69,8 +80,12 @@ export class DueCommands {
       this.#setTimer(next, nowMs);
       return [];
     }
-    const commands = engine.due(nowMs, DUE_COMMANDS_MAX, -1, isHeld);
+    if (this.#rows === 'unread' && !isHeld && this.#load(nowMs)) return [];
+    this.#rows = 'unread';
+    const commands = engine.due(nowMs, DUE_COMMANDS_MAX, -1, isHeld, this.#parts.holdsStarts());
     this.#collected = commands.length;
+    // Starts are held, or the rows have left the memory again.
+    if (commands.length === 0) this.#setTimer(nowMs + HELD_LOOK_MS, nowMs);
     return commands;
   }
 
@@ -98,12 +113,24 @@ export class DueCommands {
     this.#cancel?.();
   }
 
+  /** Begins to load the due rows that are paged out. Returns whether there are any. */
+  #load(nowMs: number): boolean {
+    const missing = this.#parts.engine.missingAt(nowMs, DUE_COMMANDS_MAX);
+    if (missing === undefined) return false;
+    this.#rows = 'loading';
+    void this.#parts.load(missing).then(() => {
+      this.#rows = 'loaded';
+      this.#wake();
+    });
+    return true;
+  }
+
   #collectLost(nowMs: number, isHeld: boolean): readonly AnyCommand[] {
     // The last request may have the time of the newest record, which is now.
     if (this.#isRepeatWanted) this.#lostBeforeMs = this.#parts.clock.laterMs();
     this.#isRepeatWanted = false;
     if (this.#lostBeforeMs === undefined) return [];
-    const commands = this.#parts.engine.due(nowMs, DUE_COMMANDS_MAX, this.#lostBeforeMs, isHeld);
+    const commands = this.#parts.engine.due(nowMs, DUE_COMMANDS_MAX, this.#lostBeforeMs, isHeld, this.#parts.holdsStarts());
     this.#collected = commands.length;
     if (commands.length === 0) this.#lostBeforeMs = undefined;
     return commands;

@@ -4,6 +4,7 @@
  * during a commit wait for the next turn, so one sync serves all of them (group commit). `pacer.ts`
  * decides when each step happens.
  */
+import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { atEndOfRound } from '../../../platform/event-loop.ts';
@@ -46,7 +47,9 @@ export class PartitionLoop {
   constructor(parts: PartitionLoopParts, lastPosition: number, processedPosition: number) {
     this.#parts = parts;
     this.#settledPosition = processedPosition;
-    this.#due = new DueCommands(parts, () => this.wake());
+    this.#due = new DueCommands({ ...parts, holdsStarts: () => this.#admission.holdsStarts, load: (missing) => this.#load(missing) }, () =>
+      this.wake(),
+    );
     this.#next = new NextBatch(parts, this.#due, lastPosition);
     this.#outbox = new Outbox(parts);
     const stages = { phase: this.#phase, due: this.#due, next: this.#next, outbox: this.#outbox };
@@ -239,6 +242,11 @@ export class PartitionLoop {
     const processed = await this.#committed.process();
     if (isProblem(processed)) this.#fail(processed.problem);
     else count(this.#parts.metrics, 'commands', processed);
+  }
+
+  async #load(missing: MissingRows): Promise<void> {
+    const problem = await this.#parts.pages.load(missing);
+    if (problem !== undefined && this.isOpen) this.#fail(problem.problem);
   }
 
   get #takesWork(): boolean {

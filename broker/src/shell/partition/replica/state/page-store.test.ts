@@ -226,7 +226,7 @@ test('the digest does not depend on the release that has stored a page', async (
   await pair.run(activate(1));
   await pair.compare();
   // From here on, the pages are not read for the digest again.
-  const scan = vi.spyOn(pair.paging.pages, 'scan');
+  const scan = vi.spyOn(pair.paging.pages, 'scanInstances');
   const [key = -1] = jobsOf(await pair.run(activate(2)));
   await pair.compare();
   await pair.run({ valueType: 'JOB', intent: 'YIELD', key, value: valueTypes.JOB.codec.initial });
@@ -241,7 +241,7 @@ test('the pages are read for the digest again after that has failed', async () =
   await pair.run(create(0));
   await pair.write();
   const broken = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new Error('EIO')) }) };
-  vi.spyOn(pair.paging.pages, 'scan').mockReturnValueOnce({ pages: broken, close: () => Promise.resolve() });
+  vi.spyOn(pair.paging.pages, 'scanInstances').mockReturnValueOnce({ pages: broken, close: () => Promise.resolve() });
   await expect(pair.compare()).rejects.toThrow('EIO');
   await pair.compare();
 });

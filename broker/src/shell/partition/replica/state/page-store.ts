@@ -9,11 +9,12 @@ import type { WaitingJob } from '../../../../core/engine/state/paged-jobs.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import { completeRow } from '../../../../core/engine/state/stored-rows.ts';
-import type { RowChange } from '../../../../core/engine/state/table.ts';
+import type { RowChange, TableRow } from '../../../../core/engine/state/table.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import type { StateStore, TableScan } from '../../store/state-store.ts';
 import type { MemoryAccount } from '../budgets/memory-account.ts';
+import { RowStore } from './row-store.ts';
 import { addDigests, digestOfRows, NO_ROWS } from './state-digest.ts';
 
 /** The highest table of the state. Behind it are those of the pages. */
@@ -43,6 +44,11 @@ const KEYS_PER_READ = 500;
 /** Jobs of a queue that are read together. */
 const JOBS_PER_READ = 1_000;
 
+/** When a step lacks rows that were not foreseen, so many records behind it are looked at again. */
+export const RECORDS_AHEAD = 64;
+/** An incident leads to its page, that to its creation, and that to its id. */
+const ROUNDS_AHEAD_MAX = 4;
+
 /** Names in the table of totals. */
 const DIGEST = 'digest';
 const INSTANCES = 'instances ';
@@ -69,6 +75,8 @@ interface PageLimits {
 export class PageStore {
   /** Undefined: only the number of instances is limited. */
   readonly memory: MemoryAccount | undefined;
+  /** The paged-out rows that are in no page. */
+  readonly rows: RowStore;
   readonly #state: State;
   readonly #store: StateStore;
   readonly #waitingInMemoryMax: number;
@@ -87,6 +95,7 @@ export class PageStore {
     this.#store = store;
     this.#waitingInMemoryMax = limits.waitingInMemoryMax ?? WAITING_IN_MEMORY_MAX;
     this.memory = limits.memory;
+    this.rows = new RowStore(state, store, limits.memory);
     this.#totals = totals;
     this.#digest = digest;
   }
@@ -120,7 +129,7 @@ export class PageStore {
   async pagedOutDigest(): Promise<bigint> {
     this.#pagedOutSum ??= { first: this.#readDigest(), change: NO_ROWS };
     const { first, change } = this.#pagedOutSum;
-    return addDigests(await first, change);
+    return addDigests(...(await Promise.all([first, this.#rowsDigest()])), change);
   }
 
   /** Whether new instances come faster than they end or leave the memory. Then the newest get pages first. */
@@ -189,9 +198,11 @@ export class PageStore {
     }
   }
 
-  /** Removes the unchanged instances from memory if the budget asks for it. The store must have all pages that were taken. */
+  /** Removes unchanged rows and instances from memory if the budget asks for it. The store must have all pages that were taken. */
   async evict(): Promise<void> {
     const { pages } = this.#state;
+    this.memory?.report();
+    await this.rows.evict();
     this.memory?.report();
     if (this.memory?.budget.mustPage !== true) return;
     const isTurnOver = turnCounter();
@@ -207,7 +218,9 @@ export class PageStore {
    * Brings into memory what a step lacks. Nothing may be processed meanwhile. What the store does not have
    * either does not exist. Of large pages only the first are read, and the step asks again if it needs the others.
    */
-  async load({ keys, queues }: MissingRows): Promise<Problem | undefined> {
+  async load({ keys, queues, rows }: MissingRows): Promise<Problem | undefined> {
+    const problem = rows.length === 0 ? undefined : await this.rows.load(rows);
+    if (problem !== undefined) return problem;
     const count = Math.min(KEYS_PER_READ, this.memory?.pagesPerRead ?? KEYS_PER_READ);
     let bytesLeft = this.memory?.readAheadBytes ?? Number.POSITIVE_INFINITY;
     for (let start = 0; start < keys.length && bytesLeft > 0; start += count) {
@@ -219,8 +232,35 @@ export class PageStore {
     return this.#loadQueues(queues);
   }
 
+  /** Like {@link load}, and then loads what that leads to, as `foresee` says. */
+  loadAhead(first: MissingRows, foresee: () => MissingRows | undefined): Promise<Problem | undefined> {
+    return this.#state.hasPagedRows ? this.#loadInRounds(first, foresee) : this.load(first);
+  }
+
+  async #loadInRounds(first: MissingRows, foresee: () => MissingRows | undefined): Promise<Problem | undefined> {
+    let missing: MissingRows | undefined = first;
+    for (let round = 0; round < ROUNDS_AHEAD_MAX && missing !== undefined; round++) {
+      const problem = await this.load(missing);
+      if (problem !== undefined || this.memory?.isBehind === true) return problem;
+      missing = foresee();
+      // Pages that were left out are too large to be read ahead.
+      if (missing !== undefined && first.keys.length > 0) missing = missing.rows.length === 0 ? undefined : { ...missing, keys: [] };
+    }
+    return undefined;
+  }
+
+  /** Reads all that is paged out at the time of the call: the pages, and then each other row by itself. */
+  scan(): { readonly pages: AsyncIterable<readonly TableRow[]>; close(): Promise<void> } {
+    const [instances, others] = [this.scanInstances(), this.rows.scan()];
+    const pages = async function* (): AsyncIterable<readonly TableRow[]> {
+      yield* instances.pages;
+      for await (const row of others.rows) yield [row];
+    };
+    return { pages: pages(), close: async () => void (await Promise.all([instances.close(), others.close()])) };
+  }
+
   /** Reads the pages that are paged out at the time of the call. */
-  scan(): { readonly pages: AsyncIterable<readonly PageRow[]>; close(): Promise<void> } {
+  scanInstances(): { readonly pages: AsyncIterable<readonly PageRow[]>; close(): Promise<void> } {
     const resident = new Set(this.#state.pages.residentInstances());
     const scan: TableScan = this.#store.scan(PAGES);
     const pages = async function* (): AsyncIterable<readonly PageRow[]> {
@@ -229,8 +269,19 @@ export class PageStore {
     return { pages: pages(), close: () => scan.close() };
   }
 
+  async #rowsDigest(): Promise<bigint> {
+    const { rows, close } = this.rows.scan();
+    let sum = NO_ROWS;
+    try {
+      for await (const row of rows) sum = addDigests(sum, digestOfRows([row]));
+      return sum;
+    } finally {
+      await close();
+    }
+  }
+
   async #readDigest(): Promise<bigint> {
-    const { pages, close } = this.scan();
+    const { pages, close } = this.scanInstances();
     const isTurnOver = turnCounter();
     let sum = NO_ROWS;
     try {

@@ -2,7 +2,9 @@
  * Calculates the digest of a partition's state. It is the sum of the digests of all rows, so it does not
  * depend on their order, and a row can be added or taken away.
  */
+
 import type { State } from '../../../../core/engine/state/state.ts';
+import type { TableRow } from '../../../../core/engine/state/table.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import { digestOfRow } from './row-digest.ts';
 
@@ -21,7 +23,7 @@ export function addDigests(...digests: readonly bigint[]): bigint {
 }
 
 /** Returns the digest of some rows. */
-export function digestOfRows(rows: readonly { readonly table: number; readonly key: number; readonly row: object }[]): bigint {
+export function digestOfRows(rows: readonly TableRow[]): bigint {
   return addDigests(...rows.map(({ table, key, row }) => digestOfRow(table, key, row)));
 }
 

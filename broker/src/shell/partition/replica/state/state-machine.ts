@@ -7,7 +7,7 @@
 import { Engine } from '../../../../core/engine/engine.ts';
 import type { EngineConfig } from '../../../../core/engine/processing.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
-import { definitionRecords, instanceRecords, type Moment, pageRecords } from '../../../../core/engine/state-records.ts';
+import { definitionRecords, instanceRecords, type Moment, pageRecords, rowRecords } from '../../../../core/engine/state-records.ts';
 import { BatchReader } from '../../../../core/protocol/batch-codec.ts';
 import { LEVELS, rangeText } from '../../../../core/protocol/levels.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
@@ -17,11 +17,11 @@ import type { Entry } from '../../../../core/raft/types.ts';
 import type { Pieces } from '../../../platform/event-loop.ts';
 import { lastEntryOf } from '../../log/batch.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
-import type { RowVisitor, StateStore } from '../../store/state-store.ts';
+import type { StateStore } from '../../store/state-store.ts';
 import { MemoryAccount, type MemoryOptions } from '../budgets/memory-account.ts';
 import { CompleteBatches } from '../raft/complete-batches.ts';
-import { PageStore, STATE_TABLE_MAX } from './page-store.ts';
-import { shareMembers } from './shared-members.ts';
+import { loadTables } from './load-tables.ts';
+import { PageStore, RECORDS_AHEAD } from './page-store.ts';
 
 /**
  * Records that are decoded or applied between two looks at the clock: below 1 ms, and some milliseconds until V8 has
@@ -77,13 +77,7 @@ export class StateMachine {
     options?: MemoryOptions,
   ): Promise<StateMachine | Problem> {
     const engine = new Engine(config);
-    let previous: object = {};
-    const visit: RowVisitor = (table, key, row) => {
-      shareMembers(row, previous);
-      previous = row;
-      engine.state.tables.get(table)?.load(key, row);
-    };
-    const problem = await store.load(visit, 0, STATE_TABLE_MAX);
+    const problem = await loadTables(engine.state, store, options);
     if (problem !== undefined) return problem;
     const { level } = engine.state.partition;
     const { levels = LEVELS, partitionId } = config;
@@ -133,12 +127,17 @@ export class StateMachine {
   snapshot(moment: Moment): Snapshot<AnyRecord> {
     const { state } = this.engine;
     const definitions = definitionRecords(state, moment);
-    const instances = instanceRecords(state, moment);
-    const { pages, close } = this.pages.scan();
+    const pagedItems = new Map<number | string, object>();
+    const instances = instanceRecords(state, moment, pagedItems);
+    const items = this.pages.rows.scan(state.pagedTables.filter(({ table }) => table.name === 'batch-items'));
+    const [waiting, others] = [this.pages.scanInstances(), this.pages.rows.scan()];
+    const close = async (): Promise<void> => void (await Promise.all([waiting, items, others].map((scan) => scan.close())));
     const records = async function* (): AsyncIterable<AnyRecord> {
       yield* definitions;
-      for await (const rows of pages) yield* pageRecords(rows, moment);
+      for await (const rows of waiting.pages) yield* pageRecords(rows, moment);
+      for await (const { key, row } of items.rows) pagedItems.set(key, row);
       yield* instances;
+      for await (const row of others.rows) yield* rowRecords(row, moment);
     };
     return { position: moment.position, chunks: records(), close };
   }
@@ -188,7 +187,11 @@ export class StateMachine {
     const events = records.filter((record) => record.recordType !== 'COMMAND' && record.sourcePosition > this.#from);
     let missing = this.engine.missingFor(events);
     for (let next = 0; next < records.length; ) {
-      const problem = missing && (await this.pages.load(missing));
+      const problem =
+        missing &&
+        (await this.pages.loadAhead(missing, () =>
+          this.engine.missingFor(next === 0 ? events : records.slice(next, next + RECORDS_AHEAD)),
+        ));
       if (problem !== undefined) throw new Error(problem.problem);
       missing = this.#applyRecord(records[next] as AnyRecord);
       if (missing === undefined) next++;

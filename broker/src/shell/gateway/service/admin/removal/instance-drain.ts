@@ -47,7 +47,7 @@ export class InstanceDrain {
     if (this.#last?.revision === revision && clock.monotonicMs() < this.#last.nextAtMs) return;
     this.#isRunning = true;
     try {
-      const keys = this.#replica.partition.id > open.partitionCount ? await this.#roots() : this.#misplaced(open.partitionCount);
+      const keys = this.#replica.partition.id > open.partitionCount ? await this.#roots() : await this.#misplaced(open.partitionCount);
       const status = await this.#move(keys, revision, open.allowsSignals);
       const isIdle = status.isBlocked || (keys.length === 0 && this.#replica.partition.id <= open.partitionCount);
       this.#last = { revision, status, nextAtMs: clock.monotonicMs() + (isIdle ? BLOCKED_PAUSE_MS : 0) };
@@ -73,15 +73,23 @@ export class InstanceDrain {
   }
 
   /** Instances whose business id belongs to another partition now. Only there do they keep it unique. */
-  #misplaced(partitionCount: number): readonly number[] {
+  async #misplaced(partitionCount: number): Promise<readonly number[]> {
+    const { partition, state, whenLoaded } = this.#replica;
+    const { table, paged } = state().creations;
+    const isPaging = paged.size > 0;
+    const all = paged.allKeys();
     const keys: number[] = [];
-    for (const [key, { value, isCalled }] of this.#replica.state().creations.table.entries())
-      if (
-        isCalled !== true &&
-        value.businessId !== '' &&
-        partitionOfMessage(value.businessId, partitionCount) !== this.#replica.partition.id
-      )
-        keys.push(key);
+    let next = 0;
+    await whenLoaded?.(() => {
+      for (; next < all.length; next++) {
+        paged.requireFrom(all, next);
+        const key = all[next] as number;
+        const row = table.get(key);
+        const id = row === undefined || row.isCalled === true ? '' : row.value.businessId;
+        if (id !== '' && partitionOfMessage(id, partitionCount) !== partition.id) keys.push(key);
+        if (isPaging) paged.pageOut(key);
+      }
+    });
     return keys;
   }
 

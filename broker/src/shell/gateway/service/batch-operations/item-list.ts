@@ -1,0 +1,64 @@
+/** The items of a batch operation between their search and their records. Each takes a few bytes, so millions fit into a small heap. */
+
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { turn } from '../../../platform/event-loop.ts';
+
+/** Items that are compressed together: about a millisecond. */
+const ITEMS_PER_CHUNK = 1_000;
+
+/** One thing to act on. */
+export interface BatchItem {
+  /** Key of an incident or a process instance. */
+  readonly itemKey: string;
+  readonly processInstanceKey: string;
+  readonly processDefinitionId: string;
+  readonly tenantId: string;
+  /** The job of an incident that cannot be resolved before the job has new tries. */
+  readonly jobKey?: string | undefined;
+}
+
+/** Items that can be gone through more than once. */
+export interface ChosenItems extends Iterable<BatchItem> {
+  readonly length: number;
+}
+
+export class ItemList implements ChosenItems {
+  /** Texts, because a buffer of zlib keeps its whole block of 16 KiB. */
+  readonly #chunks: string[] = [];
+  #last: BatchItem[] = [];
+
+  get length(): number {
+    return this.#chunks.length * ITEMS_PER_CHUNK + this.#last.length;
+  }
+
+  push(item: BatchItem): void {
+    if (this.#last.push(item) < ITEMS_PER_CHUNK) return;
+    this.#chunks.push(deflateRawSync(JSON.stringify(this.#last), { level: 1 }).toString('latin1'));
+    this.#last = [];
+  }
+
+  *[Symbol.iterator](): Iterator<BatchItem> {
+    for (const chunk of this.#chunks) yield* JSON.parse(inflateRawSync(Buffer.from(chunk, 'latin1')).toString()) as BatchItem[];
+    yield* this.#last;
+  }
+}
+
+/** Cuts items into lists of at most `max`. */
+export function* piecesOf<T>(items: Iterable<T>, max: number): Iterable<readonly T[]> {
+  let piece: T[] = [];
+  for (const item of items) {
+    if (piece.push(item) < max) continue;
+    yield piece;
+    piece = [];
+  }
+  if (piece.length > 0) yield piece;
+}
+
+/** Visits all items, and gives other work a turn after each chunk. */
+export async function visitItems(items: ChosenItems, visit: (item: BatchItem) => void): Promise<void> {
+  let seen = 0;
+  for (const item of items) {
+    visit(item);
+    if (++seen % ITEMS_PER_CHUNK === 0) await turn();
+  }
+}
