@@ -18,6 +18,7 @@ const search = ['--from', 'new', '--minutes', values.minutes, '--processes', Str
 const parts = {
   seeds: ['simulate', '--', '--core', 'all', ...search],
   faults: ['faults'],
+  backlog: ['backlog'],
   deletions: ['test:deletions'],
   lint: ['lint:clients', '--', '--strict', '--full'],
   languages: ['test:clients', '--', '--strict', '--full'],

@@ -58,6 +58,7 @@ export async function startServer(
   [command = '', ...flags]: readonly string[],
   nodeFlags: readonly string[],
   program: string | undefined,
+  readyMsMax = READY_MS_MAX,
 ): Promise<BrokerProcess> {
   const ports = ['--port', '0', '--management-port', '0', ...(command === 'proxy' ? [] : ['--internal-port', '0']), '--log-level', 'info'];
   const startedAtMs = performance.now();
@@ -69,7 +70,7 @@ export async function startServer(
   process.once('exit', killWithUs);
   child.once('close', () => process.off('exit', killWithUs));
   const ended = new Promise<number | null>((resolve) => child.on('close', resolve));
-  const { gateway, management, rest } = await ready(child);
+  const { gateway, management, rest } = await ready(child, readyMsMax);
   return {
     gateway,
     management,
@@ -103,13 +104,13 @@ function known(command: string, flags: readonly string[], program: string | unde
 
 type Addresses = Pick<BrokerProcess, 'gateway' | 'management' | 'rest'>;
 
-function ready(child: ChildProcess): Promise<Addresses> {
+function ready(child: ChildProcess, readyMsMax: number): Promise<Addresses> {
   return new Promise((resolve, reject) => {
     // Two pipes are read in any order, so their texts are kept apart.
     let output = '';
     let errors = '';
     const fail = (why: string): void => reject(new Error(`Expected a broker that becomes ready, but ${why}: ${output}${errors}`));
-    const timer = setTimeout(() => fail(`it did not within ${READY_MS_MAX} ms`), READY_MS_MAX);
+    const timer = setTimeout(() => fail(`it did not within ${readyMsMax} ms`), readyMsMax);
     child.on('close', (code) => {
       clearTimeout(timer);
       fail(`it ended with ${code}`);
