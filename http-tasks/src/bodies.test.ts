@@ -137,3 +137,16 @@ test('an unsigned integer of 64 bits can be read from the text', async () => {
     variables: { id: '18446744073709551615' },
   });
 });
+
+test.each([undefined, 'application/pdf'])('a binary body is sent as its bytes, with the content type %s', async (type) => {
+  const [server, body] = [await localServer(), latin1('-%PDF\x00\xff').subarray(1)];
+  await workerFor(server)({ method: 'PUT', body, headers: { 'Content-Type': type ?? null }, ignoreNullValues: true });
+  expect(server.seen.map(({ bytes, headers }) => [bytes(), headers['content-type']])).toEqual([[body, type ?? 'application/octet-stream']]);
+});
+
+test.each(['body', 'headers', 'queryParameters', 'authentication'])('a binary value inside %s is refused', async (name) => {
+  const server = await localServer();
+  const outcome = await workerFor(server)({ method: 'POST', [name]: { files: [latin1('abc')] } });
+  expect(outcome).toMatchObject({ kind: 'fail', retries: 0, message: expect.stringContaining(`no binary value inside '${name}'`) });
+  expect(server.seen).toEqual([]);
+});

@@ -9,6 +9,10 @@ export const CONTENT_TYPE_DEFAULT = 'application/json';
 
 /** Sets the content type if it is missing or needs a boundary. Throws CallError. */
 export function encodeBody(content: unknown, headers: Record<string, string>, bodyEncoding: unknown): Buffer {
+  if (content instanceof Uint8Array) {
+    headers['content-type'] ??= 'application/octet-stream';
+    return Buffer.from(content.buffer, content.byteOffset, content.byteLength);
+  }
   headers['content-type'] ??= CONTENT_TYPE_DEFAULT;
   const type = mediaTypeOf(headers['content-type']);
   const charset = charsetOf(headers['content-type'], typeof content === 'string' ? content.slice(0, DECLARATION_BYTES_MAX) : '') ?? 'utf-8';

@@ -8,7 +8,7 @@ import { CONTENT_TYPE_DEFAULT, encodeBody } from './request-body.ts';
 import { inBody, inUrl } from './secret-escapes.ts';
 import type { JobSecrets } from './secrets.ts';
 import { bodyOf, isFromTemplate, refuseDocuments, refuseUnsupported } from './settings.ts';
-import { isTrue, type Members, pairsOf, textOf, withoutNulls } from './values.ts';
+import { isTrue, type Members, mapLeaves, pairsOf, textOf, withoutNulls } from './values.ts';
 
 /** A request with its secrets resolved. */
 export interface HttpRequest {
@@ -37,6 +37,7 @@ const OWN_HEADERS = new Set(['host', 'content-length', 'transfer-encoding', 'con
 export function requestOf(job: Job, secrets: JobSecrets): HttpRequest {
   const { variables } = job;
   refuseUnsupported(variables);
+  for (const name of ['headers', 'queryParameters', 'authentication']) refuseBinary(name, variables[name]);
   const method = textOf(variables['method'] ?? 'GET').toUpperCase();
   if (!METHODS.includes(method)) throw invalid(`'method' to be one of ${METHODS.join(', ')}`, `it is '${method}'`);
   const { url, shownUrl, authorization } = urlOf('url', variables['url'], secrets);
@@ -52,6 +53,7 @@ export function requestOf(job: Job, secrets: JobSecrets): HttpRequest {
   if (authorization !== undefined) headers['authorization'] ??= authorization;
   const given = bodyOf(job, method);
   refuseDocuments(given);
+  if (!(given instanceof Uint8Array)) refuseBinary('body', given);
   const content =
     typeof given === 'string'
       ? secrets.resolveText(given, inBody(headers['content-type'] ?? CONTENT_TYPE_DEFAULT))
@@ -67,6 +69,15 @@ export function requestOf(job: Job, secrets: JobSecrets): HttpRequest {
     connectTimeoutMs: timeoutOf('connectionTimeoutInSeconds', variables),
     readTimeoutMs: timeoutOf('readTimeoutInSeconds', variables),
   };
+}
+
+/** A codec gives binary values, for which JSON, forms and headers have no agreed text. */
+function refuseBinary(name: string, value: unknown): void {
+  mapLeaves(value, (leaf) => {
+    if (leaf instanceof Uint8Array)
+      throw invalid(`no binary value inside '${name}'`, "it has one: map it to 'body' itself, or store it as a text in base64");
+    return leaf;
+  });
 }
 
 interface Target extends Pick<HttpRequest, 'url' | 'shownUrl'> {
