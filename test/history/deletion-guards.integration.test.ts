@@ -245,3 +245,16 @@ test('a store that another cluster or timeline uses, too, is swept only after it
   expect(await sweep(client, store, { olderThan: '500d', adopt: true })).toMatchObject({ deleted: 0, unproven: 1 });
   expect(await sweep(client, store, old)).toMatchObject({ deleted: 1, young: 0 });
 });
+
+test('sealed values that stay in a list of customers fail an erasure, and a dry run with keys says what it finds', SLOW, async () => {
+  const { codec, keys: store, keyFolder: keys } = temporaryCodec();
+  const client = clientIn('digest', 'root', codec);
+  await client.enqueue('digest', { customers: ['ada', 'bob'].map((customerId) => ({ customerId, iban: IBAN })) });
+  await client.enqueue('pay', { customerId: 'ada', iban: IBAN });
+  await expect.poll(() => keysOf(client, { tenantId: 'digest' }), PATIENT).toHaveLength(2);
+  const dryRun = (): Promise<string> => erase('digest', 'customerId=ada', { keys, dryRun: true });
+  expect.soft(await dryRun()).toMatch(/^failed: Refused to delete keys.*would erase 1 instance/s);
+  expect.soft(await erase('digest', 'customerId=ada')).toMatch(/^failed: Erased 1 instance.*customers\.customerId/s);
+  await store.delete('ada');
+  expect(await dryRun()).toContain('has no key of this customer');
+});

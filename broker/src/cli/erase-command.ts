@@ -25,6 +25,7 @@ async function erase(call: CommandCall): Promise<boolean> {
     printError(
       "Check the variable, the tenant and the folder, or erase without --keys. If the keys are this customer's alone, add --force-keys.",
     );
+    if (isDryRun && !json) printMatches(await client.erase({ ...request, isDryRun }), 'Without --keys, would erase');
     return false;
   }
   if (!isDryRun && !json && !options.isSet('yes') && isTerminal() && process.stdin.isTTY) {
@@ -40,11 +41,18 @@ async function erase(call: CommandCall): Promise<boolean> {
   if (json) printResult({ ...erasure, deletedKeys }, true);
   else {
     printReport(erasure, isDryRun, searchedText(erasure, request, client.tenantId));
-    print(isDryRun && verdict === 'delete' ? "Would delete the customer's keys." : aboutKeys(verdict === 'skip' ? 0 : deletedKeys));
+    if (!isDryRun || keys === undefined) print(aboutKeys(deletedKeys));
+    else print((await keys.stateOf(String(request.value))) === 'present' ? "Would delete the customer's keys." : aboutKeys(0));
   }
+  return isDryRun || isComplete(erasure);
+}
+
+function isComplete(erasure: Erasure): boolean {
   // The caller has probably meant what was left out.
   const isMiss = isEmpty(erasure) && hasLeftOut(erasure);
-  return isDryRun || (!isMiss && erasure.uncovered.length === 0 && erasure.sharedInstanceKeys.length === 0);
+  // Either sign alone may be a coincidence, such as an order with a customer's number.
+  const isElsewhere = erasure.otherPaths.length > 0 && (erasure.sealedInstanceKeys ?? []).length > 0;
+  return !isMiss && !isElsewhere && erasure.uncovered.length === 0 && erasure.sharedInstanceKeys.length === 0;
 }
 
 function isEmpty({ instances, messages, schedules, evaluationCount }: Erasure): boolean {
