@@ -150,3 +150,10 @@ test.each(['body', 'headers', 'queryParameters', 'authentication'])('a binary va
   expect(outcome).toMatchObject({ kind: 'fail', retries: 0, message: expect.stringContaining(`no binary value inside '${name}'`) });
   expect(server.seen).toEqual([]);
 });
+
+test('an expression may test a binary variable, but not copy it', async () => {
+  const work = workerFor(await localServer());
+  const run = (resultExpression: string) => work({ method: 'GET', pdf: latin1('abc') }, { resultExpression });
+  expect(await run('={has: pdf != null}')).toMatchObject({ kind: 'complete', variables: { has: true } });
+  await expect(run('={copy: pdf}')).rejects.toThrow('copy no binary value');
+});

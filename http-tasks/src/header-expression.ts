@@ -14,6 +14,8 @@ const SIGNATURES: readonly Functions[] = [
 const BACKOFF: Functions = { backoff: { parameters: ['attempt', 'minDelay', 'factor', 'maxDelay', 'jitterFactor'], constants: {} } };
 /** These always mean the present call. A failed attempt leaves a variable `error`, and `body` is also that of the request. */
 const RESERVED: ReadonlySet<string> = new Set(['response', 'status', 'reason', 'headers', 'body', 'error']);
+/** Stands for a binary value, which FEEL lacks. An expression may test that it exists, but not pass it on. */
+const BINARY = '<millrace:binary>';
 
 export class HeaderExpression {
   /** Empty if the task has none. */
@@ -55,6 +57,8 @@ export class HeaderExpression {
       // A misspelt function gives null, which would pass for success.
       unknown = result.warnings.find((warning) => warning.includes('NO_FUNCTION_FOUND'));
       if (unknown !== undefined) continue;
+      if (result.json.includes(BINARY))
+        throw new NonRetryable(`Expected the ${this.#kind} expression to copy no binary value, but it does: use an output mapping`);
       const value = mapLeaves(parseJson(result.json), outOfFeel) ?? {};
       if (isObject(value)) return value;
       throw new NonRetryable(`Expected the ${this.#kind} expression to give a context or null, but it gives ${result.json.slice(0, 100)}`);
@@ -74,6 +78,7 @@ function errorFunctions(code: string, message: string, wait: string): Functions 
 
 /** FEEL writes only the lower 64 bits of a whole number such as 1e30. Given with all its digits, it passes the number on as it is. */
 function intoFeel(leaf: unknown): unknown {
+  if (leaf instanceof Uint8Array) return BINARY;
   return typeof leaf === 'number' && Number.isFinite(leaf) && Math.abs(leaf) >= 2 ** 63 ? BigInt(leaf) : leaf;
 }
 
