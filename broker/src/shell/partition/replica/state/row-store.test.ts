@@ -9,6 +9,7 @@ import type { TextHolders } from '../../../../core/protocol/text-owner.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
 import { MemoryStore } from '../../store/memory-store.ts';
 import { engineConfigOf } from './log-and-state.ts';
+import { referencedObjects } from './referenced-objects.ts';
 import { stateDigest } from './state-digest.ts';
 import { StateMachine } from './state-machine.ts';
 
@@ -123,4 +124,13 @@ test('the messages that a process has had do not pile up while the next one is s
   await rows.whenLoaded(() => messages.uncorrelate(40, 'order'));
   await pageOut();
   expect(await rows.whenLoaded(() => messages.oldestFor('order', message, 0))).toBe(40);
+});
+
+test('a sweep learns of the object that a paged-out message needs', async () => {
+  const { machine, state, pageOut } = await start();
+  const object = 'ab'.repeat(16);
+  const variables = JSON.stringify({ scan: { 'millrace:codec': { v: 1, object } } });
+  state.messages.table.put(1, { value: { ...message, variables }, processIds: [] });
+  await pageOut();
+  expect(await referencedObjects(state, machine.pages, '')).toEqual([object]);
 });
