@@ -100,7 +100,8 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
     const sample = { atSeconds: Math.round(atSeconds()), heapBytes: process.memoryUsage().heapUsed, ...totals };
     samples.push(sample);
     options.onSample?.(sample);
-    if (atSeconds() >= killAt) {
+    // Otherwise each slow restart would make the next kill due.
+    if (atSeconds() >= killAt && killAt <= options.seconds) {
       killAt += options.killSeconds;
       totals.kills += 1;
       await broker.killAndRestart();
