@@ -1,3 +1,4 @@
+/** The warning of a row whose object a sweep cannot see. */
 import { expect, test, vi } from 'vitest';
 import { outbox } from './outbox.ts';
 
