@@ -76,7 +76,14 @@ test('all that match get a variable, and are moved on', async () => {
 
 test('one instance is moved to the end, and all others are cancelled', async () => {
   const page = await operator.open('/instances');
-  await page.getByRole('link', { name: 'order-' }).first().click();
+  const path = await page.getByRole('link', { name: 'order-' }).first().getAttribute('href');
+  // The dialog takes its targets from the diagram, so it must not open before that is there.
+  let goOn = (): void => undefined;
+  const held = new Promise<void>((resolve) => (goOn = resolve));
+  await page.route('**/xml', (route) => held.then(() => route.continue()).catch(() => undefined));
+  await page.goto(new URL(path ?? '', page.url()).href);
+  expect(await page.getByRole('button', { name: 'Move…' }).isDisabled()).toBe(true);
+  goOn();
   await page.getByRole('button', { name: 'Move…' }).click();
   await page.getByLabel(/^To/).selectOption('Done');
   await page.getByRole('button', { name: 'Move', exact: true }).click();

@@ -93,7 +93,11 @@ export function Actions({ details: { instance, elements }, isJob }: ActionsProps
   return (
     <span class="right">
       <SuspendButton target={{ kind: 'PROCESS_INSTANCE', processInstanceKey }} isCovered={instance.state === 'SUSPENDED'} />
-      {!isJob && <ActionButton onClick={askToMove}>{t('Move…')}</ActionButton>}
+      {!isJob && (
+        <ActionButton onClick={askToMove} disabled={known === undefined}>
+          {t('Move…')}
+        </ActionButton>
+      )}
       {!isJob && <ActionButton onClick={askToMigrate}>{t('Migrate…')}</ActionButton>}
       <ActionButton onClick={() => askToCancel(instance)}>{t('Cancel…')}</ActionButton>
     </span>
