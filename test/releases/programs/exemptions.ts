@@ -95,11 +95,6 @@ export const exemptions: readonly Exemption[] = [
     ),
   },
   {
-    until: '4f4a237c',
-    reason: "It runs all conformance scenarios of this build, and the release's worker program has no handlers for the newer ones.",
-    tests: ['job stream', 'push', 'poll'].map((source) => `tests/test_conformance.py::test_all_scenarios[${source}]`),
-  },
-  {
     until: 'adbfbacb',
     reason: 'It lists all attributes of a span, and 3a0ea5a9 has added `error.type`.',
     tests: [`${INTERCEPTORS} > metrics and traces see begin and end`],
