@@ -30,3 +30,8 @@ test('objects that differ a little have different digests', () => {
   }).flat();
   expect(new Set(texts.map((text) => comparedForms(text).digest)).size).toBe(texts.length);
 });
+
+test('the digest of long strings with escapes is the one that databases have', () => {
+  const long = 'a'.repeat(30);
+  expect(comparedForms(JSON.stringify([long, `${long}"b`, `${long}\\`, 1])).digest).toBe('84f95n-19sz7pa');
+});

@@ -32,6 +32,8 @@ const CLOSE_OBJECT = 0x7d;
 /** 2^32 divided by the golden ratio. */
 const GOLDEN = 0x9e3779b9 | 0;
 const FINAL_ROUNDS = 2;
+/** In a longer string, a search finds the end sooner than a loop. */
+const SHORT_STRING_MAX = 24;
 /** Memory for the text that is hashed, in bytes. A longer one gets its own. */
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
 const scratchUnits = new DataView(scratch.buffer);
@@ -109,7 +111,13 @@ function digestOf(text: string): string {
     outer.push(level);
     level = { low: hash.low, high: hash.high, isObject: first === OPEN_OBJECT, place: 0 };
   }
-  return `${(sumHigh >>> 0).toString(36)}-${(sumLow >>> 0).toString(36)}`;
+  return `${base36(sumHigh >>> 0)}-${base36(sumLow >>> 0)}`;
+}
+
+/** V8 converts a number of 32 bits as a floating-point number, which takes several times as long as two small ones. */
+function base36(number: number): string {
+  const high = (number / 36) | 0;
+  return (high === 0 ? '' : high.toString(36)) + ((number - 36 * high) | 0).toString(36);
 }
 
 /** Copies the UTF-16 units of a text. A value is mostly a slice of a longer text, and `charCodeAt` resolves that for each unit. */
@@ -144,7 +152,7 @@ interface Level extends Hash {
 function hashToken(hash: Hash, text: string, units: DataView, start: number): number {
   const first = unitAt(units, start);
   const isOpening = first === OPEN_LIST || first === OPEN_OBJECT;
-  const end = isOpening ? start + 1 : first === QUOTE ? stringEnd(units, start, text.length) : scalarEnd(units, start, text.length);
+  const end = isOpening ? start + 1 : first === QUOTE ? stringEnd(text, units, start) : scalarEnd(units, start, text.length);
   if (first === QUOTE || isPlainScalar(text, start, end)) mix(hash, units, start, end);
   else {
     const plain = plainNumber(text.slice(start, end));
@@ -177,8 +185,13 @@ function scalarEnd(units: DataView, start: number, length: number): number {
   return at;
 }
 
-function stringEnd(units: DataView, start: number, length: number): number {
+function stringEnd(text: string, units: DataView, start: number): number {
+  const { length } = text;
   for (let at = start + 1; at < length; at++) {
+    if (at === start + SHORT_STRING_MAX) {
+      const quote = text.indexOf('"', at);
+      if (quote > 0 && unitAt(units, quote - 1) !== BACKSLASH) return quote + 1;
+    }
     const unit = unitAt(units, at);
     if (unit === QUOTE) return at + 1;
     if (unit === BACKSLASH) at++;

@@ -81,5 +81,5 @@ export function readable(parameters: readonly SqlValue[]): readonly SqlValue[] {
 }
 
 export function readableText(text: string): string {
-  return text.replaceAll('\0', '\u2400');
+  return text.includes('\0') ? text.replaceAll('\0', '\u2400') : text;
 }

@@ -5,6 +5,10 @@ import { damageError } from './sqlite-texts.ts';
 import { readableText, type SqlRow } from './statements.ts';
 
 export const CHECKSUMS_LEVEL = 4;
+const KNOWN_NAMES_MAX = 1_000;
+const KNOWN_NAME_LENGTH_MAX = 256;
+
+const nameChecksums = new Map<string, number>();
 
 /** Whether a database with these marks has checksums. Rows from before the upgrade have null. */
 export function hasChecksums(dialect: { readonly needsChecksums: boolean }, marks: Pick<ReadonlySet<string>, 'has'>): boolean {
@@ -13,7 +17,17 @@ export function hasChecksums(dialect: { readonly needsChecksums: boolean }, mark
 
 /** Signed, so that SQLite stores it in four bytes. */
 export function checksumOf(name: string, value: string): number {
-  return crc32(readableText(value), crc32(readableText(name))) | 0;
+  return crc32(readableText(value), nameChecksum(name)) | 0;
+}
+
+/** A call of zlib costs more than a look-up, and names repeat. */
+function nameChecksum(name: string): number {
+  let checksum = nameChecksums.get(name);
+  if (checksum !== undefined) return checksum;
+  checksum = crc32(readableText(name));
+  if (nameChecksums.size >= KNOWN_NAMES_MAX) nameChecksums.clear();
+  if (name.length <= KNOWN_NAME_LENGTH_MAX) nameChecksums.set(name, checksum);
+  return checksum;
 }
 
 /** Throws SQLITE_CORRUPT if the `name` and `value` of a row do not fit its `checksum`. A cut value is not checked. */
