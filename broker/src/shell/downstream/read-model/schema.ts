@@ -281,6 +281,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 3, script: VARIABLE_PACKS_SCRIPT },
   { level: 4, script: CHECKSUMS_SCRIPT },
   { level: 4, script: REFERENCES_SCRIPT },
+  { level: 4, script: 'ALTER TABLE instance ADD COLUMN has_result INTEGER;' },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

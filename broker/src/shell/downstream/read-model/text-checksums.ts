@@ -51,7 +51,7 @@ export function checkText(row: SqlRow, column: string, field = column): void {
   if (checksum !== null && checksum !== textChecksum(row[field])) throw damageError(`a value of '${field}' does not match its checksum`);
 }
 
-/** Returns a dialect that adds the checksums to the rows that it inserts and updates. */
+/** Returns a dialect that adds the checksums to the rows that it inserts and updates, and the column of `outcome-check.ts`. */
 export function withChecksums(dialect: Dialect): Dialect {
   // A dialect keeps its statements by the identity of their columns.
   const widened = new WeakMap<Columns, Columns>();
@@ -61,7 +61,8 @@ export function withChecksums(dialect: Dialect): Dialect {
       const checked = CHECKED_COLUMNS[table];
       if (checked === undefined) return dialect.insert(table, columns, rows);
       const widen = (names: readonly string[]): string[] => [...names, ...checked.filter((one) => names.includes(one)).map(checksumColumn)];
-      const all = widened.get(columns) ?? { ...columns, own: widen(columns.own), common: widen(columns.common) };
+      const common = table === 'instance' ? [...columns.common, 'has_result'] : columns.common;
+      const all = widened.get(columns) ?? { ...columns, own: widen(columns.own), common: widen(common) };
       widened.set(columns, all);
       for (const column of checked) if (columns.own.includes(column) || columns.common.includes(column)) addChecksums(rows, column);
       return dialect.insert(table, all, rows);

@@ -3,6 +3,7 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import { SqlDatabase } from './database.ts';
 import { wholeValueSql } from './long-values.ts';
 import { remembered } from './meta.ts';
+import { checkOutcomes } from './outcome-check.ts';
 import { CHECKED_COLUMNS, checkText } from './text-checksums.ts';
 import { checkVariable, hasChecksums } from './variable-checksums.ts';
 import { CHECKED_PACKED_VARIABLES } from './variable-packs.ts';
@@ -19,6 +20,7 @@ export async function verifyHistory(path: string): Promise<{ readonly checkedVar
     for (const { name } of database.all("SELECT name FROM sqlite_schema WHERE type = 'table'")) checkTable(database, String(name));
     const isEmpty = database.get(database.dialect.version)?.['version'] === 0;
     if (isEmpty || !hasChecksums(database.dialect, await database.read(remembered()))) return { checkedVariables: 0 };
+    await database.read(checkOutcomes({ text: 'TRUE', parameters: [] }));
     const single = checkVariables(database, 'variable', 'variable', 'key');
     return { checkedVariables: single + checkVariables(database, 'variable_pack', CHECKED_PACKED_VARIABLES, 'pack') };
   } catch (error) {

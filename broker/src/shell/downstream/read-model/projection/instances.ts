@@ -1,6 +1,7 @@
 /** Projects process instances, their elements, variables and incidents. */
 import { NO_CATCH_EVENT_FOUND } from '../../../../core/engine/events/job.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
+import { RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { ERROR_TYPES } from '../../../../core/protocol/values/incident.ts';
 import { ELEMENT_TYPES } from '../../../../core/protocol/values/process-instance.ts';
@@ -78,6 +79,7 @@ function instanceBegan(tables: Tables, { key, value, timestampMs }: Pick<Record,
     tags: creation?.tags ?? null,
     business: creation?.business ?? null,
     flows: '',
+    has_result: null,
   });
   if (parent !== null) tables.called(key, parent);
 }
@@ -107,10 +109,23 @@ export const processInstanceCreations: Projection<'PROCESS_INSTANCE_CREATION'> =
 };
 
 export const variables: Projection<'VARIABLE'> = {
-  CREATED: (tables, { key, value }) => tables.variables.create(key, value.processInstanceKey, value.scopeKey, value.name, value.value),
+  CREATED(tables, { key, value }) {
+    tables.variables.create(key, value.processInstanceKey, value.scopeKey, value.name, value.value);
+    noteResult(tables, value, 1);
+  },
   UPDATED: (tables, { key, value }) => tables.variables.change(key, value.name, value.value),
-  DELETED: (tables, { key }) => tables.variables.delete(key),
+  DELETED(tables, { key, value }) {
+    tables.variables.delete(key);
+    noteResult(tables, value, null);
+  },
 };
+
+function noteResult({ instances, variables }: Tables, { name, scopeKey }: RecordOf<'VARIABLE'>['value'], hasResult: 1 | null): void {
+  if (name !== RESULT_VARIABLE || !variables.hasChecksums) return;
+  const created = instances.created(scopeKey);
+  if (created === undefined) instances.change(scopeKey, { has_result: hasResult });
+  else created.has_result = hasResult;
+}
 
 /** Gives an incident the element of its element instance. */
 const NAME_ELEMENT = `UPDATE incident SET element = coalesce((SELECT e.element FROM element e WHERE e.key = incident.element_instance),

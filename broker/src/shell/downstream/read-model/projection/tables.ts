@@ -29,6 +29,8 @@ export interface InstanceRow {
   readonly business: string | null;
   /** Ids of sequence flows, each behind a line feed. */
   readonly flows: string;
+  /** 1 if the result of a job was stored. Only a database with checksums gets it: see `outcome-check.ts`. */
+  readonly has_result: number | null;
 }
 
 export interface ElementRow {

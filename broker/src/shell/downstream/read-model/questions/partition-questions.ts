@@ -4,6 +4,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
 import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
+import { checkOutcomes } from '../outcome-check.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { query, type Sql, type SqlRow, type SqlValue, type Statement, type Statements } from '../statements.ts';
 import { CHECKED_FIELDS, checksumColumn, checkText } from '../text-checksums.ts';
@@ -200,6 +201,9 @@ export class PartitionQuestions {
           `SELECT * FROM (${own.text}) UNION ALL SELECT * FROM (${packed.text}) ORDER BY ${selectedOrderSql(order, isBackward)} LIMIT ?`,
           [...own.parameters, ...packed.parameters, limit],
         );
+    // Results are read by key. A list would pay for each of its rows.
+    if (isChecked && collection === 'processInstances' && rows.length === 1)
+      yield* checkOutcomes({ text: 'x.key = ?', parameters: [Number(rows[0]?.['place'])] });
     const fields = Object.keys(sources[collection].columns).flatMap((name) => {
       const field = namedField(collection, name);
       return field === undefined ? [] : [[name, field] as const];

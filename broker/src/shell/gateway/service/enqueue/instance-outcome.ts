@@ -97,10 +97,6 @@ class OutcomeQueries {
       isLast = after === undefined || (!page.isShortened && page.items.length < VARIABLES_PER_PAGE);
     }
     if (variables[0] !== undefined) return isJob ? variables[0].value : documentOfVariables(variables);
-    // A result whose name is damaged looks like none. Reading the job's other variables checks their names.
-    const all = { filter: { processInstanceKey }, page: { limit: VARIABLES_PER_PAGE }, fullValues: true, mayShorten: true };
-    const others = isJob ? await this.#search('variables', all) : undefined;
-    if (isProblem<Refusal>(others)) return others;
     const instance = await this.#first('processInstances', { processInstanceKey });
     return instance === undefined || isProblem<Refusal>(instance) ? instance : '{}';
   }
