@@ -96,6 +96,13 @@ export const exemptions: readonly Exemption[] = [
   },
   {
     until: 'adbfbacb',
+    reason: "It pins the words 'no gRPC port'. The version of this test in later releases demands 'not a gRPC port'.",
+    tests: [
+      'clients/typescript/src/grpc-transport.test.ts > several gateways says when the port belongs to a server without gRPC, such as the management server',
+    ],
+  },
+  {
+    until: 'adbfbacb',
     reason: 'It lists all attributes of a span, and 3a0ea5a9 has added `error.type`.',
     tests: [`${INTERCEPTORS} > metrics and traces see begin and end`],
   },

@@ -5,6 +5,7 @@ import { withLock } from '../../../scripts/file-lock.mjs';
 import { root } from '../../../scripts/run.mjs';
 import { releases } from '../releases.ts';
 import { checkOut } from './checkout.ts';
+import { limitToReleasedScenarios } from './conformance.ts';
 import { exemptions } from './exemptions.ts';
 import { runGo } from './go.ts';
 import { runJava } from './java.ts';
@@ -47,6 +48,7 @@ async function testRelease(commit: string): Promise<void> {
   // One place for all releases, so that compilers find this build's code in their caches.
   const tree = join(folder, 'tree');
   checkOut(commit, tree);
+  if (!isQuick && existsSync(join(tree, 'clients/python'))) limitToReleasedScenarios(tree);
   const exempted = exemptions.filter(({ until }) => allCommits.indexOf(until) >= allCommits.indexOf(commit));
   for (const [language, runTests] of Object.entries(runners).filter(([name]) => languages.includes(name))) {
     if (!existsSync(join(tree, 'clients', language))) {

@@ -2,7 +2,6 @@
 import { copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { completeProject, linkToBuild } from './checkout.ts';
-import { limitToReleasedScenarios } from './conformance.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { runWithTools } from './tool-chain.ts';
 
@@ -25,7 +24,6 @@ const QUICK = ["-m 'not slow'", ...SLOW_FILES.map((name) => `--deselect tests/te
 export const runPython: Runner = async (tree, isQuick) => {
   linkToBuild(tree, 'clients/python/src');
   completeProject(tree, 'templates/python');
-  if (!isQuick) limitToReleasedScenarios(tree);
   const results: TestResult[] = [];
   for (const name of ['clients/python', 'templates/python'].filter((one) => existsSync(join(tree, one)))) {
     const folder = join(tree, name);
