@@ -9,6 +9,7 @@ import { JobForecast } from '../jobs/job-forecast.ts';
 import { RECORDS_AHEAD } from '../state/page-store.ts';
 import { proofOf, withCause } from './causes.ts';
 import type { DueCommands } from './due-commands.ts';
+import { LoopBrake } from './loop-brake.ts';
 import { count, type PartitionLoopParts } from './loop-parts.ts';
 import type { LoopPhase } from './loop-phase.ts';
 import type { NextBatch } from './next-batch.ts';
@@ -47,6 +48,7 @@ export class CommittedCommands {
   readonly forecast: JobForecast;
   readonly #parts: PartitionLoopParts;
   readonly #stages: LaterStages;
+  readonly #brake: LoopBrake;
   #waiting: readonly AnyRecord[] = [];
   /** Notices of new jobs by tenant and type. A hundred new jobs of one type need one notice. */
   #jobNotices = new Map<string, Effect>();
@@ -56,6 +58,7 @@ export class CommittedCommands {
   constructor(parts: PartitionLoopParts, stages: LaterStages, processedPosition: number) {
     this.#stages = stages;
     this.#parts = parts;
+    this.#brake = new LoopBrake(parts);
     this.#processedPosition = processedPosition;
     this.#recordedPosition = processedPosition;
     this.forecast = new JobForecast(parts.engine.state.jobs.table, (type, jobs) => parts.effects.expectJobs(type, jobs));
@@ -131,8 +134,18 @@ export class CommittedCommands {
     if (step.records.length > 0) this.#recordedPosition = command.position;
     this.#stages.due.processed(command);
     if (command.valueType === 'PROCESS_INSTANCE_CREATION') count(this.#parts.metrics, 'creates', 1);
-    this.#finish(step, variablesOf(command));
+    if (step.followUps.length > 0 && command.sourcePosition >= 0) this.#finishContinued(step, variablesOf(command));
+    else this.#finish(step, variablesOf(command));
     return undefined;
+  }
+
+  /** No caller asks for such a step, so admission does not limit it. */
+  #finishContinued(step: Step, variables: string): void {
+    const { next } = this.#stages;
+    const bytesBefore = next.records.bytes;
+    this.#finish(step, variables);
+    const suspension = this.#brake.afterStep(step, next.records.bytes - bytesBefore);
+    if (suspension !== undefined) next.addInternal(suspension);
   }
 
   /**

@@ -1,0 +1,51 @@
+/** Suspends an instance that loops without a wait on a nearly full disk. It would use up the space that its own cancellation needs. */
+import type { Step } from '../../../../core/engine/step.ts';
+import type { AnyCommand } from '../../../../core/protocol/record.ts';
+import { instanceSuspension } from '../../../../core/protocol/values/suspension.ts';
+import type { PartitionLoopParts } from './loop-parts.ts';
+
+/** Bytes of events that a loop may write into the reserve. A short loop ends before that. */
+const LOOP_BYTES_MAX = 1024 * 1024;
+/** With more taken flows, counting begins again. */
+const FLOWS_MAX = 10_000;
+const REASON = 'it loops without waiting, and the disk is nearly full: cancel it, or add space and resume it';
+
+export class LoopBrake {
+  readonly #parts: Pick<PartitionLoopParts, 'disk' | 'engine'>;
+  /** Sequence flows with their scopes. Only a loop takes one twice. */
+  readonly #flows = new Set<string>();
+  readonly #bytesByInstance = new Map<number, number>();
+
+  constructor(parts: Pick<PartitionLoopParts, 'disk' | 'engine'>) {
+    this.#parts = parts;
+  }
+
+  /** Call it for a step that continues another one, and will be continued. `bytes`: of its events. Returns the command that stops it. */
+  afterStep(step: Step, bytes: number): AnyCommand | undefined {
+    const { disk, engine } = this.#parts;
+    if (disk.refusal(false, bytes) === undefined || this.#flows.size > FLOWS_MAX) {
+      this.#flows.clear();
+      this.#bytesByInstance.clear();
+      return undefined;
+    }
+    const key = this.#loopingInstance(step);
+    if (key === undefined) return undefined;
+    const written = (this.#bytesByInstance.get(key) ?? 0) + bytes;
+    this.#bytesByInstance.set(key, written < LOOP_BYTES_MAX ? written : 0);
+    if (written < LOOP_BYTES_MAX) return undefined;
+    const value = instanceSuspension.codec.complete({ processInstanceKey: key, reason: REASON });
+    const command: AnyCommand = { valueType: 'INSTANCE_SUSPENSION', intent: 'SUSPEND', key, value };
+    return engine.refusalOf(command) === undefined ? command : undefined;
+  }
+
+  #loopingInstance({ records }: Step): number | undefined {
+    for (const record of records) {
+      if (record.valueType !== 'PROCESS_INSTANCE' || record.intent !== 'SEQUENCE_FLOW_TAKEN') continue;
+      const { flowScopeKey, elementId, processInstanceKey } = record.value;
+      const flow = `${flowScopeKey} ${elementId}`;
+      if (this.#flows.has(flow)) return processInstanceKey;
+      this.#flows.add(flow);
+    }
+    return undefined;
+  }
+}
