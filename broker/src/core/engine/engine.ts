@@ -44,10 +44,13 @@ export class Engine {
   readonly config: EngineConfig;
   readonly #levels: FeatureLevels;
   readonly #models: Models;
+  readonly #modelBytesMax: () => number;
   readonly #schedules: DueSchedules;
   #callers: Callers;
 
-  constructor(config: EngineConfig) {
+  /** `modelBytesMax`: the heap for executable models. Others are built again when they are needed. Default: no limit. */
+  constructor(config: EngineConfig, modelBytesMax = (): number => Number.POSITIVE_INFINITY) {
+    this.#modelBytesMax = modelBytesMax;
     this.config = config;
     this.#levels = config.levels ?? LEVELS;
     this.state = new State(config.partition === config.deploymentPartition);
@@ -61,6 +64,7 @@ export class Engine {
    * undone, the command is rejected and its process instance is banned.
    */
   process(command: AnyRecord): Step {
+    this.#models.trim(this.#modelBytesMax);
     const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
     this.state.undoLog.begin();
     try {

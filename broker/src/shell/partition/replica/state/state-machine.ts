@@ -28,6 +28,8 @@ import { PageStore, RECORDS_AHEAD } from './page-store.ts';
  * optimized the code. One entry can have more than 10,000.
  */
 const RECORDS_PER_LOOK = 250;
+/** Executable models may take this share of the memory budget, on top of it. */
+const MODELS_SHARE = 1 / 2;
 
 /** What a leader continues with. */
 export interface Backlog {
@@ -76,7 +78,8 @@ export class StateMachine {
     waitingInMemoryMax?: number,
     options?: MemoryOptions,
   ): Promise<StateMachine | Problem> {
-    const engine = new Engine(config);
+    const budget = options?.budgets?.memory;
+    const engine = new Engine(config, budget && (() => (MODELS_SHARE * budget.bytes) / budget.replicas));
     const problem = await loadTables(engine.state, store, options);
     if (problem !== undefined) return problem;
     const { level } = engine.state.partition;
