@@ -4,10 +4,12 @@ import { isUtf8 } from 'node:buffer';
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { answerBudget } from '../../downstream/read-model/answer-budget.ts';
 import type { Freshness } from '../../downstream/read-model/questions.ts';
 import { audit } from '../../gateway/service/authorization/audit.ts';
 import type { Caller } from '../../gateway/service/authorization/caller.ts';
 import { type Operation, operations } from '../../gateway/service/operations.ts';
+import { refusalOfQuery } from '../../gateway/service/queries.ts';
 import type { Refusal } from '../../gateway/service/refusal.ts';
 import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import { listen } from '../../platform/listen.ts';
@@ -26,6 +28,8 @@ import { sendInbox, sendPageFile } from './page-files.ts';
 import { asUtf8, bodyOf, INCOMPLETE_BODIES_BYTES_MAX } from './request-body.ts';
 import type { SignInRoutes } from './sign-in-routes.ts';
 
+/** A reader that takes no byte of a query's answer for so long loses its connection, ms. */
+const STALLED_MS_MAX = 120_000;
 /** Largest headers of a request, bytes. */
 const HEADER_BYTES_MAX = 16 * 1024;
 /** Longest time until the headers of a request are complete, ms. */
@@ -219,7 +223,16 @@ async function answerOperation({ request, response, url, caller }: Asked, option
     : operation.run(asked, content, options));
   noteWrite(request.socket, positionsFrom(reply.headers?.[POSITION_HEADER] ?? '') ?? []);
   response.setHeader(TIME_HEADER, options.gateway.clock.nowMs());
+  if (method === 'GET' || url.pathname.endsWith('/search')) reserveUntilSent(response, reply);
   send(response, reply);
+}
+
+/** A slow reader keeps its answer in memory. Only that of a query may be refused, because it has changed nothing. */
+function reserveUntilSent(response: ServerResponse, { body = '' }: RestReply): void {
+  if (response.destroyed) return;
+  const release = answerBudget.reserve(body.length);
+  if (typeof release !== 'function') throw refusedRequest(refusalOfQuery(release));
+  response.setTimeout(STALLED_MS_MAX).once('close', release);
 }
 
 /** Sets the headers about the age of an answer. Several answers are as old as the oldest one. */

@@ -1,5 +1,6 @@
 /** A read model that merges the answers of many partitions: into one page, one item, or one list of groups. */
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { answerBudget } from './answer-budget.ts';
 import type { AnswerSource, Gathered } from './answer-source.ts';
 import type { CollectionName } from './collections.ts';
 import { oversizedFilter } from './questions/limits.ts';
@@ -37,7 +38,9 @@ export class MergedReadModel implements ReadModel {
     const isBackward = search.page?.before !== undefined;
     const page = mergePages(found.answers, order, { ...range, isBackward, mayShorten: search.mayShorten });
     if (isProblem<QuestionProblem>(page)) return page;
-    const items = await this.#whole(collection, page.items, search.fullValues === true, options);
+    const release = answerBudget.reserve(page.items.reduce((sum, { item, bytes = 0 }) => sum + (item === undefined ? bytes : 0), 0));
+    if (typeof release !== 'function') return release;
+    const items = await this.#whole(collection, page.items, search.fullValues === true, options).finally(release);
     return isProblem<QuestionProblem>(items) ? items : { ...page, items: items as Page<C>['items'], ...found.freshness };
   }
 
