@@ -46,6 +46,7 @@ const simulations: Readonly<Record<string, () => Promise<Simulation>>> = {
   suspensions: async () => compose(await import('./suspensions/world.ts'), await import('./suspensions/planted-bugs.ts')),
   upgrades: async () => compose(await import('./upgrades/world.ts'), await import('./upgrades/planted-bugs.ts')),
   fleet: async () => compose(await import('./fleet/world.ts'), await import('./fleet/planted-bugs.ts')),
+  runs: async () => compose(await import('./runs/world.ts'), await import('./runs/planted-bugs.ts')),
   promotions: async () => compose(await import('./promotions/world.ts'), await import('./promotions/planted-bugs.ts')),
 };
 

@@ -25,11 +25,17 @@ export function runSeed(seed: number, fixed: Partial<Knobs> = {}, scenario?: Sce
 }
 
 /** All proxies start at once, so they race to found the fleet. */
-export async function found({ world, fleet, knobs, clients, workers, operator }: Actors): Promise<void> {
+export async function startProcesses({ world, fleet }: Actors): Promise<void> {
   for (const broker of fleet.brokers) broker.start();
   await world.retry(() => fleet.unready(false));
   for (const proxy of fleet.proxies) proxy.start();
   await world.retry(() => fleet.unready(true));
+}
+
+/** Starts the processes, deploys the models, and starts the workers. */
+export async function found(actors: Actors): Promise<void> {
+  const { world, fleet, knobs, clients, workers, operator } = actors;
+  await startProcesses(actors);
   await world.retry(async () => ((await clients.deployModel()) ? undefined : 'no deployment: the first one fails'));
   await world.retry(async () => ((await clients.deployPlain()) ? undefined : 'no deployment: the second one fails'));
   if (knobs.moveRate > 0)

@@ -50,15 +50,7 @@ function drawRestores(random: Random): Knobs {
 
 /** Equal seeds go the same way. */
 export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
-  const random = createSeededRandom(seed);
-  const knobs = { ...drawRestores(random), ...fixed };
-  const { partitions, crashShare, storeFaultShare } = knobs;
-  const cluster = new SimBrokers(random.uint32(), { brokers: 3, gateways: 0, partitions, syncMs: () => random.integer(4) });
-  const world = new World(cluster, random, { workMs: () => 1 + random.integer(STEP_MS_MAX), pollMs: POLL_MS, waitMsMax: 60_000 });
-  const crashes = { killShare: crashShare / 2, handOverShare: crashShare / 2, delayMsMax: 10, breakShare: 0, losesDisk: false };
-  const faults = world.add(new Faults(world, { ...drawKnobs(random), ...CALM, ...crashes }));
-  const archive = new SimArchive(world, knobs, () => faults.areActive);
-  const operator = new Operator(world, faults, archive, { ...knobs, hasFaults: crashShare + storeFaultShare > 0 });
+  const { world, knobs, operator } = createRestores(createSeededRandom(seed), fixed);
   world.add({ check: () => checkEnd(world, operator) });
   return world.run(knobs, async () => {
     await operator.found();
@@ -67,6 +59,19 @@ export function runSeed(seed: number, fixed: Fixed = {}): Promise<Outcome> {
       await operator.recover();
     }
   });
+}
+
+/** A cluster with an archive, its faults and its operator. Starts no process. */
+export function createRestores(random: Random, fixed: Fixed): { world: World<SimBrokers>; knobs: Knobs; operator: Operator } {
+  const knobs = { ...drawRestores(random), ...fixed };
+  const { partitions, crashShare, storeFaultShare } = knobs;
+  const cluster = new SimBrokers(random.uint32(), { brokers: 3, gateways: 0, partitions, syncMs: () => random.integer(4) });
+  const world = new World(cluster, random, { workMs: () => 1 + random.integer(STEP_MS_MAX), pollMs: POLL_MS, waitMsMax: 60_000 });
+  const crashes = { killShare: crashShare / 2, handOverShare: crashShare / 2, delayMsMax: 10, breakShare: 0, losesDisk: false };
+  const faults = world.add(new Faults(world, { ...drawKnobs(random), ...CALM, ...crashes }));
+  const archive = new SimArchive(world, knobs, () => faults.areActive);
+  const operator = new Operator(world, faults, archive, { ...knobs, hasFaults: crashShare + storeFaultShare > 0 });
+  return { world, knobs, operator };
 }
 
 /** Every instance ends, and the records of all timelines keep the invariants. Returns where the logs end. */

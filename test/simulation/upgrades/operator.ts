@@ -12,7 +12,7 @@ import type { ReplicaChecks } from '../world/replica-checks.ts';
 import type { SimBrokers, Volume } from '../world/sim-brokers.ts';
 import { LEASE_MS } from '../world/sim-clients.ts';
 import type { Part, World } from '../world/world.ts';
-import { NEW, NEW_LEVEL, OLD } from './builds.ts';
+import { NEW, OLD } from './builds.ts';
 
 /** Faults go on so long in each step of the update, in milliseconds. Then they pause until its member is ready. */
 const FAULTS_MS = 3_000;
@@ -61,17 +61,22 @@ export class Operator implements Part {
   readonly #health = new Map<number, () => readonly string[]>();
   /** The brokers that have replicas. */
   #holders: readonly number[] = [];
-  #level = OLD.levels.max;
+  readonly #old: Build;
+  readonly #new: Build;
+  #level: number;
 
   /** All members get the old build. */
-  constructor(world: World<SimBrokers>, faults: Faults, replicas: ReplicaChecks, knobs: OperatorKnobs) {
+  constructor(world: World<SimBrokers>, faults: Faults, replicas: ReplicaChecks, knobs: OperatorKnobs, from = OLD, to = NEW) {
     const { cluster } = world;
     this.#world = world;
     this.#cluster = cluster;
     this.#faults = faults;
     this.#replicas = replicas;
     this.#knobs = knobs;
-    for (const member of cluster.members) cluster.builds.set(member, OLD);
+    this.#old = from;
+    this.#new = to;
+    this.#level = from.levels.max;
+    for (const member of cluster.members) cluster.builds.set(member, this.#old);
     cluster.partsOf = (member) => [
       clusterView,
       (assembly) =>
@@ -128,12 +133,12 @@ export class Operator implements Part {
     this.afterAnswer = () => cluster.stop(...cluster.members);
     await world.workUntil(() => cluster.ready.length === 0, this.#replicas.problem('a majority finds a leader'));
     this.afterAnswer = undefined;
-    for (const node of [0, 1]) cluster.builds.set(node, NEW);
+    for (const node of [0, 1]) cluster.builds.set(node, this.#new);
     cluster.start(0, 1);
     await world.work(MISTAKE_MS);
     cluster.start(2);
     await this.#ready(2);
-    await this.#change({ member: 2, build: NEW });
+    await this.#change({ member: 2, build: this.#new });
   }
 
   /** Each replica is pinned to its build, at the level that the operator has asked for. */
@@ -156,8 +161,8 @@ export class Operator implements Part {
     const order = [...members.slice(first), ...members.slice(0, first)];
     const to = (build: Build, some: readonly number[]): Change[] => some.map((member) => ({ member, build }));
     const tried = order.slice(0, 1 + random.integer(order.length));
-    const back = [...to(NEW, tried), ...to(OLD, tried.toReversed())];
-    return { forward: to(NEW, order), back, again: [...back, ...to(NEW, order)] }[this.#knobs.route];
+    const back = [...to(this.#new, tried), ...to(this.#old, tried.toReversed())];
+    return { forward: to(this.#new, order), back, again: [...back, ...to(this.#new, order)] }[this.#knobs.route];
   }
 
   /** What `/health/ready` objects to; empty if the member is ready. */
@@ -178,7 +183,7 @@ export class Operator implements Part {
     world.mark('changes');
     this.#faults.begin(FAULTS_MS);
     await world.work(world.random.integer(THINK_MS_MAX));
-    const old = cluster.members.filter((one) => cluster.builds.get(one) === OLD);
+    const old = cluster.members.filter((one) => cluster.builds.get(one) === this.#old);
     const hasReplicas = old.some((one) => this.#holders.includes(one));
     const isEarly = hasReplicas ? world.random.integer(2) === 0 : old.length > 0;
     if (isEarly && this.#errs('earlyFinalize')) await this.#finalizeEarly(hasReplicas);
@@ -230,8 +235,8 @@ export class Operator implements Part {
       await world.work(THINK_MS_MAX);
     };
     await world.until(() => isDone, 'the upgrade ends: finalize is refused', attempt);
-    if (this.#level < NEW_LEVEL) world.mark('finalized');
-    this.#level = NEW_LEVEL;
+    if (this.#level < this.#new.levels.max) world.mark('finalized');
+    this.#level = this.#new.levels.max;
   }
 
   /** Runs `millrace admin finalize` at any member. Resolves with whether it has succeeded. */
@@ -240,7 +245,10 @@ export class Operator implements Part {
     const gateway = this.#cluster.gateway(member);
     this.#cluster.tell(member, 'IS ASKED TO FINALIZE');
     if (gateway === undefined) return false;
-    const answer = await this.#workFor(member, finalizeUpgrade(FinalizeUpgradeRequest.fromPartial({ level: NEW_LEVEL }), gateway, {}));
+    const answer = await this.#workFor(
+      member,
+      finalizeUpgrade(FinalizeUpgradeRequest.fromPartial({ level: this.#new.levels.max }), gateway, {}),
+    );
     return typeof answer !== 'string' && !isProblem(answer);
   }
 
@@ -256,8 +264,8 @@ export class Operator implements Part {
     const own = cluster.snapshot(member);
     if (disk === 'empty') cluster.replaceDisk(member);
     else if (disk !== 'own') cluster.mount(member, disk);
-    cluster.builds.set(member, OLD);
-    cluster.refused = (refusing, reason) => refusing === member && reason.includes(`is at feature level ${NEW_LEVEL}`);
+    cluster.builds.set(member, this.#old);
+    cluster.refused = (refusing, reason) => refusing === member && reason.includes(`is at feature level ${this.#new.levels.max}`);
     cluster.start(member);
     for (const endMs = world.nowMs + MISTAKE_MS; world.nowMs < endMs; await world.work()) {
       const running = cluster.process(member)?.member;
@@ -266,7 +274,7 @@ export class Operator implements Part {
     }
     cluster.stop(member);
     if (disk !== 'own') cluster.mount(member, own);
-    cluster.builds.set(member, NEW);
+    cluster.builds.set(member, this.#new);
     cluster.refused = () => false;
     cluster.start(member);
     await this.#ready(member);

@@ -1,0 +1,125 @@
+/** What runs and schedules go through. The machines, faults and operators are those of the other simulators, with right clocks. */
+import { type Build, featureLevels, LEVELS } from '../../../broker/src/core/protocol/levels.ts';
+import type { Random } from '../../../broker/src/shell/platform/random.ts';
+import { createActors } from '../fleet/actors.ts';
+import { Recovery } from '../fleet/recovery.ts';
+import { startProcesses, workWithFaults } from '../fleet/world.ts';
+import { createRestores } from '../restores/world.ts';
+import type { Outcome } from '../simulation.ts';
+import { Operator, ROUTES } from '../upgrades/operator.ts';
+import { drawKnobs, Faults, type Knobs } from '../world/faults.ts';
+import { PartitionAdder } from '../world/partition-adder.ts';
+import { ReplicaChecks } from '../world/replica-checks.ts';
+import { SimBrokers } from '../world/sim-brokers.ts';
+import { World } from '../world/world.ts';
+import { clusterChannels } from './cluster-channels.ts';
+import { Workload } from './workload.ts';
+
+/** Virtual milliseconds: a step, the time with faults, and the work after an upgrade or a restore. */
+const STEP_MS = 50;
+const FAULTS_MS = 8_000;
+const AFTERWARDS_MS = 3_000;
+/** Moves of runs in a second. */
+const MOVE_RATE = 4;
+
+const FORMER: Build = { id: 'former', levels: featureLevels({ min: LEVELS.min, max: LEVELS.max - 1 }) };
+const PRESENT: Build = { id: 'present', levels: LEVELS };
+
+interface Cluster {
+  readonly world: World<SimBrokers>;
+  readonly knobs: Knobs;
+  readonly faults: Faults;
+  readonly replicas: ReplicaChecks;
+  readonly workload: Workload;
+}
+
+function createCluster(random: Random): Cluster {
+  const knobs = { ...drawKnobs(random), brokers: 3, clockStepShare: 0, partitions: 1 + random.integer(2) };
+  const cluster = new SimBrokers(random.uint32(), { ...knobs, syncMs: () => random.integer(knobs.syncMsMax) });
+  const world = new World(cluster, random, { workMs: () => STEP_MS, pollMs: STEP_MS, waitMsMax: 90_000 });
+  const faults = world.add(new Faults(world, knobs));
+  return {
+    world,
+    knobs,
+    faults,
+    workload: world.add(new Workload(world, clusterChannels(world))),
+    replicas: world.add(new ReplicaChecks(world)),
+  };
+}
+
+function runCluster({ world, knobs, faults, replicas, workload }: Cluster, script: () => Promise<void>): Promise<Outcome> {
+  return world.run(knobs, async () => {
+    faults.begin(0);
+    world.cluster.start(...world.cluster.members);
+    await replicas.whole();
+    await workload.begin();
+    await script();
+  });
+}
+
+/** Added partitions take ids and schedules over. */
+function crashes(random: Random): Promise<Outcome> {
+  const cluster = createCluster(random);
+  const { world, knobs, faults, replicas } = cluster;
+  const adder = world.add(new PartitionAdder(world));
+  return runCluster(cluster, async () => {
+    adder.plan(replicas.partitions + knobs.added, world.nowMs + FAULTS_MS * knobs.addedAt);
+    await faults.storm(FAULTS_MS);
+    replicas.partitions = await adder.finish();
+  });
+}
+
+function upgrade(random: Random): Promise<Outcome> {
+  const cluster = createCluster(random);
+  const { world, faults, replicas, workload } = cluster;
+  const knobs = { route: world.anyOf(ROUTES) ?? 'forward', losesPower: false, setsClockBack: false, isInOrder: false, mistakes: [] };
+  const operator = world.add(new Operator(world, faults, replicas, knobs, FORMER, PRESENT));
+  workload.confirmed = () => operator.afterAnswer?.();
+  return runCluster(cluster, async () => {
+    await operator.upgrade();
+    await world.work(AFTERWARDS_MS);
+  });
+}
+
+/** The operator checks that the restore loses no more than it may. */
+function restore(random: Random): Promise<Outcome> {
+  const { world, knobs, operator } = createRestores(random, { partitions: 2, skewMs: 0, wideShare: 0, mistakes: [] });
+  const workload = world.add(new Workload(world, clusterChannels(world)));
+  return world.run(knobs, async () => {
+    await operator.found();
+    await workload.begin();
+    await operator.work();
+    await workload.throughRestore(async () => {
+      await operator.recover();
+      const { past } = operator.site;
+      const variables = past.partitionIds.flatMap((id) => past.records(id).filter((record) => record.valueType === 'VARIABLE'));
+      return new Set(variables.flatMap(({ value }) => (value.name === 'label' ? Number(value.value) : [])));
+    });
+    await world.work(AFTERWARDS_MS);
+  });
+}
+
+/** Behind proxies, while runs move, and clusters are added, drained and weighed. */
+function fleet(random: Random): Promise<Outcome> {
+  const size = { clusters: 2 + random.integer(2), founders: 1 + random.integer(2), isReplicated: false };
+  const withoutOthers = { callRate: 0, changeRate: 0, weighRate: 0, moveRate: 0, forces: false, loses: false, mistakes: [] };
+  const actors = createActors(random.uint32(), { ...size, ...withoutOthers });
+  const { world, knobs, operator, mover } = actors;
+  const changeRate = world.anyOf([0.5, 1.5]) ?? 0;
+  world.add({
+    act(stepMs) {
+      if (random.fraction() < (changeRate * stepMs) / 1_000) void operator.act();
+      if (random.fraction() < (MOVE_RATE * stepMs) / 1_000) void mover.act();
+    },
+  });
+  world.add(new Recovery(actors));
+  const workload = world.add(new Workload(world, () => actors.fleet.anyProxy()));
+  return world.run(knobs, async () => {
+    await startProcesses(actors);
+    await workload.begin();
+    await workWithFaults(actors);
+  });
+}
+
+export const stages = { crashes, upgrade, restore, fleet } as const;
+export type StageName = keyof typeof stages;

@@ -1,0 +1,217 @@
+/** Clients that enqueue jobs and control schedules, and a worker. They use the public contract, and tell the model all that they see. */
+import { type ActivatedJob, ActivateJobsRequest, CompleteJobRequest, FailJobRequest, GatewayService } from '@millrace/proto/gateway';
+import { EnqueueJobRequest, JobsService } from '@millrace/proto/v1/jobs';
+import {
+  BackfillScheduleRequest,
+  ScheduleMissed,
+  ScheduleOverlap,
+  SchedulesService,
+  SetScheduleRequest,
+} from '@millrace/proto/v1/schedules';
+import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
+import { status } from '../../../broker/src/core/protocol/status.ts';
+import { JOB_ID_HEADER } from '../../../broker/src/core/protocol/values/job.ts';
+import type { CallFailure, Channel, ChannelMethod } from '../../../broker/src/shell/gateway/fleet/channel.ts';
+import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
+import type { Part, World } from '../world/world.ts';
+import { type Answer, type Plan, RunModel, type Work } from './model.ts';
+
+const TYPE = 'run';
+/** Virtual milliseconds. */
+const CALL_MS_MAX = 20_000;
+const REPEAT_MS = 300;
+const LEASE_MS = 3_000n;
+const POLL_MS = 2_000n;
+const JOB_MS_MAX = 2_000;
+const DELAY_MS_MAX = 2_000;
+const BACKFILL_MS_MAX = 6_000;
+/** Calls in a second. */
+const ENQUEUE_RATE = 3;
+const BACKFILL_RATE = 0.3;
+const FAILURE_SHARE = 0.15;
+const POLLED_JOBS = 20;
+/** So few that calls compete for them. */
+const KEPT_IDS = ['kept-a', 'kept-b', 'kept-c', 'kept-d', 'kept-e'];
+const FREED_IDS = ['freed-a', 'freed-b'];
+/** A client repeats a call after these. */
+const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
+
+export class Workload implements Part {
+  /** Is called when a job was confirmed. */
+  confirmed: () => void = () => undefined;
+  readonly #world: World;
+  readonly #anyChannel: () => Channel | undefined;
+  readonly #model: RunModel;
+  #phase: 'offline' | 'quiet' | 'busy' = 'offline';
+  #label = 0;
+  /** Since when all schedules are known to be set, and the earliest time that a backfill may start. */
+  #setAtMs = 0;
+  #backfillsFromMs = 0;
+
+  constructor(world: World, anyChannel: () => Channel | undefined) {
+    this.#world = world;
+    this.#anyChannel = anyChannel;
+    const plans = (['ALLOW', 'QUEUE', 'SKIP'] as const).map((overlap): Plan => {
+      const missed = overlap === 'ALLOW' ? 'ALL' : (world.anyOf(['ONCE', 'SKIP', 'ALL'] as const) ?? 'ALL');
+      return { id: `${overlap}-${missed}-${world.random.integer(100)}`, everyMs: 1_000 * (1 + world.random.integer(3)), overlap, missed };
+    });
+    this.#model = new RunModel(plans);
+    this.#spawn(this.#poll());
+  }
+
+  /** Sets the schedules, as a service does at each start, and begins to work. */
+  async begin(): Promise<void> {
+    this.#phase = 'quiet';
+    await this.#forEachPlan(({ id, everyMs, overlap, missed }) => {
+      const rules = { overlap: ScheduleOverlap[`SCHEDULE_OVERLAP_${overlap}`], missed: ScheduleMissed[`SCHEDULE_MISSED_${missed}`] };
+      const settings = { jobType: TYPE, everyMs: BigInt(everyMs), variables: JSON.stringify({ schedule: id }), ...rules };
+      return this.#insist(SchedulesService.setSchedule, SetScheduleRequest.fromPartial({ id, settings }));
+    });
+    this.#setAtMs = this.#nowMs + 1;
+    this.#phase = 'busy';
+  }
+
+  /** No call reaches the cluster during `restore`, which resolves with the labels of the jobs that it has kept. */
+  async throughRestore(restore: () => Promise<ReadonlySet<number>>): Promise<void> {
+    this.#phase = 'offline';
+    this.#model.restored(await restore());
+    // A backfill would start the times of the lost work again, as it is meant to.
+    this.#backfillsFromMs = this.#nowMs;
+    await this.begin();
+  }
+
+  act(stepMs: number): void {
+    const world = this.#world;
+    const happens = (rate: number): boolean => this.#phase === 'busy' && world.random.fraction() < (rate * stepMs) / 1_000;
+    if (happens(ENQUEUE_RATE)) this.#spawn(this.#enqueue(world.anyOf(world.anyOf([[], KEPT_IDS, FREED_IDS]) ?? []) ?? ''));
+    if (!happens(BACKFILL_RATE)) return;
+    const fromMs = Math.max(this.#backfillsFromMs, this.#nowMs - world.random.integer(BACKFILL_MS_MAX));
+    void this.#call(SchedulesService.backfillSchedule, backfillOf(world.anyOf(this.#model.plans) as Plan, fromMs, this.#nowMs));
+  }
+
+  heal(): void {
+    this.#phase = 'quiet';
+  }
+
+  async check(): Promise<string> {
+    const [world, model] = [this.#world, this.#model];
+    await this.#checkTimes();
+    await world.retry(() => model.unfinishedJob());
+    await world.settled(Promise.all(KEPT_IDS.map((id) => this.#enqueue(id))), 'no answer: a healed cluster takes no job');
+    for (const id of FREED_IDS) await world.retry(async () => ((await this.#enqueue(id)).repeated ? `id not freed: ${id}` : undefined));
+    await world.retry(() => model.unfinishedJob());
+    model.checkRepeated();
+    return model.digest;
+  }
+
+  /** A schedule that may leave nothing out runs all its times by itself. For the others, a backfill starts exactly the rest. */
+  async #checkTimes(): Promise<void> {
+    const [world, model, fromMs, toMs] = [this.#world, this.#model, this.#setAtMs, this.#nowMs];
+    const complete = model.plans.filter(({ overlap, missed }) => overlap !== 'SKIP' && missed === 'ALL');
+    for (const plan of complete) await world.retry(() => model.missingTime(plan, fromMs, toMs));
+    await this.#forEachPlan(async (plan) => {
+      await this.#insist(SchedulesService.pauseSchedule, { id: plan.id, tenantId: '' });
+      world.mark('backfilled', (await this.#insist(SchedulesService.backfillSchedule, backfillOf(plan, fromMs, toMs))).added);
+    });
+    for (const plan of model.plans) await world.retry(() => model.missingTime(plan, fromMs, toMs));
+  }
+
+  async #enqueue(id: string): Promise<Answer> {
+    const { random } = this.#world;
+    const [label, delayMs] = [++this.#label, random.integer(3) === 0 ? random.integer(DELAY_MS_MAX) : 0];
+    const ask = { label, id, keepsId: KEPT_IDS.includes(id), dueMs: this.#nowMs + delayMs };
+    const options = { id, requestId: `request-${label}`, delayMs: BigInt(delayMs), keepIdMs: FREED_IDS.includes(id) ? 0n : undefined };
+    const request = EnqueueJobRequest.fromPartial({ type: TYPE, variables: JSON.stringify({ label }), ...options });
+    this.#model.asked(ask);
+    const first = await this.#call(JobsService.enqueueJob, request);
+    const { processInstanceKey: key, repeated } = isProblem<CallFailure>(first)
+      ? await this.#insist(JobsService.enqueueJob, request)
+      : first;
+    const answer = { key, repeated, wasResent: isProblem(first) };
+    this.#tell(`job ${label} with the id '${id}' ${repeated ? 'repeats' : 'is'} ${key}${answer.wasResent ? ', sent again' : ''}`);
+    this.#world.mark(repeated ? 'repeated' : 'enqueued');
+    this.#model.answered(ask, answer);
+    this.confirmed();
+    return answer;
+  }
+
+  async #poll(): Promise<void> {
+    const request = ActivateJobsRequest.fromPartial({
+      type: TYPE,
+      timeout: LEASE_MS,
+      maxJobsToActivate: POLLED_JOBS,
+      requestTimeout: POLL_MS,
+    });
+    for (;;) {
+      await new Promise<unknown>((ended) => {
+        const stream = this.#channel()?.stream(GatewayService.activateJobs, {
+          message: ({ jobs }) => this.#spawn(Promise.all(jobs.map((job) => this.#work(job)))),
+          ended,
+        });
+        if (stream === undefined) return ended(undefined);
+        stream.write(request);
+        stream.end();
+      });
+      await this.#pause(this.#world.random.integer(REPEAT_MS));
+    }
+  }
+
+  /** An outcome is sent once. If it is lost, the job comes again after its lease. */
+  async #work({ key: jobKey, variables, customHeaders, retries }: ActivatedJob): Promise<void> {
+    const { random } = this.#world;
+    const jobId = (JSON.parse(customHeaders) as Record<string, string>)[JOB_ID_HEADER] ?? String(jobKey);
+    this.#tell(`gets ${variables} as job ${jobKey}`);
+    const run = this.#model.delivered(JSON.parse(variables) as Work, jobId, this.#nowMs);
+    this.#world.mark(jobId === String(jobKey) ? 'delivered' : 'deliveredAfterMove');
+    if (this.#phase === 'busy') {
+      await this.#pause(JOB_MS_MAX ** random.fraction());
+      if (random.fraction() < FAILURE_SHARE)
+        return void (await this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries, retryBackOff: 200n })));
+    }
+    this.#model.ending(run);
+    if (!isProblem(await this.#call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey })))) this.#model.ended(run);
+  }
+
+  async #forEachPlan(call: (plan: Plan) => Promise<unknown>): Promise<void> {
+    await this.#world.settled(Promise.all(this.#model.plans.map(call)), 'no answer: a call about a schedule');
+  }
+
+  /** Repeats a call until it is confirmed. The waits of the world limit that. */
+  async #insist<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response> {
+    for (; ; await this.#pause(REPEAT_MS)) {
+      const result = await this.#call(method, request);
+      if (!isProblem<CallFailure>(result)) return result;
+      if (!PASSING.has(result.code)) throw new Error(`refused: ${method.path}: ${result.problem}`);
+    }
+  }
+
+  async #call<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response | CallFailure> {
+    const result = await this.#channel()?.call(method, request, { timeoutMs: CALL_MS_MAX });
+    if (isProblem<CallFailure>(result)) this.#tell(`${method.path}: ${result.problem}`);
+    return result ?? { code: status.UNAVAILABLE, problem: 'no gateway is ready', isUnwritten: true, isAnswer: false };
+  }
+
+  #channel(): Channel | undefined {
+    return this.#phase === 'offline' ? undefined : this.#anyChannel();
+  }
+
+  get #nowMs(): number {
+    return SIM_EPOCH_MS + Math.floor(this.#world.nowMs);
+  }
+
+  #pause(forMs: number): Promise<void> {
+    return new Promise((resolve) => void this.#world.cluster.scheduler.at(this.#world.nowMs + forMs, resolve));
+  }
+
+  #spawn(work: Promise<unknown>): void {
+    work.catch((error: Error) => this.#world.fail(error));
+  }
+
+  #tell(text: string): void {
+    this.#world.cluster.story.push(`${Math.round(this.#world.nowMs)} client: ${text}`);
+  }
+}
+
+function backfillOf({ id }: Plan, fromMs: number, toMs: number): BackfillScheduleRequest {
+  return BackfillScheduleRequest.fromPartial({ id, fromMs: BigInt(fromMs), toMs: BigInt(toMs) });
+}
