@@ -198,6 +198,9 @@ const writing: readonly CommandTool[] = [
       overlap: { type: 'string', enum: ['skip', 'allow', 'queue', 'replace'] },
       missed: { type: 'string', enum: ['once', 'skip', 'all'] },
       jitter: text('Start each run up to so much later, such as 5m'),
+      startAt: text('No run before this time or date'),
+      endAt: text('No run after this time or date'),
+      pauseOnFailure: { type: 'boolean' },
     },
     required: ['id'],
   },
@@ -211,7 +214,7 @@ const writing: readonly CommandTool[] = [
     properties: {
       action: { type: 'string', enum: ['pause', 'resume', 'run', 'backfill', 'remove'] },
       id: text('Id of the schedule'),
-      from: text('Beginning of a backfill, such as 2026-03-01T00:00:00Z'),
+      from: text('Beginning of a backfill: an ISO time, or a date'),
       to: text('End of a backfill'),
     },
     required: ['action', 'id'],

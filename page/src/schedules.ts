@@ -17,8 +17,11 @@ export interface Schedule {
   readonly overlap: 'skip' | 'allow' | 'queue' | 'replace';
   readonly missed: 'once' | 'skip' | 'all';
   readonly isPaused: boolean;
+  /** The run whose failure has paused it. */
+  readonly pausedByRunKey?: string;
+  readonly endAt?: string;
   readonly nextRunAt?: string;
-  readonly lastRun?: { readonly scheduledAt: string; readonly state: string; readonly error?: string };
+  readonly lastRun?: { readonly scheduledAt: string; readonly state: string; readonly error?: string; readonly failedAttempts?: number };
   /** Times that wait for the end of a run. */
   readonly waiting: number;
   /** Times that were skipped since the last run began. */

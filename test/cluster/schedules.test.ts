@@ -83,16 +83,16 @@ describe('through a proxy', () => {
       await ada.failJob({ jobKey: job.key, retries: 0, message: 'disk full' });
       break;
     }
-    expect(await command('schedules', [], { failing: true })).toMatch(
-      `disk full. No further run starts until it has ended. See \`millrace show ${processInstanceKey}\``,
-    );
+    expect(await command('schedules', [], { failing: true })).toMatch(`disk full. See \`millrace show ${processInstanceKey}\``);
+    expect(await rest('GET', '/item?id=report')).toMatchObject({ lastRun: { state: 'incident', processInstanceKey } });
     expect(await command('schedule', ['backfill', 'report', '2020-06-01', '2023-06-01'])).toMatch('Added 3 runs');
     expect(await command('schedule', ['backfill', 'report', '2120-06-01', '2123-06-01'])).toMatch('no past time in this span');
-    expect(await rest('GET', '/item?id=report')).toMatchObject({ waiting: 3, lastRun: { state: 'incident', processInstanceKey } });
+    expect(await rest('GET', '/item?id=report')).toMatchObject({ waiting: 2, lastRun: { state: 'running' } });
+    expect(await rest('POST', '/backfill', { id: 'report', from: '2019-01-01', to: '2019-01-01' })).toMatchObject({ added: 1 });
     expect(await command('schedule', ['pause', 'report'], { cron: '@daily' })).toMatch('--cron is an option of');
     expect(await rest('POST', '/pause', { id: 'report' })).toMatchObject({ schedule: { isPaused: true, waiting: 0 } });
     expect(await rest('GET', '?pageSize=1')).toMatchObject({ items: [{ id: 'report' }], gaps: [] });
-    const rules = { overlap: 'queue', missed: 'all' };
+    const rules = { overlap: 'queue', missed: 'all', pauseOnFailure: true, endAt: '2200-01-01T00:00:00.000Z' };
     expect(await rest('PUT', '', { id: 'report', jobType: 'report', ...settings, ...rules })).toMatchObject({ schedule: rules });
     expect(await command('schedule', ['remove', 'report'])).toMatch('is removed');
   });

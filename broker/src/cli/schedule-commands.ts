@@ -1,5 +1,5 @@
 /** `millrace schedules` and `millrace schedule`. */
-import type { Duration, Schedule, ScheduleSettings } from '@millrace/client';
+import type { Duration, Schedule, ScheduleChange, ScheduleSettings } from '@millrace/client';
 import { jsonObject, positiveNumber, wholeNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
@@ -19,6 +19,9 @@ const SETTINGS = [
   ['--overlap <rule>', 'while the run before has not ended: skip (default), allow, queue or replace'],
   ['--missed <rule>', 'after an outage or a pause: once (default), skip or all'],
   ['--jitter <duration>', 'start each run up to so much later'],
+  ['--start-at <time>', 'no run before this time or day, such as 2027-03-01; --every counts from it'],
+  ['--end-at <time>', 'no run after this time or day'],
+  ['--pause-on-failure', 'pause the schedule when a run fails for good'],
   ['--attempts <n>', 'of a job: attempts before an incident; default 20'],
   ['--backoff-from <duration>', 'of a job: wait after the first failure; default 1s'],
   ['--backoff-to <duration>', 'of a job: longest wait after a failure; default 1h'],
@@ -40,20 +43,25 @@ function settingsOf(id: string, { options }: CommandCall): ScheduleSettings {
     overlap: options.text('overlap') as ScheduleSettings['overlap'],
     missed: options.text('missed') as ScheduleSettings['missed'],
     jitter: duration('jitter'),
+    startAt: options.text('startAt'),
+    endAt: options.text('endAt'),
+    pauseOnFailure: options.isSet('pauseOnFailure'),
     attempts: positiveNumber(options.text('attempts'), '--attempts'),
     backoff: (from ?? to) === undefined ? undefined : { from, to },
     priority: wholeNumber(options.text('priority'), '--priority'),
   };
 }
 
-function nextText({ isPaused, nextRunAt }: Schedule): string {
-  return isPaused ? 'It is paused.' : `Its next run is at ${nextRunAt ?? 'no time'}.`;
+function nextText({ isPaused, nextRunAt, nextRunsAt = [] }: ScheduleChange): string {
+  if (isPaused) return 'It is paused.';
+  const later = nextRunsAt.length > 1 ? `, then at ${nextRunsAt.slice(1).join(' and ')}` : '';
+  return nextRunAt === undefined ? 'It has ended.' : `Its next run is at ${nextRunAt}${later}.`;
 }
 
 /** Each returns the result, and a sentence for people; without one, they get the result. */
 const ACTIONS: Readonly<Record<string, (id: string, call: CommandCall) => Promise<readonly [result: object, sentence?: string]>>> = {
   async set(id, call) {
-    const schedule = await call.client.schedules.set(settingsOf(id, call));
+    const schedule = await call.client.schedules.set(settingsOf(id, call), { onWarning: (warning) => printError(`Warning: ${warning}.`) });
     return [schedule, `Schedule ${id} is ${schedule.changed ? 'set' : 'unchanged'}. ${nextText(schedule)}`];
   },
   get: async (id, { client }) => [await client.schedules.get(id)],
@@ -86,8 +94,10 @@ async function control(call: CommandCall): Promise<boolean> {
   if (action === undefined) throw new UsageError(`'${name}' is not an action: use ${Object.keys(ACTIONS).join(', ')}`);
   if (times.length !== (name === 'backfill' ? 2 : 0))
     throw new UsageError(name === 'backfill' ? 'backfill needs the id, FROM and TO' : `${name} takes only the id: quote a cron expression`);
-  const isGiven = (flags: string): boolean =>
-    call.options.text(flags.replace(/^--| .*/g, '').replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())) !== undefined;
+  const isGiven = (flags: string): boolean => {
+    const option = flags.replace(/^--| .*/g, '').replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
+    return flags.includes('<') ? call.options.text(option) !== undefined : call.options.isSet(option);
+  };
   const unused = name === 'set' ? undefined : SETTINGS.find(([flags]) => isGiven(flags));
   if (unused !== undefined) throw new UsageError(`${unused[0].split(' ')[0]} is an option of \`millrace schedule set\`, not of ${name}`);
   const [result, sentence] = await action(id, call);
@@ -115,6 +125,19 @@ function lastText({ lastRun, waiting, skipped }: Schedule): string {
   return `${clockTime(lastRun.scheduledAt)} ${state}${counts}`;
 }
 
+function stoppedText({ isPaused }: Schedule): string {
+  return isPaused ? 'paused' : 'ended';
+}
+
+function printFailures({ id, lastRun, pausedByRunKey }: Schedule): void {
+  const see = `See \`millrace show ${lastRun?.key}\`.`;
+  if (lastRun?.state === 'notStarted') print(`${id} could not start: ${lastRun.error}`);
+  if (lastRun?.state === 'incident') print(`${id} has an incident: ${lastRun.error}. ${see}`);
+  if (lastRun?.failedAttempts !== undefined) print(`${id} is being retried after ${count(lastRun.failedAttempts, 'failure')}. ${see}`);
+  if (pausedByRunKey !== undefined)
+    print(`${id} is paused because its run ${pausedByRunKey} has failed: \`millrace schedule resume\` lets it go on.`);
+}
+
 async function list({ client, options, json }: CommandCall): Promise<boolean> {
   const failing = options.isSet('failing');
   const limit = positiveNumber(options.text('limit'), '--limit') ?? (json ? undefined : LISTED_DEFAULT);
@@ -131,7 +154,7 @@ async function list({ client, options, json }: CommandCall): Promise<boolean> {
       named(one.id, one.tenantId),
       one.job === undefined ? `process ${one.process}` : `job ${one.job}`,
       whenText(one),
-      one.isPaused ? 'paused' : clockTime(one.nextRunAt ?? null),
+      one.nextRunAt === undefined ? stoppedText(one) : clockTime(one.nextRunAt),
       lastText(one),
     ]),
     ...startTimers.map((one) => [
@@ -144,11 +167,7 @@ async function list({ client, options, json }: CommandCall): Promise<boolean> {
   ];
   if (rows.length === 0) print(failing ? 'No schedule is failing.' : 'There is no schedule: `millrace schedule set` creates one.');
   else printTable(['SCHEDULE', 'STARTS', 'WHEN', 'NEXT RUN', 'LAST RUN'], rows, { isCompact: true });
-  for (const { id, lastRun, overlap } of schedules) {
-    if (lastRun?.state === 'notStarted') print(`${id} could not start: ${lastRun.error}`);
-    const held = overlap === 'skip' || overlap === 'queue' ? ' No further run starts until it has ended.' : '';
-    if (lastRun?.state === 'incident') print(`${id} has an incident: ${lastRun.error}.${held} See \`millrace show ${lastRun.key}\`.`);
-  }
+  for (const schedule of schedules) printFailures(schedule);
   if (hasMore) print(`There are more than ${schedules.length}: use --limit, or --failing.`);
   return true;
 }
@@ -158,7 +177,7 @@ export const scheduleCommands: readonly ClientCommand[] = [
     name: 'schedules',
     description: 'list schedules and timer start events, with the next run and the last result',
     options: [
-      ['--failing', 'only schedules whose last run has an incident or could not start'],
+      ['--failing', 'only schedules that a failure has paused, or whose last run is failing or could not start'],
       ['--limit <n>', `most schedules; default ${LISTED_DEFAULT}, and all with --json`],
     ],
     run: list,

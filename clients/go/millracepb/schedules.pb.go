@@ -26,7 +26,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// What happens at a time while the run before has not ended.
+// What happens at a time while the run before has not ended. From feature level 4 on, a run with an
+// incident holds no time up, and a time that comes during a backfill waits for it.
 type ScheduleOverlap int32
 
 const (
@@ -223,7 +224,7 @@ type ScheduleSettings struct {
 	Cron string `protobuf:"bytes,4,opt,name=cron,proto3" json:"cron,omitempty"`
 	// An IANA name, only with `cron`. Default (empty): UTC.
 	TimeZone string `protobuf:"bytes,5,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
-	// An interval of at least 1 s. Its times are its multiples since 1970.
+	// An interval of at least 1 s. Its times are its multiples since `start_at_ms`, or since 1970.
 	EveryMs int64 `protobuf:"varint,6,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
 	// JSON text of an object, at most 65,536 characters. Each run also gets `scheduledAt`: its time as
 	// ISO 8601 text in UTC. Default (empty): `{}`.
@@ -233,9 +234,21 @@ type ScheduleSettings struct {
 	// Default: ONCE.
 	Missed ScheduleMissed `protobuf:"varint,9,opt,name=missed,proto3,enum=millrace.v1.ScheduleMissed" json:"missed,omitempty"`
 	// Each run starts up to so much later than its time, but before the next time. Default: 0.
-	JitterMs      int64 `protobuf:"varint,10,opt,name=jitter_ms,json=jitterMs,proto3" json:"jitter_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	JitterMs int64 `protobuf:"varint,10,opt,name=jitter_ms,json=jitterMs,proto3" json:"jitter_ms,omitempty"`
+	// No time is earlier, also in a backfill. `every_ms` counts from it. This and the following fields
+	// need feature level 4. Default (absent): none.
+	StartAtMs *int64 `protobuf:"varint,11,opt,name=start_at_ms,json=startAtMs,proto3,oneof" json:"start_at_ms,omitempty"`
+	// No time is later. Default (absent): none.
+	EndAtMs *int64 `protobuf:"varint,12,opt,name=end_at_ms,json=endAtMs,proto3,oneof" json:"end_at_ms,omitempty"`
+	// Only in requests: `start_at_ms` stands for its date in UTC, and the schedule starts when that day
+	// begins in `time_zone`.
+	StartIsDate *bool `protobuf:"varint,13,opt,name=start_is_date,json=startIsDate,proto3,oneof" json:"start_is_date,omitempty"`
+	// The same for `end_at_ms` and the end of its day.
+	EndIsDate *bool `protobuf:"varint,14,opt,name=end_is_date,json=endIsDate,proto3,oneof" json:"end_is_date,omitempty"`
+	// Pauses the schedule when a run fails for good. Default: it goes on.
+	PauseOnFailure *bool `protobuf:"varint,15,opt,name=pause_on_failure,json=pauseOnFailure,proto3,oneof" json:"pause_on_failure,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ScheduleSettings) Reset() {
@@ -338,6 +351,41 @@ func (x *ScheduleSettings) GetJitterMs() int64 {
 	return 0
 }
 
+func (x *ScheduleSettings) GetStartAtMs() int64 {
+	if x != nil && x.StartAtMs != nil {
+		return *x.StartAtMs
+	}
+	return 0
+}
+
+func (x *ScheduleSettings) GetEndAtMs() int64 {
+	if x != nil && x.EndAtMs != nil {
+		return *x.EndAtMs
+	}
+	return 0
+}
+
+func (x *ScheduleSettings) GetStartIsDate() bool {
+	if x != nil && x.StartIsDate != nil {
+		return *x.StartIsDate
+	}
+	return false
+}
+
+func (x *ScheduleSettings) GetEndIsDate() bool {
+	if x != nil && x.EndIsDate != nil {
+		return *x.EndIsDate
+	}
+	return false
+}
+
+func (x *ScheduleSettings) GetPauseOnFailure() bool {
+	if x != nil && x.PauseOnFailure != nil {
+		return *x.PauseOnFailure
+	}
+	return false
+}
+
 // A schedule and its state.
 type Schedule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -349,16 +397,18 @@ type Schedule struct {
 	Settings *ScheduleSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
 	// Whether it is paused.
 	IsPaused bool `protobuf:"varint,4,opt,name=is_paused,json=isPaused,proto3" json:"is_paused,omitempty"`
-	// Its next time, without jitter. Absent in a pause.
+	// Its next time, without jitter. Absent in a pause, and after its end.
 	NextRunAtMs *int64 `protobuf:"varint,5,opt,name=next_run_at_ms,json=nextRunAtMs,proto3,oneof" json:"next_run_at_ms,omitempty"`
 	// Absent before the first run.
 	LastRun *ScheduleRun `protobuf:"bytes,6,opt,name=last_run,json=lastRun,proto3" json:"last_run,omitempty"`
 	// Times that wait for the end of a run.
 	Waiting int32 `protobuf:"varint,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// Times that `overlap` has skipped since the last run began.
-	Skipped       int32 `protobuf:"varint,8,opt,name=skipped,proto3" json:"skipped,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Skipped int32 `protobuf:"varint,8,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The run whose failure has paused it.
+	PausedByRunKey *int64 `protobuf:"varint,9,opt,name=paused_by_run_key,json=pausedByRunKey,proto3,oneof" json:"paused_by_run_key,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Schedule) Reset() {
@@ -447,6 +497,13 @@ func (x *Schedule) GetSkipped() int32 {
 	return 0
 }
 
+func (x *Schedule) GetPausedByRunKey() int64 {
+	if x != nil && x.PausedByRunKey != nil {
+		return *x.PausedByRunKey
+	}
+	return 0
+}
+
 // One run of a schedule.
 type ScheduleRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -457,9 +514,11 @@ type ScheduleRun struct {
 	// What has become of it.
 	State ScheduleRunState `protobuf:"varint,3,opt,name=state,proto3,enum=millrace.v1.ScheduleRunState" json:"state,omitempty"`
 	// The message of its incident, or why it could not start. At most 500 characters.
-	Error         string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	// Failures of its job since that last made progress. Absent for none.
+	FailedAttempts *int32 `protobuf:"varint,5,opt,name=failed_attempts,json=failedAttempts,proto3,oneof" json:"failed_attempts,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ScheduleRun) Reset() {
@@ -518,6 +577,13 @@ func (x *ScheduleRun) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *ScheduleRun) GetFailedAttempts() int32 {
+	if x != nil && x.FailedAttempts != nil {
+		return *x.FailedAttempts
+	}
+	return 0
 }
 
 // A timer start event of a deployed process.
@@ -672,7 +738,11 @@ type SetScheduleResponse struct {
 	// The schedule.
 	Schedule *Schedule `protobuf:"bytes,1,opt,name=schedule,proto3" json:"schedule,omitempty"`
 	// False: it had these settings.
-	Changed       bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
+	Changed bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
+	// Its next three times, without jitter. Fewer near its end, and none in a pause.
+	NextRunsAtMs []int64 `protobuf:"varint,3,rep,packed,name=next_runs_at_ms,json=nextRunsAtMs,proto3" json:"next_runs_at_ms,omitempty"`
+	// A sentence for each setting that is valid, but is probably not what was meant.
+	Warnings      []string `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -719,6 +789,20 @@ func (x *SetScheduleResponse) GetChanged() bool {
 		return x.Changed
 	}
 	return false
+}
+
+func (x *SetScheduleResponse) GetNextRunsAtMs() []int64 {
+	if x != nil {
+		return x.NextRunsAtMs
+	}
+	return nil
+}
+
+func (x *SetScheduleResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // The schedule to return.
@@ -827,7 +911,8 @@ type ListSchedulesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Default (empty): all tenants.
 	TenantId string `protobuf:"bytes,1,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
-	// Only schedules whose last run has an incident or could not start, and no timer start events.
+	// Only schedules that a failure has paused, or whose last run has failed, is being retried or could
+	// not start. No timer start events.
 	OnlyFailing bool `protobuf:"varint,2,opt,name=only_failing,json=onlyFailing,proto3" json:"only_failing,omitempty"`
 	// Most schedules in the response. Default (0): 100. More than 500 count as 500.
 	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -1327,7 +1412,12 @@ type BackfillScheduleRequest struct {
 	// The beginning of the span, included.
 	FromMs int64 `protobuf:"varint,3,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	// Its end, included. Times in the future are left out.
-	ToMs          int64 `protobuf:"varint,4,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	ToMs int64 `protobuf:"varint,4,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	// `from_ms` stands for its date in UTC, and the span begins with that day in the zone of the
+	// schedule. Below feature level 4, `from_ms` counts as it is.
+	FromIsDate *bool `protobuf:"varint,5,opt,name=from_is_date,json=fromIsDate,proto3,oneof" json:"from_is_date,omitempty"`
+	// The same for `to_ms` and the end of its day.
+	ToIsDate      *bool `protobuf:"varint,6,opt,name=to_is_date,json=toIsDate,proto3,oneof" json:"to_is_date,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1388,6 +1478,20 @@ func (x *BackfillScheduleRequest) GetToMs() int64 {
 		return x.ToMs
 	}
 	return 0
+}
+
+func (x *BackfillScheduleRequest) GetFromIsDate() bool {
+	if x != nil && x.FromIsDate != nil {
+		return *x.FromIsDate
+	}
+	return false
+}
+
+func (x *BackfillScheduleRequest) GetToIsDate() bool {
+	if x != nil && x.ToIsDate != nil {
+		return *x.ToIsDate
+	}
+	return false
 }
 
 // The times have started, or wait.
@@ -1550,7 +1654,7 @@ var File_millrace_v1_schedules_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\n" +
-	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xfa\x02\n" +
+	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\x92\x05\n" +
 	"\x10ScheduleSettings\x12\x19\n" +
 	"\bjob_type\x18\x01 \x01(\tR\ajobType\x128\n" +
 	"\vjob_options\x18\x02 \x01(\v2\x17.millrace.v1.JobOptionsR\n" +
@@ -1564,7 +1668,18 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\aoverlap\x18\b \x01(\x0e2\x1c.millrace.v1.ScheduleOverlapR\aoverlap\x123\n" +
 	"\x06missed\x18\t \x01(\x0e2\x1b.millrace.v1.ScheduleMissedR\x06missed\x12\x1b\n" +
 	"\tjitter_ms\x18\n" +
-	" \x01(\x03R\bjitterMs\"\xb5\x02\n" +
+	" \x01(\x03R\bjitterMs\x12#\n" +
+	"\vstart_at_ms\x18\v \x01(\x03H\x00R\tstartAtMs\x88\x01\x01\x12\x1f\n" +
+	"\tend_at_ms\x18\f \x01(\x03H\x01R\aendAtMs\x88\x01\x01\x12'\n" +
+	"\rstart_is_date\x18\r \x01(\bH\x02R\vstartIsDate\x88\x01\x01\x12#\n" +
+	"\vend_is_date\x18\x0e \x01(\bH\x03R\tendIsDate\x88\x01\x01\x12-\n" +
+	"\x10pause_on_failure\x18\x0f \x01(\bH\x04R\x0epauseOnFailure\x88\x01\x01B\x0e\n" +
+	"\f_start_at_msB\f\n" +
+	"\n" +
+	"_end_at_msB\x10\n" +
+	"\x0e_start_is_dateB\x0e\n" +
+	"\f_end_is_dateB\x13\n" +
+	"\x11_pause_on_failure\"\xfb\x02\n" +
 	"\bSchedule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x129\n" +
@@ -1573,14 +1688,18 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\x0enext_run_at_ms\x18\x05 \x01(\x03H\x00R\vnextRunAtMs\x88\x01\x01\x123\n" +
 	"\blast_run\x18\x06 \x01(\v2\x18.millrace.v1.ScheduleRunR\alastRun\x12\x18\n" +
 	"\awaiting\x18\a \x01(\x05R\awaiting\x12\x18\n" +
-	"\askipped\x18\b \x01(\x05R\askippedB\x11\n" +
-	"\x0f_next_run_at_ms\"\xd0\x01\n" +
+	"\askipped\x18\b \x01(\x05R\askipped\x12.\n" +
+	"\x11paused_by_run_key\x18\t \x01(\x03H\x01R\x0epausedByRunKey\x88\x01\x01B\x11\n" +
+	"\x0f_next_run_at_msB\x14\n" +
+	"\x12_paused_by_run_key\"\x92\x02\n" +
 	"\vScheduleRun\x12&\n" +
 	"\x0fscheduled_at_ms\x18\x01 \x01(\x03R\rscheduledAtMs\x125\n" +
 	"\x14process_instance_key\x18\x02 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x123\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1d.millrace.v1.ScheduleRunStateR\x05state\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05errorB\x17\n" +
-	"\x15_process_instance_key\"\xa2\x01\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12,\n" +
+	"\x0ffailed_attempts\x18\x05 \x01(\x05H\x01R\x0efailedAttempts\x88\x01\x01B\x17\n" +
+	"\x15_process_instance_keyB\x12\n" +
+	"\x10_failed_attempts\"\xa2\x01\n" +
 	"\n" +
 	"StartTimer\x12\x1d\n" +
 	"\n" +
@@ -1593,10 +1712,12 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\x12SetScheduleRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x129\n" +
-	"\bsettings\x18\x03 \x01(\v2\x1d.millrace.v1.ScheduleSettingsR\bsettings\"b\n" +
+	"\bsettings\x18\x03 \x01(\v2\x1d.millrace.v1.ScheduleSettingsR\bsettings\"\xa5\x01\n" +
 	"\x13SetScheduleResponse\x121\n" +
 	"\bschedule\x18\x01 \x01(\v2\x15.millrace.v1.ScheduleR\bschedule\x12\x18\n" +
-	"\achanged\x18\x02 \x01(\bR\achanged\"A\n" +
+	"\achanged\x18\x02 \x01(\bR\achanged\x12%\n" +
+	"\x0fnext_runs_at_ms\x18\x03 \x03(\x03R\fnextRunsAtMs\x12\x1a\n" +
+	"\bwarnings\x18\x04 \x03(\tR\bwarnings\"A\n" +
 	"\x12GetScheduleRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\"H\n" +
@@ -1634,12 +1755,18 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\x13RunScheduleResponse\x12&\n" +
 	"\x0fscheduled_at_ms\x18\x01 \x01(\x03R\rscheduledAtMs\x125\n" +
 	"\x14process_instance_key\x18\x02 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01B\x17\n" +
-	"\x15_process_instance_key\"t\n" +
+	"\x15_process_instance_key\"\xde\x01\n" +
 	"\x17BackfillScheduleRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x12\x17\n" +
 	"\afrom_ms\x18\x03 \x01(\x03R\x06fromMs\x12\x13\n" +
-	"\x05to_ms\x18\x04 \x01(\x03R\x04toMs\"L\n" +
+	"\x05to_ms\x18\x04 \x01(\x03R\x04toMs\x12%\n" +
+	"\ffrom_is_date\x18\x05 \x01(\bH\x00R\n" +
+	"fromIsDate\x88\x01\x01\x12!\n" +
+	"\n" +
+	"to_is_date\x18\x06 \x01(\bH\x01R\btoIsDate\x88\x01\x01B\x0f\n" +
+	"\r_from_is_dateB\r\n" +
+	"\v_to_is_date\"L\n" +
 	"\x18BackfillScheduleResponse\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x05R\x05added\x12\x1a\n" +
 	"\brepeated\x18\x02 \x01(\x05R\brepeated\"D\n" +
@@ -1760,9 +1887,11 @@ func file_millrace_v1_schedules_proto_init() {
 		return
 	}
 	file_millrace_v1_jobs_proto_init()
+	file_millrace_v1_schedules_proto_msgTypes[0].OneofWrappers = []any{}
 	file_millrace_v1_schedules_proto_msgTypes[1].OneofWrappers = []any{}
 	file_millrace_v1_schedules_proto_msgTypes[2].OneofWrappers = []any{}
 	file_millrace_v1_schedules_proto_msgTypes[15].OneofWrappers = []any{}
+	file_millrace_v1_schedules_proto_msgTypes[16].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,

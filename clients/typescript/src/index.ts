@@ -157,6 +157,7 @@ export type {
   ScheduleRun,
   ScheduleSettings,
   Schedules,
+  SetScheduleOptions,
 } from './schedules.ts';
 export { describeIssues, type Schema, type SchemaIssue, type SchemaResult } from './standard-schema.ts';
 export type {

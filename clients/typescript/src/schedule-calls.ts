@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import * as wire from '@millrace/proto/v1/schedules';
 import { checkInput, jobOptionsToWire, msOf } from './enqueue-calls.ts';
-import { invalidArgument } from './errors.ts';
+import { invalidArgument, MillraceError } from './errors.ts';
 import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
@@ -18,12 +18,15 @@ const OVERLAPS = ['skip', 'allow', 'queue', 'replace'] as const;
 const MISSED = ['once', 'skip', 'all'] as const;
 const STATES = ['unknown', 'running', 'incident', 'completed', 'canceled', 'notStarted'] as const;
 const PAGE_SIZE = 500;
+/** Different warnings that a process emits. */
+const WARNINGS_MAX = 100;
 
 const NAME_FIELDS: NamesOf<ScheduleName> = { id: true, tenantId: true };
 const SETTINGS_FIELDS: NamesOf<ScheduleSettings> = {
   ...NAME_FIELDS,
   ...{ job: true, process: true, cron: true, timeZone: true, every: true, variables: true },
   ...{ overlap: true, missed: true, jitter: true, attempts: true, backoff: true, priority: true },
+  ...{ startAt: true, endAt: true, pauseOnFailure: true },
 };
 
 type Call = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined) => Promise<A>;
@@ -45,7 +48,11 @@ export function scheduleCalls(transport: Transport): Schedules {
       const name = nameOf(given, SETTINGS_FIELDS, typeof given?.job === 'object' ? given.job.defaults?.tenantId : undefined);
       const settings = settingsToWire(given);
       if (given.job !== undefined) await checkInput(given.job, encodeVariablesLeniently({ ...given.variables, scheduledAt: new Date(0) }));
-      return changeOf(await call(service.setSchedule, { ...name, settings }, options));
+      const { onWarning = (warning: string) => warnOnce(name.id, warning), ...callOptions } = options ?? {};
+      const response = await call(service.setSchedule, { ...name, settings }, callOptions);
+      checkUnderstood(settings, response.schedule?.settings);
+      for (const warning of response.warnings) onWarning(warning);
+      return { ...changeOf(response), nextRunsAt: response.nextRunsAtMs.map(timeOf) };
     },
     get: async (schedule, options) => scheduleOf((await call(service.getSchedule, nameOf(schedule), options)).schedule),
     list: async (request = {}, options) => list(call, { ...request, tenantId: request.tenantId ?? transport.tenantId }, options),
@@ -55,14 +62,29 @@ export function scheduleCalls(transport: Transport): Schedules {
     async backfill(request, options) {
       if (typeof request === 'string') throw invalidArgument('Expected { id, from, to }, but got a text');
       const name = nameOf(request, { ...NAME_FIELDS, from: true, to: true });
-      return call(
-        service.backfillSchedule,
-        { ...name, fromMs: timeToWire(request.from, 'from'), toMs: timeToWire(request.to, 'to') },
-        options,
-      );
+      const { from, to } = request;
+      const span = { fromMs: timeToWire(from, 'from'), toMs: endToWire(to, 'to'), fromIsDate: isDay(from), toIsDate: isDay(to) };
+      return call(service.backfillSchedule, { ...name, ...span }, options);
     },
     remove: async (schedule, options) => call(service.removeSchedule, nameOf(schedule), options),
   };
+}
+
+const warned = new Set<string>();
+
+function warnOnce(id: string, warning: string): void {
+  if (warned.has(warning) || warned.size >= WARNINGS_MAX) return;
+  warned.add(warning);
+  process.emitWarning(`Schedule '${id}': ${warning}`, { code: 'millrace-schedule' });
+}
+
+/** An earlier gateway drops the settings that it does not know. */
+function checkUnderstood(sent: wire.ScheduleSettings, stored: wire.ScheduleSettings | undefined): void {
+  if ((['startAtMs', 'endAtMs', 'pauseOnFailure'] as const).some((name) => sent[name] && !stored?.[name]))
+    throw new MillraceError(
+      'UNIMPLEMENTED',
+      'Expected a gateway that knows startAt, endAt and pauseOnFailure, but it has set the schedule without them. Pause it, and upgrade',
+    );
 }
 
 async function list(call: Call, request: NonNullable<Parameters<Schedules['list']>[0]>, options?: CallOptions): Promise<ScheduleList> {
@@ -84,7 +106,9 @@ async function list(call: Call, request: NonNullable<Parameters<Schedules['list'
 }
 
 function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
-  const { job = '', process: processId = '', cron = '', timeZone = '' } = given;
+  const { job = '', process: processId = '', cron = '', timeZone = '', startAt, endAt, pauseOnFailure } = given;
+  if (pauseOnFailure !== undefined && typeof pauseOnFailure !== 'boolean')
+    throw invalidArgument(`Expected 'pauseOnFailure' to be true or false, but got ${typeof pauseOnFailure}`);
   const [jobType, defaults = {}] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   for (const [name, value] of Object.entries({ job: jobType, process: processId, cron, timeZone }))
     if (typeof value !== 'string') throw invalidArgument(`Expected '${name}' of a schedule to be a text, but got ${typeof value}`);
@@ -99,6 +123,9 @@ function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
     overlap: numberOf('overlap', OVERLAPS, given.overlap) as wire.ScheduleOverlap,
     missed: numberOf('missed', MISSED, given.missed) as wire.ScheduleMissed,
     jitterMs: msOf(given.jitter) ?? 0n,
+    ...(startAt !== undefined && { startAtMs: timeToWire(startAt, 'startAt'), startIsDate: isDay(startAt) }),
+    ...(endAt !== undefined && { endAtMs: endToWire(endAt, 'endAt'), endIsDate: isDay(endAt) }),
+    pauseOnFailure,
   };
 }
 
@@ -117,6 +144,15 @@ function timeToWire(time: Date | number | string, name: string): bigint {
   return BigInt(ms);
 }
 
+/** A broker that does not know dates takes the whole day in UTC. */
+function endToWire(time: Date | number | string, name: string): bigint {
+  return timeToWire(time, name) + (isDay(time) ? 86_399_999n : 0n);
+}
+
+function isDay(time: Date | number | string): boolean {
+  return typeof time === 'string' && !time.includes('T');
+}
+
 function timeOf(ms: bigint): string {
   return new Date(Number(ms)).toISOString();
 }
@@ -125,12 +161,18 @@ function runOf({ scheduledAtMs, processInstanceKey: key }: wire.RunScheduleRespo
   return { scheduledAt: timeOf(scheduledAtMs), key: key === undefined ? undefined : keyFromWire<'processInstance'>(key) };
 }
 
-function changeOf({ schedule, changed }: wire.SetScheduleResponse): ScheduleChange {
+function changeOf({ schedule, changed }: wire.PauseScheduleResponse): ScheduleChange {
   return { ...scheduleOf(schedule), changed };
 }
 
 function scheduleOf(given: wire.Schedule | undefined): Schedule {
-  const { settings: set = wire.ScheduleSettings.create(), nextRunAtMs, lastRun, ...others } = given ?? wire.Schedule.create();
+  const {
+    settings: set = wire.ScheduleSettings.create(),
+    nextRunAtMs,
+    lastRun,
+    pausedByRunKey,
+    ...others
+  } = given ?? wire.Schedule.create();
   const { jobOptions: options } = set;
   return {
     ...others,
@@ -146,7 +188,16 @@ function scheduleOf(given: wire.Schedule | undefined): Schedule {
     overlap: OVERLAPS[Math.max(0, set.overlap - 1)],
     missed: MISSED[Math.max(0, set.missed - 1)],
     jitter: Number(set.jitterMs),
+    startAt: set.startAtMs === undefined ? undefined : timeOf(set.startAtMs),
+    endAt: set.endAtMs === undefined ? undefined : timeOf(set.endAtMs),
+    pauseOnFailure: set.pauseOnFailure,
+    pausedByRunKey: pausedByRunKey === undefined ? undefined : keyFromWire<'processInstance'>(pausedByRunKey),
     nextRunAt: nextRunAtMs === undefined ? undefined : timeOf(nextRunAtMs),
-    lastRun: lastRun && { ...runOf(lastRun), state: STATES[Math.max(0, lastRun.state)] ?? 'unknown', error: lastRun.error || undefined },
+    lastRun: lastRun && {
+      ...runOf(lastRun),
+      state: STATES[Math.max(0, lastRun.state)] ?? 'unknown',
+      error: lastRun.error || undefined,
+      failedAttempts: lastRun.failedAttempts,
+    },
   };
 }

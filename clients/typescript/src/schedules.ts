@@ -23,16 +23,25 @@ export interface ScheduleSettings extends ScheduleName, Pick<JobDefaults, 'attem
   readonly cron?: string | undefined;
   /** An IANA name, for `cron`. Default: UTC. */
   readonly timeZone?: string | undefined;
-  /** At least '1s'. Its times are its multiples since 1970, so '15m' runs at :00, :15, :30 and :45. */
+  /** At least '1s'. Its times are its multiples since `startAt`, or else since 1970, so '15m' runs at :00, :15, :30 and :45. */
   readonly every?: Duration | undefined;
   /** At most 65,536 characters as JSON. Each run also gets `scheduledAt`: its time as ISO 8601 text in UTC. */
   readonly variables?: object | undefined;
-  /** What a time does while the run before has not ended. Default: 'skip'. */
+  /** What a time does while the run before has neither ended nor failed for good. Default: 'skip'. */
   readonly overlap?: 'skip' | 'allow' | 'queue' | 'replace' | undefined;
   /** Which times start after an outage or a pause: the latest, none, or the latest 100. Default: 'once'. */
   readonly missed?: 'once' | 'skip' | 'all' | undefined;
   /** Each run starts up to so much later than its time, but before the next time. Default: none. */
   readonly jitter?: Duration | undefined;
+  /**
+   * No time is earlier, also in a backfill: a `Date`, milliseconds since 1970, or ISO 8601 text with an offset. A date alone, such as
+   * '2027-03-01', is that whole day in `timeZone`. Needs feature level 4. Default: none.
+   */
+  readonly startAt?: Date | number | string | undefined;
+  /** No time is later. It has the forms of `startAt`. The schedule stays listed after its end. Default: none. */
+  readonly endAt?: Date | number | string | undefined;
+  /** Pauses the schedule when a run fails for good, until `resume`. Needs feature level 4. Default: false. */
+  readonly pauseOnFailure?: boolean | undefined;
 }
 
 /** One start of a job or a process, at a time or on request. */
@@ -51,14 +60,22 @@ export interface Schedule extends ScheduleSettings {
   /** Only `set` and `get` return them. */
   readonly variables: Variables | undefined;
   readonly jitter: number;
+  /** ISO 8601 text in UTC. */
+  readonly startAt?: string | undefined;
+  /** ISO 8601 text in UTC. */
+  readonly endAt?: string | undefined;
   readonly isPaused: boolean;
-  /** Its next time without jitter, as ISO 8601 text in UTC. Undefined in a pause. */
+  /** The run whose failure has paused it. */
+  readonly pausedByRunKey?: ProcessInstanceKey | undefined;
+  /** Its next time without jitter, as ISO 8601 text in UTC. Undefined in a pause, and after its end. */
   readonly nextRunAt: string | undefined;
   /** 'unknown': the schedule has moved without the run. `error`: the message of the incident, or why the run could not start. */
   readonly lastRun:
     | (ScheduleRun & {
         readonly state: 'running' | 'incident' | 'completed' | 'canceled' | 'notStarted' | 'unknown';
         readonly error: string | undefined;
+        /** While it is being retried: the failures of its job since that last made progress. */
+        readonly failedAttempts?: number | undefined;
       })
     | undefined;
   /** Times that wait for the end of a run. */
@@ -71,13 +88,21 @@ export interface Schedule extends ScheduleSettings {
 export interface ScheduleChange extends Schedule {
   /** false: it was so already. */
   readonly changed: boolean;
+  /** Only from `set`: its next three times, as ISO 8601 text in UTC. Fewer near its end, and none in a pause. */
+  readonly nextRunsAt?: readonly string[] | undefined;
+}
+
+/** Options of `schedules.set`. */
+export interface SetScheduleOptions extends CallOptions {
+  /** Gets a sentence for each setting that is valid, but probably not meant. Default: `process.emitWarning`, once for each sentence. */
+  readonly onWarning?: ((warning: string) => void) | undefined;
 }
 
 /** Which schedules to list. */
 export interface ListSchedulesRequest {
   /** Default: the tenant of the client; without one, all tenants. */
   readonly tenantId?: string | undefined;
-  /** Only schedules whose last run has an incident or could not start. */
+  /** Only schedules that a failure has paused, or whose last run has failed, is being retried or could not start. */
   readonly failing?: boolean | undefined;
   /** Most schedules. Default: all. */
   readonly limit?: number | undefined;
@@ -107,7 +132,7 @@ export interface Schedules {
    * @example
    * await client.schedules.set({ id: 'ledger', job: 'export-ledger', cron: '30 2 * * *', timeZone: 'Europe/Berlin' });
    */
-  set(settings: ScheduleSettings, options?: CallOptions): Promise<ScheduleChange>;
+  set(settings: ScheduleSettings, options?: SetScheduleOptions): Promise<ScheduleChange>;
   /**
    * Returns a schedule with its next time and its last run.
    *
@@ -146,8 +171,8 @@ export interface Schedules {
   run(schedule: string | ScheduleName, options?: CallOptions): Promise<ScheduleRun>;
   /**
    * Starts the past times from `from` to `to`, both included, that have not started: one after another, unless `overlap` is 'allow'.
-   * `repeated` counts the others. Times are dates, milliseconds since 1970, or ISO 8601 texts with an offset. INVALID_ARGUMENT for more
-   * than 1,000 times.
+   * `repeated` counts the others. Times are dates, milliseconds since 1970, or ISO 8601 texts with an offset. A text with only a date
+   * is that whole day in the zone of the schedule. INVALID_ARGUMENT for more than 1,000 times.
    *
    * @example
    * await client.schedules.backfill({ id: 'ledger', from: '2026-03-01T00:00:00Z', to: new Date() });

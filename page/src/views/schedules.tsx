@@ -44,6 +44,9 @@ function LastResults({ schedule }: { readonly schedule: Schedule }): JSX.Element
       <div class="dim">{lastRun === undefined ? t('no run yet') : t('last: {time}', { time: clock(lastRun.scheduledAt) })}</div>
       {lastRun?.state === 'incident' && <div class="bad">{t('The last run has an incident.')}</div>}
       {lastRun?.state === 'notStarted' && <div class="bad">{t('It could not start: {why}', { why: lastRun.error ?? '' })}</div>}
+      {lastRun?.failedAttempts !== undefined && (
+        <div class="bad">{t('Failed attempts of the last run: {n}', { n: lastRun.failedAttempts })}</div>
+      )}
       {waiting > 0 && <div class="dim">{t('Times that wait: {n}', { n: waiting })}</div>}
       {skipped > 0 && <div class="warning">{t('Times skipped since: {n}', { n: skipped })}</div>}
     </>
@@ -60,7 +63,7 @@ function NextRun({ at }: { readonly at: string }): JSX.Element {
 }
 
 function ScheduleRow({ schedule }: { readonly schedule: Schedule }): JSX.Element {
-  const { id, tenantId, jobType, processDefinitionId, cron, timeZone, everyMs = 0, isPaused, nextRunAt } = schedule;
+  const { id, tenantId, jobType, processDefinitionId, cron, timeZone, everyMs = 0, isPaused, pausedByRunKey, endAt, nextRunAt } = schedule;
   return (
     <tr>
       <td class="schedule-id">{withTenants(id, tenantId)}</td>
@@ -77,6 +80,7 @@ function ScheduleRow({ schedule }: { readonly schedule: Schedule }): JSX.Element
       <td>
         {cron === undefined ? t('every {time}', { time: periodText(everyMs) }) : <code>{cron}</code>}
         {cron !== undefined && <div class="dim">{timeZone ?? 'UTC'}</div>}
+        {endAt !== undefined && <div class="dim">{t('ends: {time}', { time: clock(endAt) })}</div>}
       </td>
       <td>
         {isPaused && (
@@ -85,6 +89,12 @@ function ScheduleRow({ schedule }: { readonly schedule: Schedule }): JSX.Element
             {t('paused')}
           </b>
         )}
+        {pausedByRunKey !== undefined && (
+          <div>
+            <a href={link(`/instances/${pausedByRunKey}`)}>{t('because a run has failed')}</a>
+          </div>
+        )}
+        {!isPaused && nextRunAt === undefined && <span class="dim">{t('no further run')}</span>}
         {nextRunAt !== undefined && <NextRun at={nextRunAt} />}
       </td>
       <td class="schedule-results">
@@ -158,7 +168,9 @@ function StartTimers({ timers }: { readonly timers: readonly StartTimer[] }): JS
 function NoSchedules({ query: { show, after } }: { readonly query: Query }): JSX.Element {
   if (after !== undefined) return <p class="empty">{t('This page has no schedules. Go to the first one.')}</p>;
   if (show === 'failing')
-    return <p class="empty">{t('No schedule is failing. Those whose last run has an incident or could not start appear here.')}</p>;
+    return (
+      <p class="empty">{t('No schedule is failing. Those whose last run has failed, is being retried or could not start appear here.')}</p>
+    );
   return (
     <section class="empty">
       <p>{t('There are no schedules yet. Set one to start a job or a process at its times:')}</p>

@@ -74,9 +74,11 @@ function upgrade(random: Random): Promise<Outcome> {
   const { world, faults, replicas, workload } = cluster;
   const knobs = { route: world.anyOf(ROUTES) ?? 'forward', losesPower: false, setsClockBack: false, isInOrder: false, mistakes: [] };
   const operator = world.add(new Operator(world, faults, replicas, knobs, FORMER, PRESENT));
+  workload.isUpgraded = false;
   workload.confirmed = () => operator.afterAnswer?.();
   return runCluster(cluster, async () => {
     await operator.upgrade();
+    workload.isUpgraded = knobs.route !== 'back';
     await world.work(AFTERWARDS_MS);
   });
 }

@@ -28,7 +28,9 @@ const BACKFILL_MS_MAX = 6_000;
 /** Calls in a second. */
 const ENQUEUE_RATE = 3;
 const BACKFILL_RATE = 0.3;
+/** Of the attempts: those that fail, and those of scheduled runs that raise an incident. */
 const FAILURE_SHARE = 0.15;
+const INCIDENT_SHARE = 0.15;
 const POLLED_JOBS = 20;
 /** So few that calls compete for them. */
 const KEPT_IDS = ['kept-a', 'kept-b', 'kept-c', 'kept-d', 'kept-e'];
@@ -39,6 +41,8 @@ const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLIN
 export class Workload implements Part {
   /** Is called when a job was confirmed. */
   confirmed: () => void = () => undefined;
+  /** Whether the cluster is known to be at the feature level of this build. */
+  isUpgraded = true;
   readonly #world: World;
   readonly #anyChannel: () => Channel | undefined;
   readonly #model: RunModel;
@@ -161,7 +165,8 @@ export class Workload implements Part {
     const { random } = this.#world;
     const jobId = (JSON.parse(customHeaders) as Record<string, string>)[JOB_ID_HEADER] ?? String(jobKey);
     this.#tell(`gets ${variables} as job ${jobKey}`);
-    const run = this.#model.delivered(JSON.parse(variables) as Work, jobId, this.#nowMs);
+    const work = JSON.parse(variables) as Work;
+    const run = this.#model.delivered(work, jobId, this.#nowMs);
     this.#world.mark(jobId === String(jobKey) ? 'delivered' : 'deliveredAfterMove');
     if (this.#phase === 'busy') {
       await this.#pause(JOB_MS_MAX ** random.fraction());
@@ -169,6 +174,10 @@ export class Workload implements Part {
         return void (await this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries, retryBackOff: 200n })));
     }
     this.#model.ending(run);
+    if ('schedule' in work && this.isUpgraded && random.fraction() < INCIDENT_SHARE) {
+      this.#world.mark('incidents');
+      return void (await this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries: 0 })));
+    }
     if (!isProblem(await this.#call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey })))) this.#model.ended(run);
   }
 

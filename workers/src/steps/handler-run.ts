@@ -25,6 +25,9 @@ export function refusingSteps(place: string): StepMembers {
 /** The member of a handler that has what its context gets in place of steps. */
 export const noStepsKey: unique symbol = Symbol.for('millrace.noSteps');
 
+/** 31 years. Each timestamp since 2001 is larger. */
+const PLAUSIBLE_SLEEP_MS_MAX = 1e12;
+
 const never = (): Promise<never> => new Promise(() => {});
 
 export class HandlerRun {
@@ -49,7 +52,7 @@ export class HandlerRun {
       : {
           report,
           step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
-          sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(time)) ?? never(),
+          sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(this.#checked(time))) ?? never(),
           waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
           call: (name, target, variables) =>
             this.#use()?.open('call', name, () =>
@@ -113,6 +116,16 @@ export class HandlerRun {
   /** Like {@link returned}. */
   threw(error: unknown): Outcome {
     return this.#ended(this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error));
+  }
+
+  /** A step cannot return a Date, so a timestamp in place of a duration is a likely slip. */
+  #checked<Time>(time: Time): Time {
+    if (typeof time === 'number' && time > PLAUSIBLE_SLEEP_MS_MAX)
+      this.#ctx.log.warn('sleep of decades: a number is a duration. For a point in time, pass new Date(time)', {
+        code: 'worker-sleep-implausible',
+        durationMs: time,
+      });
+    return time;
   }
 
   #ended(own: Outcome): Outcome {

@@ -17,7 +17,8 @@ import { releaseObjects } from './object-references.ts';
 import { missingDueRows, missingRowsOf } from './paging.ts';
 import { type EngineConfig, OversizedRecord, Processing, RecordAboveLevel } from './processing.ts';
 import { DueSchedules } from './schedules/placement.ts';
-import { noteRunEnds, skipFailedTime } from './schedules/schedule-draft.ts';
+import { noteRunEvents } from './schedules/run-events.ts';
+import { skipFailedTime } from './schedules/schedule-draft.ts';
 import type { MissingRows } from './state/residency.ts';
 import { State } from './state/state.ts';
 import { Callers, type Step } from './step.ts';
@@ -205,7 +206,7 @@ export class Engine {
     const from = p.records.length;
     const refusal = processorOf(command.valueType, command.intent)(p, command);
     if (refusal === undefined) testConditions(p, from);
-    noteRunEnds(p, from);
+    noteRunEvents(p, from);
     return refusal;
   }
 

@@ -4,6 +4,9 @@ import { instanceRows, isEmpty } from './values/instance-rows.ts';
 
 /** Returns the command without such a part; undefined if it has none. */
 export function withoutDispensable(command: AnyCommand): AnyCommand | undefined {
+  // The days of a backfill are then those of UTC.
+  if (command.valueType === 'SCHEDULE' && (command.value.isFromDate || command.value.isToDate))
+    return { ...command, value: { ...command.value, isFromDate: false, isToDate: false } };
   if (command.valueType === 'JOB' && command.value.stackTrace !== '') return { ...command, value: { ...command.value, stackTrace: '' } };
   if (command.valueType === 'INSTANCE_MOVE' && !isEmpty(command.value.rowsOfLevel3))
     return { ...command, value: { ...command.value, rowsOfLevel3: instanceRows.initial } };

@@ -109,7 +109,8 @@ impl Schedules<'_> {
     /// Starts the past times from `from` to `to`, both included, that have not started: at most 1,000. Returns their number.
     pub async fn backfill(&self, id: &str, from: SystemTime, to: SystemTime) -> Result<i32, Error> {
         let (from_ms, to_ms) = (epoch_millis(from), epoch_millis(to));
-        let request = wire::BackfillScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone(), from_ms, to_ms };
+        let tenant_id = self.tenant_id.clone();
+        let request = wire::BackfillScheduleRequest { id: id.to_owned(), tenant_id, from_ms, to_ms, ..Default::default() };
         let send = |request| async move { self.service().backfill_schedule(request).await };
         Ok(self.client.repeat(self.policy("BackfillSchedule"), request, send).await?.added)
     }

@@ -1,5 +1,5 @@
 /** Processors of SCHEDULE. The gateway has checked the form of the settings. */
-import { firstTimes } from '../../model/time/recurrence.ts';
+import { dayOf, firstTimes } from '../../model/time/recurrence.ts';
 import { verdict } from '../../protocol/claim.ts';
 import { documentEntries } from '../../protocol/document.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -31,6 +31,7 @@ const SCHEDULES: SharedLimit = { sharedMax: 250_000, tenantShare: 1_000, totalMa
 const CHARACTERS: SharedLimit = { sharedMax: 128 * 1024 * 1024, tenantShare: 1024 * 1024, totalMax: 160 * 1024 * 1024 };
 /** Request ids that a schedule remembers. */
 const REQUESTS_MAX = 20;
+const TIME_SETTINGS = ['cron', 'timeZone', 'everyMs', 'startAtMs', 'endAtMs'] as const;
 
 export const scheduleCommands: Processors<'SCHEDULE'> = {
   SET: set,
@@ -108,11 +109,11 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
   if (isProblem(refused)) return refused;
   // What is due starts with the former settings.
   before?.advance();
-  const hasOtherTimes = old?.cron !== settings.cron || old.timeZone !== settings.timeZone || old.everyMs !== settings.everyMs;
+  const hasOtherTimes = old === undefined || TIME_SETTINGS.some((name) => old[name] !== settings[name]);
   // Other times would leave out the one that waits for its jitter, and a shorter jitter would make it a missed one.
   if (hasOtherTimes || settings.jitterMs < old.jitterMs) before?.endJitter();
   const draft = new ScheduleDraft(p, before?.key ?? p.nextKey(), { ...asked, progress: before?.progress ?? asked.progress });
-  if (draft.next(p.nowMs) === Number.POSITIVE_INFINITY)
+  if (settings.endAtMs === 0 && draft.next(p.nowMs) === Number.POSITIVE_INFINITY)
     return rejection('INVALID_ARGUMENT', `Expected a cron expression that matches a date, but '${settings.cron}' matches none`);
   if (hasOtherTimes) draft.continueAfter(p.nowMs);
   draft.progress.changedAtMs = p.nowMs;
@@ -150,17 +151,17 @@ function remove(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejectio
   return answer(p, draft?.key ?? -1, { isChanged: draft !== undefined });
 }
 
-function pause(p: Processing, draft: ScheduleDraft): Answer {
+function pause(_p: Processing, draft: ScheduleDraft): Answer {
   const { isPaused, waiting } = draft.progress;
   if (isPaused && waiting.length === 0) return {};
-  Object.assign(draft.progress, { isPaused: true, changedAtMs: p.nowMs, waiting: [] });
+  draft.pause();
   draft.save();
   return { isChanged: true };
 }
 
 function resume(p: Processing, draft: ScheduleDraft): Answer {
   if (!draft.progress.isPaused) return {};
-  Object.assign(draft.progress, { isPaused: false, changedAtMs: p.nowMs });
+  Object.assign(draft.progress, { isPaused: false, pausedByKey: -1n, changedAtMs: p.nowMs });
   draft.advance(true);
   draft.save();
   return { isChanged: true };
@@ -197,13 +198,16 @@ function run(p: Processing, draft: ScheduleDraft, { requestId, scheduleId }: Sch
   return result;
 }
 
-function backfill(p: Processing, draft: ScheduleDraft, { fromMs, toMs }: ScheduleValue): Answer | Rejection {
+function backfill(p: Processing, draft: ScheduleDraft, asked: ScheduleValue): Answer | Rejection {
+  const { timeZone } = draft.value.settings;
+  const { fromMs } = asked.isFromDate ? dayOf(asked.fromMs, timeZone) : asked;
+  const { toMs } = asked.isToDate ? dayOf(asked.toMs, timeZone) : asked;
   const times = firstTimes(draft.next, fromMs, Math.min(toMs, p.nowMs), WAITING_MAX + 1);
   if (times.length > WAITING_MAX)
     return rejection('INVALID_ARGUMENT', `Expected a span with at most ${WAITING_MAX} times, but it has more: backfill it in parts`);
   const added = times.filter((timeMs) => !draft.has(timeMs));
   const { waiting } = draft.progress;
-  if (waiting.length + added.length > WAITING_MAX)
+  if (added.length > 0 && waiting.length + added.length > WAITING_MAX)
     return rejection(
       'INVALID_STATE',
       `Expected at most ${WAITING_MAX} times to wait, but ${waiting.length} do already: repeat the call when they have run`,
@@ -211,7 +215,7 @@ function backfill(p: Processing, draft: ScheduleDraft, { fromMs, toMs }: Schedul
   if (added.length > 0) {
     const refused = refuseStart(p, draft);
     if (refused !== undefined) return refused;
-    draft.progress.waiting = [...waiting, ...added];
+    draft.addBacklog(added);
     draft.startWaiting();
     draft.save();
   }

@@ -65,6 +65,7 @@ function merged(arriving: ScheduleDraft, copy: ScheduleDraft): ScheduleDraft {
   for (const span of older.progress.started) progress.started = withSpan(progress.started, span, newer.next);
   const waiting = new Set([...progress.waiting, ...(progress.isPaused ? [] : older.progress.waiting)]);
   progress.waiting = [...waiting].filter((timeMs) => !hasStarted(progress.started, timeMs)).slice(0, WAITING_MAX);
+  progress.deferred = progress.deferred.filter((timeMs) => progress.waiting.includes(timeMs));
   if (older.progress.lastRun.timeMs > progress.lastRun.timeMs) {
     progress.lastRun = older.progress.lastRun;
     progress.runKey = older.progress.runKey;

@@ -2,16 +2,15 @@
 import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../model/time/recurrence.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
-import type { AnyRecord } from '../../protocol/record.ts';
 import { hashOf } from '../../protocol/text-owner.ts';
-import { type ScheduleProgress, type ScheduleValue, scheduleProgress } from '../../protocol/values/schedule.ts';
+import { KEPT_TIMES_LEVEL, type ScheduleProgress, type ScheduleValue, scheduleProgress } from '../../protocol/values/schedule.ts';
 import { instanceValue } from '../lifecycle/element-context.ts';
 import type { Processing } from '../processing.ts';
 import { areSchedulesHeld, mayHaveCopy } from './placement.ts';
 import { startRun } from './start-run.ts';
 import { hasStarted, withSpan } from './started-times.ts';
 
-/** Most times that wait: in all, and when the clock adds one. */
+/** Most times that wait after a backfill, and most that the clock adds to those. */
 export const WAITING_MAX = 1_000;
 export const QUEUED_MAX = 100;
 /** Most missed times that `missed: ALL` starts. */
@@ -55,7 +54,17 @@ export class ScheduleDraft {
 
   /** Whether a new time would have to wait. */
   get isBusy(): boolean {
-    return this.progress.runKey >= 0 || this.progress.waiting.length > 0;
+    return this.#isRunActive || this.progress.waiting.length > 0;
+  }
+
+  /** A run with an incident waits for a person, so no time waits for it. REPLACE still cancels it. */
+  get #isRunActive(): boolean {
+    const { runKey, lastRun } = this.progress;
+    return runKey >= 0 && lastRun.state !== 'INCIDENT';
+  }
+
+  get #keepsTimes(): boolean {
+    return this.#p.state.partition.level >= KEPT_TIMES_LEVEL;
   }
 
   /** Whether a time has started, or waits. */
@@ -73,6 +82,7 @@ export class ScheduleDraft {
   advance(wasPaused = false): void {
     const { progress } = this;
     if (progress.runKey >= 0 && this.#p.state.creations.get(progress.runKey) === undefined) this.runEnded('UNSPECIFIED');
+    this.noteIncidents();
     if (areSchedulesHeld(this.#p)) return;
     progress.isPostponed = false;
     if (!progress.isPaused) this.#passTimes(wasPaused);
@@ -85,7 +95,7 @@ export class ScheduleDraft {
     const { isPaused, nextMs } = progress;
     if (isPaused || nextMs < 0 || nextMs > this.#p.nowMs || areSchedulesHeld(this.#p)) return;
     this.continueAfter(nextMs);
-    if (!this.has(nextMs) && !this.offer(nextMs)) progress.skipped++;
+    if (!this.has(nextMs) && !this.#offerTime(nextMs)) progress.skipped++;
   }
 
   /** Puts missed times off once, and returns true, if another cluster may have started them. */
@@ -102,8 +112,10 @@ export class ScheduleDraft {
   offer(timeMs: number): boolean {
     const { progress } = this;
     const { overlap } = this.value.settings;
-    if (overlap === 'ALLOW' || !this.isBusy) this.#start(timeMs);
-    else if (overlap === 'SKIP' || progress.waiting.length >= QUEUED_MAX) return false;
+    if (overlap === 'ALLOW' || !(this.isBusy || (overlap === 'REPLACE' && progress.runKey >= 0))) {
+      progress.backlog = 0;
+      this.#start(timeMs);
+    } else if (overlap === 'SKIP' || this.#isQueueFull) return false;
     else if (overlap === 'QUEUE') progress.waiting = [...progress.waiting, timeMs];
     else {
       const run = this.#p.state.elements.get(progress.runKey);
@@ -111,6 +123,40 @@ export class ScheduleDraft {
       progress.waiting = [timeMs, ...progress.waiting];
     }
     return true;
+  }
+
+  /** Adds past times. The clock's own times are not skipped for their sake. */
+  addBacklog(times: readonly number[]): void {
+    const { progress } = this;
+    progress.waiting = [...progress.waiting, ...times];
+    if (this.#keepsTimes) progress.backlog = Math.min(progress.backlog + times.length, WAITING_MAX);
+  }
+
+  pause(): void {
+    Object.assign(this.progress, { isPaused: true, changedAtMs: this.#p.nowMs, waiting: [], deferred: [] });
+  }
+
+  /** One of its runs has failed for good. */
+  runFailed(runKey: number): void {
+    const { progress } = this;
+    if (!this.value.settings.pausesOnFailure) return;
+    progress.skipped += progress.waiting.length;
+    if (progress.pausedByKey < 0n) progress.pausedByKey = wireKey(this.#p.config.partition, runKey);
+    this.pause();
+  }
+
+  /** Notes whether the last run has an incident, or is banned. */
+  noteIncidents(): void {
+    const { progress } = this;
+    const { incidents, partition } = this.#p.state;
+    if (progress.runKey < 0 || !this.#keepsTimes) return;
+    const hasFailed = partition.isBanned(progress.runKey) || incidents.isAnyIn(progress.runKey);
+    if (hasFailed !== this.#isRunActive) return;
+    if (hasFailed) {
+      this.#skipOverlapped();
+      this.runFailed(progress.runKey);
+    }
+    progress.lastRun = { ...progress.lastRun, state: hasFailed ? 'INCIDENT' : 'RUNNING', failedAttempts: 0 };
   }
 
   startWaiting(): void {
@@ -122,14 +168,15 @@ export class ScheduleDraft {
   }
 
   runEnded(state: 'COMPLETED' | 'CANCELED' | 'UNSPECIFIED'): void {
+    this.#skipOverlapped();
     this.progress.runKey = -1;
-    this.progress.lastRun = { ...this.progress.lastRun, state };
+    this.progress.lastRun = { ...this.progress.lastRun, state, failedAttempts: 0 };
   }
 
   /** The time does not count as started, so a backfill can start it. */
   notStarted(timeMs: number, error: string): void {
     this.progress.runKey = -1;
-    this.progress.lastRun = { timeMs, instanceKey: -1n, state: 'NOT_STARTED', error: error.slice(0, ERROR_LENGTH_MAX) };
+    this.progress.lastRun = { timeMs, instanceKey: -1n, state: 'NOT_STARTED', error: error.slice(0, ERROR_LENGTH_MAX), failedAttempts: 0 };
   }
 
   /** Writes the schedule if it differs from its row. `dueAtMs` replaces the date of the next TRIGGER. */
@@ -149,7 +196,31 @@ export class ScheduleDraft {
   }
 
   get #mayStartWaiting(): boolean {
-    return this.progress.waiting.length > 0 && (this.progress.runKey < 0 || this.value.settings.overlap === 'ALLOW');
+    return this.progress.waiting.length > 0 && (!this.#isRunActive || this.value.settings.overlap === 'ALLOW');
+  }
+
+  get #isQueueFull(): boolean {
+    return this.progress.waiting.length >= QUEUED_MAX + this.progress.backlog;
+  }
+
+  /** Like {@link offer}, for a time of the clock. It waits if only the backlog is in its way. */
+  #offerTime(timeMs: number): boolean {
+    const { progress } = this;
+    if (this.offer(timeMs)) return true;
+    if (progress.backlog === 0 || this.#isQueueFull || (this.#isRunActive && progress.lagMs === 0)) return false;
+    progress.waiting = [...progress.waiting, timeMs];
+    progress.deferred = [...progress.deferred, timeMs];
+    return true;
+  }
+
+  /** At the end of a deferred run, skips the times that it would have overlapped had it begun on time. So slow runs catch up, too. */
+  #skipOverlapped(): void {
+    const { progress } = this;
+    if (progress.lagMs <= 0 || !this.#isRunActive || this.value.settings.overlap !== 'SKIP') return;
+    const overlapped = new Set(progress.deferred.filter((timeMs) => timeMs < this.#p.nowMs - progress.lagMs));
+    progress.waiting = progress.waiting.filter((timeMs) => !overlapped.has(timeMs));
+    progress.deferred = progress.deferred.filter((timeMs) => !overlapped.has(timeMs));
+    progress.skipped += overlapped.size;
   }
 
   /** It is before the next time, and the same on every partition. */
@@ -166,7 +237,7 @@ export class ScheduleDraft {
     const { nextMs, lostUntilMs, waiting, isPaused } = progress;
     const passed = isPaused || nextMs < 0 ? [] : firstTimes(this.next, nextMs, lostUntilMs, COUNTED_MAX);
     const times = [...waiting, ...passed];
-    Object.assign(progress, { lostUntilMs: 0, waiting: [], skipped: progress.skipped + times.length });
+    Object.assign(progress, { lostUntilMs: 0, waiting: [], deferred: [], skipped: progress.skipped + times.length });
     if (passed.length > 0) this.continueAfter(lostUntilMs);
     if (times.length === 0 || progress.runKey >= 0) return;
     const firstMs = Math.min(...times);
@@ -190,33 +261,25 @@ export class ScheduleDraft {
     if (latest === undefined) return;
     const isMissed = wasPaused || nowMs - this.#withJitter(latest) > LATE_MS;
     if (missed === 'ALL' && (isMissed || due.length > 1)) {
-      const waiting = [...progress.waiting, ...due.filter((timeMs) => !this.has(timeMs))];
-      progress.skipped += waiting.splice(WAITING_MAX).length;
-      progress.waiting = waiting;
-    } else if (!(isMissed && missed === 'SKIP') && !this.has(latest) && !this.offer(latest)) progress.skipped++;
+      const added = due.filter((timeMs) => !this.has(timeMs));
+      progress.skipped += added.splice(Math.max(0, WAITING_MAX - progress.waiting.length)).length;
+      this.addBacklog(added);
+    } else if (!(isMissed && missed === 'SKIP') && !this.has(latest) && !this.#offerTime(latest)) progress.skipped++;
   }
 
   #start(timeMs: number): void {
     const { progress } = this;
+    if (progress.deferred.includes(timeMs)) {
+      progress.deferred = progress.deferred.filter((other) => other > timeMs);
+      progress.lagMs = this.#p.nowMs - timeMs;
+    } else progress.lagMs = progress.backlog > 0 ? -1 : 0;
     const key = startRun(this.#p, this.value, timeMs);
     if (isProblem(key)) return this.notStarted(timeMs, key.problem);
     progress.runKey = key;
     progress.skipped = 0;
-    progress.lastRun = { timeMs, instanceKey: wireKey(this.#p.config.partition, key), state: 'RUNNING', error: '' };
+    progress.lastRun = { timeMs, instanceKey: wireKey(this.#p.config.partition, key), state: 'RUNNING', error: '', failedAttempts: 0 };
     // A run on request is usually at no time of the schedule.
     if (this.next(timeMs - 1) === timeMs) progress.started = withSpan(progress.started, { fromMs: timeMs, toMs: timeMs }, this.next);
-  }
-}
-
-/** Must be called after each command with the index of its first record. What waits for a run starts in a step of its own. */
-export function noteRunEnds(p: Processing, from: number): void {
-  if (p.state.schedules.table.size === 0) return;
-  for (let at = from; at < p.records.length; at++) {
-    const { intent, key } = p.records[at] as AnyRecord;
-    if (intent !== 'ELEMENT_COMPLETED' && intent !== 'ELEMENT_TERMINATED') continue;
-    const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(key));
-    draft?.runEnded(intent === 'ELEMENT_COMPLETED' ? 'COMPLETED' : 'CANCELED');
-    draft?.save();
   }
 }
 

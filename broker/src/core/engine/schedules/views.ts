@@ -1,10 +1,10 @@
 /** What callers see of schedules, and the processor of SCHEDULE_LIST. */
 import type { Value } from '../../protocol/value-types.ts';
-import type { ScheduleScopes, ScheduleValue, ScheduleView } from '../../protocol/values/schedule.ts';
+import { type ScheduleScopes, type ScheduleValue, type ScheduleView, scheduleName } from '../../protocol/values/schedule.ts';
 import { startTimerKeys } from '../fleet/succession.ts';
 import { timerTextOf } from '../lifecycle/start-schedule.ts';
 import type { Processing, Processors } from '../processing.ts';
-import { nameOfSchedule } from '../state/schedules.ts';
+import { isFailing } from '../state/schedule-index.ts';
 import type { State } from '../state/state.ts';
 import { ERROR_LENGTH_MAX } from './schedule-draft.ts';
 
@@ -25,9 +25,10 @@ export function isAllowed(scopes: ScheduleScopes, tenantId: string, processId?: 
 
 export function viewOf(state: State, value: ScheduleValue, scopes: ScheduleScopes, withVariables: boolean): ScheduleView {
   const { scheduleId, tenantId, progress } = value;
-  const { isPaused, nextMs, skipped, waiting } = progress;
+  const { isPaused, nextMs, skipped, waiting, pausedByKey } = progress;
   const settings = withVariables ? value.settings : { ...value.settings, variables: '' };
-  return { scheduleId, tenantId, settings, isPaused, nextMs, skipped, waiting: waiting.length, lastRun: lastRunOf(state, value, scopes) };
+  const lastRun = lastRunOf(state, value, scopes);
+  return { scheduleId, tenantId, settings, isPaused, nextMs, skipped, waiting: waiting.length, lastRun, pausedByKey };
 }
 
 function lastRunOf(
@@ -46,7 +47,7 @@ function lastRunOf(
 export const scheduleListCommands: Processors<'SCHEDULE_LIST'> = {
   LIST(p, { value: asked }) {
     const found = firstMatches(p.state, asked, asked.pageSize + 1);
-    const views = found.slice(0, asked.pageSize).map((value) => viewOf(p.state, value, asked.scopes, false));
+    const views = found.slice(0, asked.pageSize);
     const startTimers = asked.after === '' && !asked.isFailing && p.state.ownsDefinitions ? startTimersOf(p, asked) : [];
     p.answer(
       p.compose('SCHEDULE_LIST', 'LISTED', -1, { pageSize: asked.pageSize, views, hasMore: found.length > views.length, startTimers }),
@@ -59,21 +60,24 @@ function isWanted(asked: Asked, tenantId: string, processId: string): boolean {
   return (asked.tenantId === '' || asked.tenantId === tenantId) && isAllowed(asked.scopes, tenantId, processId);
 }
 
-/** One pass that keeps at most twice `count` candidates. */
-function firstMatches(state: State, asked: Asked, count: number): readonly ScheduleValue[] {
-  let found: { readonly name: string; readonly value: ScheduleValue }[] = [];
-  let lastName: string | undefined;
-  const first = (): typeof found => found.sort((one, other) => (one.name < other.name ? -1 : 1)).slice(0, count);
-  for (const value of state.schedules.all()) {
-    const name = nameOfSchedule(value);
-    if (name <= asked.after || (lastName !== undefined && name > lastName)) continue;
-    if (!isWanted(asked, value.tenantId, value.settings.processId)) continue;
-    if (asked.isFailing && !['INCIDENT', 'NOT_STARTED'].includes(lastRunOf(state, value, asked.scopes).state)) continue;
-    if (found.push({ name, value }) < 2 * count) continue;
-    found = first();
-    lastName = found.at(-1)?.name;
-  }
-  return first().map(({ value }) => value);
+function firstMatches(state: State, asked: Asked, count: number): readonly ScheduleView[] {
+  const found: ScheduleView[] = [];
+  for (const prefix of prefixesOf(asked))
+    for (const name of state.schedules.index.namesAfter(asked.after > prefix ? asked.after : prefix, asked.isFailing)) {
+      if (!name.startsWith(prefix)) break;
+      const value = state.schedules.named(name) as ScheduleValue;
+      if (!isWanted(asked, value.tenantId, value.settings.processId)) continue;
+      const view = viewOf(state, value, asked.scopes, false);
+      if ((!asked.isFailing || isFailing(view)) && found.push(view) === count) return found;
+    }
+  return found;
+}
+
+/** How the names of the wanted tenants begin, in their order. */
+function prefixesOf({ tenantId, scopes }: Asked): readonly string[] {
+  if (tenantId !== '') return [scheduleName(tenantId, '')];
+  if (scopes.length === 0 || scopes.some(({ isAnyTenant }) => isAnyTenant)) return [''];
+  return [...new Set(scopes.flatMap(({ tenantIds }) => tenantIds))].map((id) => scheduleName(id, '')).sort();
 }
 
 function startTimersOf(p: Processing, asked: Asked): Asked['startTimers'] {

@@ -5,6 +5,7 @@ import { type ScheduleValue, scheduleName } from '../../protocol/values/schedule
 import { indexBy } from './group-index.ts';
 import { DueIndex } from './heap.ts';
 import type { Moves } from './moves.ts';
+import { ScheduleIndex } from './schedule-index.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -22,6 +23,8 @@ export class Schedules {
   readonly due: DueIndex<ScheduleRow>;
   /** With the frozen ones. */
   readonly count = new TenantUse();
+  /** With the frozen ones. */
+  readonly index = new ScheduleIndex();
   /** The length of all variables. */
   readonly characters = new TenantUse();
   /** By name: those that are in a sealed move instead of the table. */
@@ -38,15 +41,18 @@ export class Schedules {
       const tenantId = (after ?? before)?.value.tenantId ?? '';
       this.count.add(tenantId, Number(after !== undefined) - Number(before !== undefined));
       this.characters.add(tenantId, (after?.value.settings.variables.length ?? 0) - (before?.value.settings.variables.length ?? 0));
+      this.#reindex(before?.value, after?.value);
     });
     moves.departures.watch((_key, before, after) => {
       for (const { value } of before?.phase === 'SEALED' ? before.value.rows.schedules : []) {
         this.#frozen.delete(nameOfSchedule(value));
         this.count.add(value.tenantId, -1);
+        this.#reindex(value, undefined);
       }
       for (const { value } of after?.phase === 'SEALED' ? after.value.rows.schedules : []) {
         this.#frozen.set(nameOfSchedule(value), value);
         this.count.add(value.tenantId, 1);
+        this.#reindex(undefined, value);
       }
     });
   }
@@ -58,6 +64,11 @@ export class Schedules {
 
   keyOf(name: string): number | undefined {
     return this.#byName.first(name);
+  }
+
+  /** With the frozen ones. */
+  named(name: string): ScheduleValue | undefined {
+    return this.table.get(this.keyOf(name) ?? -1)?.value ?? this.frozen(name);
   }
 
   frozen(name: string): ScheduleValue | undefined {
@@ -82,5 +93,13 @@ export class Schedules {
   *all(): Generator<ScheduleValue> {
     for (const [, { value }] of this.table.entries()) yield value;
     yield* this.#frozen.values();
+  }
+
+  /** Within a step of a move, a schedule is both in the table and frozen. */
+  #reindex(before: ScheduleValue | undefined, after: ScheduleValue | undefined): void {
+    const name = nameOfSchedule((after ?? before) as ScheduleValue);
+    this.index.count(before?.progress, -1);
+    this.index.count(after?.progress, 1);
+    this.index.place(name, (after ?? this.named(name))?.progress);
   }
 }

@@ -81,6 +81,29 @@ export function parseCrontab(text: string): Cron | Problem {
   return cronOf(six, !/[*?]/.test(`${six[3]}${six[5]}`), text);
 }
 
+/** For each field: what it counts, within what, how many values it has, and its unit in a duration. */
+const CYCLES = [
+  ['seconds', 'minute', 60, 's'],
+  ['minutes', 'hour', 60, 'm'],
+  ['hours', 'day', 24, 'h'],
+  ['days', 'month', 31, 'd'],
+  ['months', 'year', 12, ''],
+  ['days', 'week', 7, 'd'],
+] as const;
+
+/** A sentence for each step that reads as an interval, but does not fit twice into its field. The expression must be valid. */
+export function misleadingSteps(text: string): string[] {
+  return fieldsOf(text).flatMap((field, index, { length }) => {
+    const [counted, cycle, size, unit] = CYCLES[index + CYCLES.length - length] ?? CYCLES[0];
+    return field.split(',').flatMap((part) => {
+      const step = Number(part.split('/')[1] ?? 1);
+      if (2 * step <= size || (step === size && cycle !== 'month')) return [];
+      const cure = unit === '' ? 'List the months instead' : `For that, set 'every' to ${step}${unit} in place of 'cron'`;
+      return `'${part}' does not mean every ${step} ${counted}, because a step begins anew in each ${cycle}. ${cure}`;
+    });
+  });
+}
+
 function fieldsOf(text: string): readonly string[] {
   return (SHORTHANDS.get(text.trim()) ?? text).trim().toUpperCase().split(/\s+/);
 }

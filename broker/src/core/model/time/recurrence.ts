@@ -1,7 +1,9 @@
 /** The times of a schedule. They follow from its settings alone, so every partition finds the same ones. All are milliseconds since 1970. */
+import { DAY_MS } from '../../feel/calendar.ts';
 import { isZoneId } from '../../feel/zone.ts';
 import { isProblem, type Problem } from '../../protocol/problem.ts';
 import { nextWallClockMs, parseCrontab } from './cron.ts';
+import { instantOf } from './date-time.ts';
 
 /** Returns the first time after `afterMs`; infinity if there is none. */
 export type Recurrence = (afterMs: number) => number;
@@ -11,18 +13,37 @@ export interface RecurrenceSettings {
   readonly cron: string;
   readonly timeZone: string;
   readonly everyMs: number;
+  /** Both are included. Default (0): none. */
+  readonly startAtMs?: number;
+  readonly endAtMs?: number;
 }
 
 const EVERY_MS_MIN = 1_000;
 const CRON_LENGTH_MAX = 1_000;
 
-/** Intervals count from 1970. The default zone is UTC. */
-export function recurrenceOf({ cron: text, timeZone, everyMs }: RecurrenceSettings): Recurrence | Problem {
+/** Intervals count from the start, or from 1970. The default zone is UTC. */
+export function recurrenceOf(settings: RecurrenceSettings): Recurrence | Problem {
+  const { startAtMs = 0, endAtMs = 0 } = settings;
+  const next = endlessRecurrenceOf(settings);
+  if (isProblem(next) || (startAtMs === 0 && endAtMs === 0)) return next;
+  return (afterMs) => {
+    const timeMs = next(Math.max(afterMs, startAtMs - 1));
+    return endAtMs > 0 && timeMs > endAtMs ? Number.POSITIVE_INFINITY : timeMs;
+  };
+}
+
+/** The first and the last millisecond of a day in the zone of a schedule. `dateMs` is any time of that date in UTC. */
+export function dayOf(dateMs: number, timeZone: string): { readonly fromMs: number; readonly toMs: number } {
+  const [zone, midnightMs] = [isZoneId(timeZone) ? timeZone : 'Z', Math.floor(dateMs / DAY_MS) * DAY_MS];
+  return { fromMs: Math.max(0, instantOf(zone, midnightMs)), toMs: instantOf(zone, midnightMs + DAY_MS) - 1 };
+}
+
+function endlessRecurrenceOf({ cron: text, timeZone, everyMs, startAtMs = 0 }: RecurrenceSettings): Recurrence | Problem {
   if ((text === '') === (everyMs === 0)) return { problem: `Expected either 'cron' or 'every', but there is ${text ? 'both' : 'neither'}` };
   if (text === '') {
     if (everyMs < EVERY_MS_MIN) return { problem: `Expected an 'every' of at least 1 s, but it is ${everyMs} ms` };
     if (timeZone !== '') return { problem: "Expected no time zone with 'every', which counts elapsed time: use 'cron' for local times" };
-    return (afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs;
+    return (afterMs) => startAtMs + (Math.floor((afterMs - startAtMs) / everyMs) + 1) * everyMs;
   }
   if (text.length > CRON_LENGTH_MAX)
     return { problem: `Expected a cron expression of at most ${CRON_LENGTH_MAX} characters, but it has ${text.length}` };

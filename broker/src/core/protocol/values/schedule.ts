@@ -10,6 +10,7 @@ import {
   remoteKey,
   type ShapeValues,
   shape,
+  since,
   text,
   word,
 } from '../field.ts';
@@ -22,8 +23,11 @@ type Named<T> = Field<T> & ShapeValues<T>;
 
 export const OVERLAPS = ['SKIP', 'ALLOW', 'QUEUE', 'REPLACE'] as const;
 export const MISSED_RULES = ['ONCE', 'SKIP', 'ALL'] as const;
-/** UNSPECIFIED: the schedule has moved without it. Only answers have INCIDENT. */
+/** UNSPECIFIED: the schedule has moved without it. Below level 4, only answers have INCIDENT. */
 const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED'] as const;
+
+/** From this level on, a schedule notes the failures of its runs, and neither they nor a backfill make it skip a time. */
+export const KEPT_TIMES_LEVEL = 4;
 
 /** The business id of the runs of a schedule. Its owner has the schedule. */
 export function scheduleText(scheduleId: string): string {
@@ -47,11 +51,22 @@ const settings = shape({
   overlap: word(OVERLAPS, 'SKIP'),
   missed: word(MISSED_RULES, 'ONCE'),
   jitterMs: int(),
+  /** Both are included; 0 for none. */
+  startAtMs: since(4, int()),
+  endAtMs: since(4, int()),
+  pausesOnFailure: since(4, flag()),
 });
 export interface ScheduleSettings extends FieldValue<typeof settings> {}
 export const scheduleSettings: Named<ScheduleSettings> = settings;
 
-const scheduleRun = shape({ timeMs: int(-1), instanceKey: remoteKey(), state: word(RUN_STATES, 'UNSPECIFIED'), error: text() });
+const scheduleRun = shape({
+  timeMs: int(-1),
+  instanceKey: remoteKey(),
+  state: word(RUN_STATES, 'UNSPECIFIED'),
+  error: text(),
+  /** Failures of its job since that last made progress. */
+  failedAttempts: since(4, int()),
+});
 
 const progress = shape({
   isPaused: flag(),
@@ -79,6 +94,14 @@ const progress = shape({
   blockedMoves: int(),
   /** Not 0 after a restore: the waiting times, and those up to this one, may have started in the lost time. */
   lostUntilMs: int(),
+  /** The run whose failure has paused it. */
+  pausedByKey: since(4, remoteKey()),
+  /** Times that backfills and outages have added since a time last started at once. */
+  backlog: since(4, int()),
+  /** With `overlap: SKIP`: the waiting times that came while the backlog ran. */
+  deferred: since(4, list(int())),
+  /** How late the last run began if it was one of those, -1 if it was of the backlog, and otherwise 0. */
+  lagMs: since(4, int()),
 });
 export interface ScheduleProgress extends FieldValue<typeof progress> {}
 export const scheduleProgress: Named<ScheduleProgress> = progress;
@@ -92,6 +115,7 @@ const view = shape({
   lastRun: scheduleRun,
   waiting: int(),
   skipped: int(),
+  pausedByKey: since(4, remoteKey()),
 });
 export interface ScheduleView extends FieldValue<typeof view> {}
 const scheduleView: Field<ScheduleView> = view;
@@ -147,6 +171,9 @@ export const schedule = valueType({
     scopes,
     answer: scheduleAnswer,
     ...claimFields,
+    /** Of BACKFILL: that end stands for its whole day in the zone of the schedule. */
+    isFromDate: since(4, flag()),
+    isToDate: since(4, flag()),
   },
 });
 

@@ -15,6 +15,7 @@ import { addLinkMetrics } from './link-metrics.ts';
 import type { ManagementView, PageRequest, ProcessView } from './page-request.ts';
 import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 import { metricsText } from './public-metrics.ts';
+import { addScheduleMetrics } from './schedule-metrics.ts';
 import { addSecurityMetrics } from './security-metrics.ts';
 import { addBacklogMetrics, addWorkerMetrics, jobWaitText } from './worker-metrics.ts';
 
@@ -51,6 +52,7 @@ function createRegistry(view: ManagementView): Registry {
   addArchiveMetrics(registry, view);
   addLinkMetrics(registry, view);
   addLimitMetrics(registry, view);
+  addScheduleMetrics(registry, view);
   addProcessMetrics(registry, view);
   addBacklogMetrics(registry, view);
   addSecurityMetrics(registry, view);

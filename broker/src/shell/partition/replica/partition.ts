@@ -3,6 +3,7 @@
  * records.
  */
 
+import type { ScheduleSums } from '../../../core/engine/state/schedule-index.ts';
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord, RecordOf } from '../../../core/protocol/record.ts';
 import type { LimitUse } from '../../../core/protocol/values/job-limit.ts';
@@ -45,6 +46,8 @@ export interface Partition {
   status(): PartitionStatus;
   /** The limits of job types with their use here. Empty unless this broker leads. */
   limitUse?(): readonly LimitUse[];
+  /** The sums of its schedules, and when the first is due. Undefined unless this broker leads. */
+  scheduleUse?(): (ScheduleSums & { readonly dueAtMs: number | undefined }) | undefined;
   /**
    * Asks the leader for the status when this member has no replica of the partition. Without it,
    * {@link status} is that of the last answer. Rejects with `SilentLeader` when there is no new one.

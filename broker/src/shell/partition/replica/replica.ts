@@ -187,6 +187,8 @@ export class Replica implements Partition, CommittedLog {
   }
 
   readonly limitUse: NonNullable<Partition['limitUse']> = () => (this.#loop === undefined ? [] : limitUse(this.state));
+  readonly scheduleUse: NonNullable<Partition['scheduleUse']> = () =>
+    this.#loop && { ...this.state.schedules.index.sums, dueAtMs: this.state.schedules.due.next() };
 
   /** Appends a command of another partition. Without the lead it is lost, and its sender repeats it. */
   receive(command: AnyCommand): void {

@@ -27,15 +27,30 @@ const settings = {
   overlap: optional(word(OVERLAPS)),
   missed: optional(word(MISSED)),
   jitterMs: someInteger,
+  startAt: optional(date),
+  endAt: optional(date),
+  pauseOnFailure: optional(flag),
 };
 const run = { scheduledAt: date, processInstanceKey: optional(key) };
-const lastRun = optional(object({ ...run, state: word(STATES), error: someText }));
-const schedule = object({ ...named, ...settings, isPaused: flag, nextRunAt: optional(date), lastRun, waiting: integer, skipped: integer });
+const lastRun = optional(object({ ...run, state: word(STATES), error: someText, failedAttempts: someInteger }));
+const schedule = object({
+  ...named,
+  ...settings,
+  isPaused: flag,
+  pausedByRunKey: optional(key),
+  nextRunAt: optional(date),
+  lastRun,
+  waiting: integer,
+  skipped: integer,
+});
 const startTimer = object({ processDefinitionId: text, tenantId: text, elementId: text, timer: text, nextRunAt: date });
 const setBody = object({ ...named, ...settings });
 
 const dateOf = (ms: bigint | undefined): string | undefined => (ms === undefined ? undefined : new Date(Number(ms)).toISOString());
 const bigOf = (number: number | undefined): bigint | undefined => (number === undefined ? undefined : BigInt(number));
+const isDay = (time: string | undefined): boolean => time?.length === 'YYYY-MM-DD'.length;
+const firstMsOf = (time: string): bigint => BigInt(Date.parse(time));
+const lastMsOf = (time: string): bigint => firstMsOf(isDay(time) ? `${time}T23:59:59.999Z` : time);
 /** A proxy sends 32 bits. */
 const int32 = (value: number): number => Math.max(-(2 ** 31), Math.min(value, 2 ** 31 - 1));
 
@@ -59,12 +74,16 @@ function scheduleToJson(given: Schedule | undefined): object {
     overlap: OVERLAPS[set.overlap - 1],
     missed: MISSED[set.missed - 1],
     jitterMs: Number(set.jitterMs),
+    startAt: dateOf(set.startAtMs),
+    endAt: dateOf(set.endAtMs),
+    pauseOnFailure: set.pauseOnFailure,
     nextRunAt: dateOf(nextRunAtMs),
     lastRun: last && {
       scheduledAt: dateOf(last.scheduledAtMs),
       processInstanceKey: last.processInstanceKey,
       state: STATES[Math.max(0, last.state)],
       error: last.error || undefined,
+      failedAttempts: last.failedAttempts,
     },
   };
 }
@@ -125,7 +144,7 @@ export const scheduleOperations: readonly Operation[] = [
     path: '/schedules',
     summary: 'Creates a schedule or replaces its settings. It needs jobType or processDefinitionId, and cron or everyMs.',
     body: setBody.schema,
-    answer: change.answer,
+    answer: object({ schedule, changed: flag, nextRunsAt: list(date), warnings: list(text) }).schema,
     async run(request, bytes, { gateway }) {
       const body = readBody(setBody, bytes);
       const { attempts, backoffFromMs, backoffToMs, priority } = body;
@@ -142,9 +161,14 @@ export const scheduleOperations: readonly Operation[] = [
         overlap: (OVERLAPS.indexOf(body.overlap ?? 'skip') + 1) as ScheduleOverlap,
         missed: (MISSED.indexOf(body.missed ?? 'once') + 1) as ScheduleMissed,
         jitterMs: BigInt(body.jitterMs ?? 0),
+        startAtMs: body.startAt === undefined ? undefined : firstMsOf(body.startAt),
+        endAtMs: body.endAt === undefined ? undefined : lastMsOf(body.endAt),
+        startIsDate: isDay(body.startAt),
+        endIsDate: isDay(body.endAt),
+        pauseOnFailure: body.pauseOnFailure,
       };
       const response = accepted(await commands.setSchedule({ ...nameOf(body), settings: given }, gateway, requesterOf(request)));
-      return { body: writeJson(change.reply(response)) };
+      return { body: writeJson({ ...change.reply(response), nextRunsAt: response.nextRunsAtMs.map(dateOf), warnings: response.warnings }) };
     },
   },
   command({
@@ -176,10 +200,16 @@ export const scheduleOperations: readonly Operation[] = [
     id: 'backfillSchedule',
     method: 'POST',
     path: '/schedules/backfill',
-    summary: 'Starts the past times of a span that have not started.',
+    summary: 'Starts the past times of a span that have not started. A date alone is that whole day in the zone of the schedule.',
     rpc: commands.backfillSchedule,
     body: object({ ...named, from: date, to: date }),
-    request: (body) => ({ ...nameOf(body), fromMs: BigInt(Date.parse(body.from)), toMs: BigInt(Date.parse(body.to)) }),
+    request: (body) => ({
+      ...nameOf(body),
+      fromMs: firstMsOf(body.from),
+      toMs: lastMsOf(body.to),
+      fromIsDate: isDay(body.from),
+      toIsDate: isDay(body.to),
+    }),
     answer: object({ added: integer, repeated: integer }).schema,
     reply: ({ added, repeated }) => ({ added, repeated }),
   }),

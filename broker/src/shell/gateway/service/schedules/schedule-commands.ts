@@ -1,5 +1,6 @@
 /** The commands about one schedule. */
 import * as wire from '@millrace/proto/v1/schedules';
+import { DAY_MS } from '../../../../core/feel/calendar.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -14,15 +15,13 @@ import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
-import { scheduleToWire, settingsOf } from './schedule-messages.ts';
+import { previewOf, scheduleToWire, settingsOf, TIME_MS_MAX } from './schedule-messages.ts';
 
 type Schedule = Value<'SCHEDULE'>;
 type Named = Pick<wire.GetScheduleRequest, 'id' | 'tenantId'>;
 
 /** Longest id, in UTF-16 units. With its prefix it is a business id. */
 const ID_LENGTH_MAX = 200;
-/** The year 9999 ends here. */
-const TIME_MS_MAX = 253_402_300_799_999n;
 
 /** The members that all these commands have in common. `membersOf` checks the rest of a request. */
 function steps<Request extends Named, Response>(
@@ -54,17 +53,22 @@ function steps<Request extends Named, Response>(
   };
 }
 
-function changeOf({ view, isChanged }: Schedule['answer']): wire.SetScheduleResponse {
+function changeOf({ view, isChanged }: Schedule['answer']): wire.PauseScheduleResponse {
   return { schedule: scheduleToWire(view), changed: isChanged };
 }
 
 export const setScheduleOnce: CommandRpc<wire.SetScheduleRequest, wire.SetScheduleResponse> = {
   operation: operations.setSchedule,
   codec: commandCodec(wire.SetScheduleRequest, wire.SetScheduleResponse),
-  ...steps('SetSchedule', 'SET', changeOf, (request: wire.SetScheduleRequest) => {
-    const settings = settingsOf(request.settings);
-    return isProblem(settings) ? settings : { settings };
-  }),
+  ...steps(
+    'SetSchedule',
+    'SET',
+    (answer) => ({ ...changeOf(answer), ...previewOf(answer.view) }),
+    (request: wire.SetScheduleRequest) => {
+      const settings = settingsOf(request.settings);
+      return isProblem(settings) ? settings : { settings };
+    },
+  ),
 };
 
 /** Sets a schedule, and deploys the definition of its job type if that is missing. */
@@ -112,16 +116,17 @@ export const runSchedule: CommandRpc<wire.RunScheduleRequest, wire.RunScheduleRe
 export const backfillSchedule: CommandRpc<wire.BackfillScheduleRequest, wire.BackfillScheduleResponse> = {
   operation: operations.backfillSchedule,
   codec: commandCodec(wire.BackfillScheduleRequest, wire.BackfillScheduleResponse),
-  ...steps(
-    'BackfillSchedule',
-    'BACKFILL',
-    ({ added, repeated }) => ({ added, repeated }),
-    ({ fromMs, toMs }: wire.BackfillScheduleRequest) =>
-      fromMs >= 0n && fromMs <= toMs && toMs <= TIME_MS_MAX
-        ? { fromMs: Number(fromMs), toMs: Number(toMs) }
-        : refuse(status.INVALID_ARGUMENT, "Expected a span within the years 1970 to 9999 whose 'from' is not after its 'to'"),
-  ),
+  ...steps('BackfillSchedule', 'BACKFILL', ({ added, repeated }) => ({ added, repeated }), spanOf),
 };
+
+function spanOf(request: wire.BackfillScheduleRequest): Partial<Schedule> | Refusal {
+  const { fromIsDate: isFromDate = false, toIsDate: isToDate = false } = request;
+  const [fromMs, toMs] = [Number(request.fromMs), Number(request.toMs)];
+  // Only the partition knows the zone in which a date compares with a time.
+  const isOrdered = fromMs <= toMs + (isFromDate === isToDate ? 0 : DAY_MS);
+  if (isOrdered && [fromMs, toMs].every((ms) => ms >= 0 && ms <= TIME_MS_MAX)) return { fromMs, toMs, isFromDate, isToDate };
+  return refuse(status.INVALID_ARGUMENT, "Expected a span within the years 1970 to 9999 whose 'from' is not after its 'to'");
+}
 
 export const removeSchedule: CommandRpc<wire.RemoveScheduleRequest, wire.RemoveScheduleResponse> = {
   operation: operations.removeSchedule,

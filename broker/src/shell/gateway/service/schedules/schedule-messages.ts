@@ -1,6 +1,7 @@
 /** Converts schedules between the contract and records. The enums of the contract have the order of the records' words. */
 import * as wire from '@millrace/proto/v1/schedules';
-import { recurrenceOf } from '../../../../core/model/time/recurrence.ts';
+import { misleadingSteps } from '../../../../core/model/time/cron.ts';
+import { dayOf, firstTimes, recurrenceOf } from '../../../../core/model/time/recurrence.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';
 import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -13,6 +14,11 @@ import { checkedVariables, durationMs } from '../request-fields.ts';
 
 /** Longest variables as JSON, in UTF-16 units. They stay in memory. */
 const VARIABLES_LENGTH_MAX = 64 * 1024;
+/** The year 9999 ends here. */
+export const TIME_MS_MAX = 253_402_300_799_999;
+/** The year 1971 begins here. An earlier start or end is a duration, or a time in seconds. */
+const BOUND_MS_MIN = 31_536_000_000;
+const PREVIEWED_TIMES = 3;
 
 /** Checks the settings of a request, and completes them. */
 export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSettings | Refusal {
@@ -24,7 +30,10 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
     return refuse(status.INVALID_ARGUMENT, "Expected known values in 'overlap' and 'missed', but one is of a newer contract");
   const wrongTarget = targetProblem(given);
   if (wrongTarget !== undefined) return refuse(status.INVALID_ARGUMENT, wrongTarget);
-  const { jobType, timeZone } = given;
+  const { jobType, timeZone, startAtMs, endAtMs } = given;
+  const wrongMs = [startAtMs, endAtMs].find((ms) => ms !== undefined && (ms < BOUND_MS_MIN || ms > TIME_MS_MAX));
+  if (wrongMs !== undefined)
+    return refuse(status.INVALID_ARGUMENT, `Expected a start and an end in the years 1971 to 9999, but one is ${wrongMs} ms after 1970`);
   const settings = {
     processId: jobType === '' ? given.processId : jobProcessId(jobType),
     jobType,
@@ -36,6 +45,9 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
     overlap,
     missed,
     jitterMs: durationMs(given.jitterMs),
+    startAtMs: startAtMs !== undefined && given.startIsDate ? dayOf(Number(startAtMs), timeZone).fromMs : Number(startAtMs ?? 0),
+    endAtMs: endAtMs !== undefined && given.endIsDate ? Math.min(dayOf(Number(endAtMs), timeZone).toMs, TIME_MS_MAX) : Number(endAtMs ?? 0),
+    pausesOnFailure: given.pauseOnFailure === true,
   };
   const problem = settingsProblem(settings);
   return problem === undefined ? settings : refuse(status.INVALID_ARGUMENT, problem);
@@ -51,6 +63,8 @@ function settingsProblem(settings: ScheduleSettings): string | undefined {
   const { variables, jitterMs, jobOptions } = settings;
   const next = recurrenceOf(settings);
   if (isProblem(next)) return next.problem;
+  if (settings.endAtMs > 0 && next(0) === Number.POSITIVE_INFINITY)
+    return 'Expected a time of the schedule between its start and its end, but there is none';
   if (jitterMs < 0) return `Expected a jitter of 0 ms or more, but it is ${jitterMs} ms`;
   if (variables.length > VARIABLES_LENGTH_MAX)
     return `Expected variables of at most ${VARIABLES_LENGTH_MAX} characters as JSON, but they have ${variables.length}: pass a reference to large data`;
@@ -59,7 +73,15 @@ function settingsProblem(settings: ScheduleSettings): string | undefined {
   return jobOptionsProblem(jobOptions);
 }
 
-export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, ...others }: ScheduleView): wire.Schedule {
+/** What lets a person see whether the settings say what was meant. */
+export function previewOf({ settings, isPaused, nextMs }: ScheduleView): Pick<wire.SetScheduleResponse, 'nextRunsAtMs' | 'warnings'> {
+  const next = recurrenceOf(settings);
+  const times = isProblem(next) || isPaused || nextMs < 0 ? [] : firstTimes(next, nextMs, TIME_MS_MAX, PREVIEWED_TIMES);
+  const ended = nextMs < 0 && settings.endAtMs > 0 ? ['No time is left before its end. Give it a later end, or remove it'] : [];
+  return { nextRunsAtMs: times.map(BigInt), warnings: [...misleadingSteps(settings.cron), ...ended] };
+}
+
+export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, pausedByKey, ...others }: ScheduleView): wire.Schedule {
   const { jobType, jobOptions, cron, timeZone, variables } = settings;
   const { attempts, priority, backoffFromMs, backoffToMs } = jobOptions;
   const { timeMs, instanceKey, state, error } = lastRun;
@@ -79,11 +101,21 @@ export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, ...o
       overlap: wire.ScheduleOverlap[`SCHEDULE_OVERLAP_${settings.overlap}`],
       missed: wire.ScheduleMissed[`SCHEDULE_MISSED_${settings.missed}`],
       jitterMs: BigInt(settings.jitterMs),
+      startAtMs: BigInt(settings.startAtMs) || undefined,
+      endAtMs: BigInt(settings.endAtMs) || undefined,
+      pauseOnFailure: settings.pausesOnFailure || undefined,
     },
+    pausedByRunKey: pausedByKey < 0n ? undefined : pausedByKey,
     nextRunAtMs: others.isPaused || nextMs < 0 ? undefined : BigInt(nextMs),
     lastRun:
       timeMs < 0
         ? undefined
-        : { scheduledAtMs: BigInt(timeMs), processInstanceKey, state: wire.ScheduleRunState[`SCHEDULE_RUN_STATE_${state}`], error },
+        : {
+            scheduledAtMs: BigInt(timeMs),
+            processInstanceKey,
+            state: wire.ScheduleRunState[`SCHEDULE_RUN_STATE_${state}`],
+            error,
+            failedAttempts: lastRun.failedAttempts || undefined,
+          },
   };
 }

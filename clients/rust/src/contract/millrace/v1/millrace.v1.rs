@@ -2771,7 +2771,7 @@ pub struct ScheduleSettings {
     /// An IANA name, only with `cron`. Default (empty): UTC.
     #[prost(string, tag="5")]
     pub time_zone: ::prost::alloc::string::String,
-    /// An interval of at least 1 s. Its times are its multiples since 1970.
+    /// An interval of at least 1 s. Its times are its multiples since `start_at_ms`, or since 1970.
     #[prost(int64, tag="6")]
     pub every_ms: i64,
     /// JSON text of an object, at most 65,536 characters. Each run also gets `scheduledAt`: its time as
@@ -2787,6 +2787,23 @@ pub struct ScheduleSettings {
     /// Each run starts up to so much later than its time, but before the next time. Default: 0.
     #[prost(int64, tag="10")]
     pub jitter_ms: i64,
+    /// No time is earlier, also in a backfill. `every_ms` counts from it. This and the following fields
+    /// need feature level 4. Default (absent): none.
+    #[prost(int64, optional, tag="11")]
+    pub start_at_ms: ::core::option::Option<i64>,
+    /// No time is later. Default (absent): none.
+    #[prost(int64, optional, tag="12")]
+    pub end_at_ms: ::core::option::Option<i64>,
+    /// Only in requests: `start_at_ms` stands for its date in UTC, and the schedule starts when that day
+    /// begins in `time_zone`.
+    #[prost(bool, optional, tag="13")]
+    pub start_is_date: ::core::option::Option<bool>,
+    /// The same for `end_at_ms` and the end of its day.
+    #[prost(bool, optional, tag="14")]
+    pub end_is_date: ::core::option::Option<bool>,
+    /// Pauses the schedule when a run fails for good. Default: it goes on.
+    #[prost(bool, optional, tag="15")]
+    pub pause_on_failure: ::core::option::Option<bool>,
 }
 /// A schedule and its state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2803,7 +2820,7 @@ pub struct Schedule {
     /// Whether it is paused.
     #[prost(bool, tag="4")]
     pub is_paused: bool,
-    /// Its next time, without jitter. Absent in a pause.
+    /// Its next time, without jitter. Absent in a pause, and after its end.
     #[prost(int64, optional, tag="5")]
     pub next_run_at_ms: ::core::option::Option<i64>,
     /// Absent before the first run.
@@ -2815,6 +2832,9 @@ pub struct Schedule {
     /// Times that `overlap` has skipped since the last run began.
     #[prost(int32, tag="8")]
     pub skipped: i32,
+    /// The run whose failure has paused it.
+    #[prost(int64, optional, tag="9")]
+    pub paused_by_run_key: ::core::option::Option<i64>,
 }
 /// One run of a schedule.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2831,6 +2851,9 @@ pub struct ScheduleRun {
     /// The message of its incident, or why it could not start. At most 500 characters.
     #[prost(string, tag="4")]
     pub error: ::prost::alloc::string::String,
+    /// Failures of its job since that last made progress. Absent for none.
+    #[prost(int32, optional, tag="5")]
+    pub failed_attempts: ::core::option::Option<i32>,
 }
 /// A timer start event of a deployed process.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2873,6 +2896,12 @@ pub struct SetScheduleResponse {
     /// False: it had these settings.
     #[prost(bool, tag="2")]
     pub changed: bool,
+    /// Its next three times, without jitter. Fewer near its end, and none in a pause.
+    #[prost(int64, repeated, tag="3")]
+    pub next_runs_at_ms: ::prost::alloc::vec::Vec<i64>,
+    /// A sentence for each setting that is valid, but is probably not what was meant.
+    #[prost(string, repeated, tag="4")]
+    pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// The schedule to return.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2897,7 +2926,8 @@ pub struct ListSchedulesRequest {
     /// Default (empty): all tenants.
     #[prost(string, tag="1")]
     pub tenant_id: ::prost::alloc::string::String,
-    /// Only schedules whose last run has an incident or could not start, and no timer start events.
+    /// Only schedules that a failure has paused, or whose last run has failed, is being retried or could
+    /// not start. No timer start events.
     #[prost(bool, tag="2")]
     pub only_failing: bool,
     /// Most schedules in the response. Default (0): 100. More than 500 count as 500.
@@ -3005,6 +3035,13 @@ pub struct BackfillScheduleRequest {
     /// Its end, included. Times in the future are left out.
     #[prost(int64, tag="4")]
     pub to_ms: i64,
+    /// `from_ms` stands for its date in UTC, and the span begins with that day in the zone of the
+    /// schedule. Below feature level 4, `from_ms` counts as it is.
+    #[prost(bool, optional, tag="5")]
+    pub from_is_date: ::core::option::Option<bool>,
+    /// The same for `to_ms` and the end of its day.
+    #[prost(bool, optional, tag="6")]
+    pub to_is_date: ::core::option::Option<bool>,
 }
 /// The times have started, or wait.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3033,7 +3070,8 @@ pub struct RemoveScheduleResponse {
     #[prost(bool, tag="1")]
     pub removed: bool,
 }
-/// What happens at a time while the run before has not ended.
+/// What happens at a time while the run before has not ended. From feature level 4 on, a run with an
+/// incident holds no time up, and a time that comes during a backfill waits for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum ScheduleOverlap {

@@ -47,7 +47,7 @@ SCHEDULE_RUN_STATE_CANCELED: ScheduleRunState
 SCHEDULE_RUN_STATE_NOT_STARTED: ScheduleRunState
 
 class ScheduleSettings(_message.Message):
-    __slots__ = ("job_type", "job_options", "process_id", "cron", "time_zone", "every_ms", "variables", "overlap", "missed", "jitter_ms")
+    __slots__ = ("job_type", "job_options", "process_id", "cron", "time_zone", "every_ms", "variables", "overlap", "missed", "jitter_ms", "start_at_ms", "end_at_ms", "start_is_date", "end_is_date", "pause_on_failure")
     JOB_TYPE_FIELD_NUMBER: _ClassVar[int]
     JOB_OPTIONS_FIELD_NUMBER: _ClassVar[int]
     PROCESS_ID_FIELD_NUMBER: _ClassVar[int]
@@ -58,6 +58,11 @@ class ScheduleSettings(_message.Message):
     OVERLAP_FIELD_NUMBER: _ClassVar[int]
     MISSED_FIELD_NUMBER: _ClassVar[int]
     JITTER_MS_FIELD_NUMBER: _ClassVar[int]
+    START_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    END_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    START_IS_DATE_FIELD_NUMBER: _ClassVar[int]
+    END_IS_DATE_FIELD_NUMBER: _ClassVar[int]
+    PAUSE_ON_FAILURE_FIELD_NUMBER: _ClassVar[int]
     job_type: str
     job_options: _jobs_pb2.JobOptions
     process_id: str
@@ -68,10 +73,15 @@ class ScheduleSettings(_message.Message):
     overlap: ScheduleOverlap
     missed: ScheduleMissed
     jitter_ms: int
-    def __init__(self, job_type: _Optional[str] = ..., job_options: _Optional[_Union[_jobs_pb2.JobOptions, _Mapping]] = ..., process_id: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., every_ms: _Optional[int] = ..., variables: _Optional[str] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., missed: _Optional[_Union[ScheduleMissed, str]] = ..., jitter_ms: _Optional[int] = ...) -> None: ...
+    start_at_ms: int
+    end_at_ms: int
+    start_is_date: bool
+    end_is_date: bool
+    pause_on_failure: bool
+    def __init__(self, job_type: _Optional[str] = ..., job_options: _Optional[_Union[_jobs_pb2.JobOptions, _Mapping]] = ..., process_id: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., every_ms: _Optional[int] = ..., variables: _Optional[str] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., missed: _Optional[_Union[ScheduleMissed, str]] = ..., jitter_ms: _Optional[int] = ..., start_at_ms: _Optional[int] = ..., end_at_ms: _Optional[int] = ..., start_is_date: bool = ..., end_is_date: bool = ..., pause_on_failure: bool = ...) -> None: ...
 
 class Schedule(_message.Message):
-    __slots__ = ("id", "tenant_id", "settings", "is_paused", "next_run_at_ms", "last_run", "waiting", "skipped")
+    __slots__ = ("id", "tenant_id", "settings", "is_paused", "next_run_at_ms", "last_run", "waiting", "skipped", "paused_by_run_key")
     ID_FIELD_NUMBER: _ClassVar[int]
     TENANT_ID_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_FIELD_NUMBER: _ClassVar[int]
@@ -80,6 +90,7 @@ class Schedule(_message.Message):
     LAST_RUN_FIELD_NUMBER: _ClassVar[int]
     WAITING_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_BY_RUN_KEY_FIELD_NUMBER: _ClassVar[int]
     id: str
     tenant_id: str
     settings: ScheduleSettings
@@ -88,19 +99,22 @@ class Schedule(_message.Message):
     last_run: ScheduleRun
     waiting: int
     skipped: int
-    def __init__(self, id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., settings: _Optional[_Union[ScheduleSettings, _Mapping]] = ..., is_paused: bool = ..., next_run_at_ms: _Optional[int] = ..., last_run: _Optional[_Union[ScheduleRun, _Mapping]] = ..., waiting: _Optional[int] = ..., skipped: _Optional[int] = ...) -> None: ...
+    paused_by_run_key: int
+    def __init__(self, id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., settings: _Optional[_Union[ScheduleSettings, _Mapping]] = ..., is_paused: bool = ..., next_run_at_ms: _Optional[int] = ..., last_run: _Optional[_Union[ScheduleRun, _Mapping]] = ..., waiting: _Optional[int] = ..., skipped: _Optional[int] = ..., paused_by_run_key: _Optional[int] = ...) -> None: ...
 
 class ScheduleRun(_message.Message):
-    __slots__ = ("scheduled_at_ms", "process_instance_key", "state", "error")
+    __slots__ = ("scheduled_at_ms", "process_instance_key", "state", "error", "failed_attempts")
     SCHEDULED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
+    FAILED_ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     scheduled_at_ms: int
     process_instance_key: int
     state: ScheduleRunState
     error: str
-    def __init__(self, scheduled_at_ms: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ScheduleRunState, str]] = ..., error: _Optional[str] = ...) -> None: ...
+    failed_attempts: int
+    def __init__(self, scheduled_at_ms: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ScheduleRunState, str]] = ..., error: _Optional[str] = ..., failed_attempts: _Optional[int] = ...) -> None: ...
 
 class StartTimer(_message.Message):
     __slots__ = ("process_id", "tenant_id", "element_id", "timer", "next_run_at_ms")
@@ -127,12 +141,16 @@ class SetScheduleRequest(_message.Message):
     def __init__(self, id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., settings: _Optional[_Union[ScheduleSettings, _Mapping]] = ...) -> None: ...
 
 class SetScheduleResponse(_message.Message):
-    __slots__ = ("schedule", "changed")
+    __slots__ = ("schedule", "changed", "next_runs_at_ms", "warnings")
     SCHEDULE_FIELD_NUMBER: _ClassVar[int]
     CHANGED_FIELD_NUMBER: _ClassVar[int]
+    NEXT_RUNS_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     schedule: Schedule
     changed: bool
-    def __init__(self, schedule: _Optional[_Union[Schedule, _Mapping]] = ..., changed: bool = ...) -> None: ...
+    next_runs_at_ms: _containers.RepeatedScalarFieldContainer[int]
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, schedule: _Optional[_Union[Schedule, _Mapping]] = ..., changed: bool = ..., next_runs_at_ms: _Optional[_Iterable[int]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class GetScheduleRequest(_message.Message):
     __slots__ = ("id", "tenant_id")
@@ -225,16 +243,20 @@ class RunScheduleResponse(_message.Message):
     def __init__(self, scheduled_at_ms: _Optional[int] = ..., process_instance_key: _Optional[int] = ...) -> None: ...
 
 class BackfillScheduleRequest(_message.Message):
-    __slots__ = ("id", "tenant_id", "from_ms", "to_ms")
+    __slots__ = ("id", "tenant_id", "from_ms", "to_ms", "from_is_date", "to_is_date")
     ID_FIELD_NUMBER: _ClassVar[int]
     TENANT_ID_FIELD_NUMBER: _ClassVar[int]
     FROM_MS_FIELD_NUMBER: _ClassVar[int]
     TO_MS_FIELD_NUMBER: _ClassVar[int]
+    FROM_IS_DATE_FIELD_NUMBER: _ClassVar[int]
+    TO_IS_DATE_FIELD_NUMBER: _ClassVar[int]
     id: str
     tenant_id: str
     from_ms: int
     to_ms: int
-    def __init__(self, id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., from_ms: _Optional[int] = ..., to_ms: _Optional[int] = ...) -> None: ...
+    from_is_date: bool
+    to_is_date: bool
+    def __init__(self, id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., from_ms: _Optional[int] = ..., to_ms: _Optional[int] = ..., from_is_date: bool = ..., to_is_date: bool = ...) -> None: ...
 
 class BackfillScheduleResponse(_message.Message):
     __slots__ = ("added", "repeated")

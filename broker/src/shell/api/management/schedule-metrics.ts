@@ -1,0 +1,34 @@
+/** Metrics of schedules. Only the leader of a partition has its samples. No label names a schedule, because there may be one for each customer. */
+import { Gauge, type Registry } from 'prom-client';
+import type { ManagementView } from './page-request.ts';
+
+const gauges = {
+  active: ['active', 'Schedules that have a next time'],
+  paused: ['paused', 'Paused schedules'],
+  ended: ['ended', 'Schedules that are past their end'],
+  failing: ['failing', 'Schedules that a failure has paused, or whose last run has failed, is being retried or could not start'],
+  waiting_times: ['waiting', 'Times of schedules that wait for the end of a run'],
+  skipped_times: ['skipped', 'Times that schedules have skipped since their last runs began'],
+  overdue_seconds: ['overdueSeconds', 'For how long a schedule has been due without starting, as on a full broker or after a restore'],
+} as const;
+
+export function addScheduleMetrics(registry: Registry, view: ManagementView): void {
+  for (const [name, [member, help]] of Object.entries(gauges))
+    new Gauge({
+      name: `millrace_schedules_${name}`,
+      help,
+      labelNames: ['partition'],
+      registers: [registry],
+      collect() {
+        this.reset();
+        const nowMs = view.clock.nowMs();
+        for (const partition of view.partitions()) {
+          const use = partition.scheduleUse?.();
+          if (use === undefined) continue;
+          // The resume after a restore makes schedules due at 0.
+          const overdueSeconds = Math.max(0, nowMs - (use.dueAtMs || nowMs)) / 1000;
+          this.set({ partition: String(partition.id) }, { ...use, overdueSeconds }[member]);
+        }
+      },
+    });
+}
