@@ -27,6 +27,8 @@ export interface AttemptScope {
   readonly isWatched: boolean;
   /** The worker stops, so no further step begins. */
   readonly isDraining: boolean;
+  /** The `maxLifetime` of the task, in milliseconds. */
+  readonly lifetimeMsMax?: number;
   /** The only call of the handler that may use steps. */
   latestRun: HandlerRun | undefined;
   /** Set before any interceptor of the user runs. */

@@ -94,6 +94,8 @@ interface BuiltInFacts {
   readonly convert: Conversion | undefined;
   /** A variable that must be fetched even if the task does not name it. */
   readonly reads: string | undefined;
+  /** The time that it allows the handler, in milliseconds. */
+  readonly timeoutMs?: number;
 }
 
 const builtIns = new WeakMap<object, BuiltInFacts>();
@@ -107,6 +109,13 @@ export function builtIn<Adds extends object = object>(
 ): Interceptor<object, Adds> {
   builtIns.set(intercept, { convert, reads });
   return atLayer<Interceptor<object, Adds> & AnyInterceptor>(layer, intercept);
+}
+
+/** Like {@link builtIn}, for one that ends the handler after `timeoutMs`. Its task renews leases for that time. */
+export function builtInTimeOut(timeoutMs: number, intercept: BuiltIn<object>): Interceptor {
+  const interceptor = builtIn('time-out', intercept);
+  builtIns.set(intercept, { convert: undefined, reads: undefined, timeoutMs });
+  return interceptor;
 }
 
 /** What is known of a built-in interceptor; undefined for those of users. */

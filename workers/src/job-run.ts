@@ -93,6 +93,10 @@ export class JobRun implements AttemptScope {
     return journal.refusal && outcomeOfError(journal.refusal);
   }
 
+  get lifetimeMsMax(): number {
+    return this.#held.lease.lifetimeMsMax;
+  }
+
   checkLease(): void {
     this.#held.lease.expire(this.timing.now());
   }

@@ -80,6 +80,10 @@ export class Lease {
     return () => void listeners.delete(listener);
   }
 
+  get lifetimeMsMax(): number {
+    return this.#terms.lifetimeMsMax;
+  }
+
   /** Why the handler was aborted; undefined while it was not. */
   get lost(): LeaseLost | undefined {
     return this.#lost;

@@ -5,7 +5,7 @@ import { isError, shortened } from './errors.ts';
 /** Fields of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** A logger; pino's and the console's fit after a line of adapting. */
+/** A logger that takes the message first. The option `log` also takes those of pino and winston as they are. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;

@@ -68,7 +68,8 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    */
   readonly use?: U;
   /**
-   * Where warnings go; default standard error: text on a terminal, one JSON line each elsewhere.
+   * Where warnings go; default standard error: text on a terminal, one JSON line each elsewhere. A logger of pino or winston
+   * needs no adapter.
    */
   readonly log?: Logger;
   /**

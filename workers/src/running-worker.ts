@@ -13,6 +13,7 @@ import { HandlerScheduler } from './handler-scheduler.ts';
 import { healthOf, type WorkerHealth } from './health.ts';
 import type { Job } from './job.ts';
 import { detectLeaks } from './leak-detector.ts';
+import { adapted } from './library-loggers.ts';
 import { consoleLogger, guarded, type Logger } from './log.ts';
 import { createTypeMetrics, snapshotOf, type TypeMetrics, type WorkerMetrics } from './metrics.ts';
 import { type ClusterOptions, type WorkerOptions, workerDefaults } from './options.ts';
@@ -114,7 +115,7 @@ class JobWorker implements RunningWorker {
     this.#options = options;
     this.#tasks = tasks;
     this.#timing = options.timing ?? realTiming;
-    this.#log = guarded(options.log ?? consoleLogger);
+    this.#log = guarded(adapted(options.log ?? consoleLogger));
     this.#pool = new CreditPool(options.max ?? workerDefaults.max, this.#timing);
     // Each call under way adds a listener, and removes it when it ends.
     setMaxListeners(0, this.#draining.signal, this.#stop.signal);

@@ -26,11 +26,11 @@ export interface TaskOptions<I = unknown, O = unknown> {
   readonly lease?: Duration;
   /** Renew the lease while the handler runs; default true. */
   readonly renew?: boolean;
-  /** Longest a job may be held by renewals; default '1h'. */
+  /** Longest a job may be held by renewals; default one hour plus `timeout`, or plus the limit of a `timeOut` interceptor. */
   readonly maxLifetime?: Duration;
   /** Leases in a row that a job may lose before it gets an incident; default the worker's. 0: any number. */
   readonly maxLostLeases?: number;
-  /** Longest one attempt may take, without its wait for a key, a batch or a rate; default no limit but the lease. */
+  /** Longest one attempt may take, without its wait for a key, a batch or a rate; default no limit but `maxLifetime`. */
   readonly timeout?: Duration;
   /**
    * Names of the variables to fetch, or `from-schema` for the fields of `input`; an empty list fetches all. Default: all,
@@ -142,7 +142,7 @@ export interface Task {
 /** A task whose jobs begin as they come. */
 const nobodyWaits: Waiting = { giveBack() {}, open() {} };
 
-/** Default bound of renewals. */
+/** Default bound of renewals, beyond the time that the handler is allowed. */
 const lifetimeDefault: Duration = '1h';
 
 /** Makes a task of what the user declared. Throws for options that cannot be. */
@@ -170,7 +170,7 @@ export function createTask(
   return {
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
-    ...leaseTermsOf(options, defaults),
+    ...leaseTermsOf(options, defaults, interceptors),
     fetch: fetchOf(declared ?? [], codec, interceptors),
     isFetchInferred,
     weight: options.weight ?? 1,
@@ -204,11 +204,16 @@ function fetchOf(
   return also.length > 0 && declared.length > 0 ? [...new Set([...declared, ...also])] : declared;
 }
 
-function leaseTermsOf(options: TaskOptions, defaults: TaskDefaults): Pick<Task, 'leaseMs' | 'renew' | 'lifetimeMsMax' | 'lostLeasesMax'> {
+function leaseTermsOf(
+  options: TaskOptions,
+  defaults: TaskDefaults,
+  interceptors: readonly AnyInterceptor[],
+): Pick<Task, 'leaseMs' | 'renew' | 'lifetimeMsMax' | 'lostLeasesMax'> {
+  const timeoutMs = Math.max(0, ...interceptors.map((one) => builtInOf(one)?.timeoutMs ?? 0));
   return {
     leaseMs: Math.max(1, durationMs(options.lease ?? defaults.lease)),
     renew: options.renew ?? true,
-    lifetimeMsMax: durationMs(options.maxLifetime ?? lifetimeDefault),
+    lifetimeMsMax: durationMs(options.maxLifetime ?? durationMs(lifetimeDefault) + timeoutMs),
     lostLeasesMax: options.maxLostLeases ?? defaults.maxLostLeases,
   };
 }

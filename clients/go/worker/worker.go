@@ -77,9 +77,10 @@ func WithMaxLostLeases(leases int) TaskOption {
 	return func(t *task) { t.lostLeasesMax = uint32(min(max(leases, 0), math.MaxInt32)) }
 }
 
-// WithMaxLifetime ends the renewals of a lease after this time. Default: 1 hour.
+// WithMaxLifetime ends the renewals of a lease after this time. Default: 1 hour plus the time of
+// [WithTimeout].
 func WithMaxLifetime(lifetime time.Duration) TaskOption {
-	return func(t *task) { t.maxLifetime = lifetime }
+	return func(t *task) { t.maxLifetime, t.hasOwnLifetime = lifetime, true }
 }
 
 // WithoutRenewal leaves the lease as it is. When it ends, the handler is aborted.
@@ -123,6 +124,8 @@ type task struct {
 	metrics      *taskMetrics
 	// hasOwnBackoff: it counts for jobs with a stored backoff, too.
 	hasOwnBackoff bool
+	// hasOwnLifetime: the timeout does not add to it.
+	hasOwnLifetime bool
 	// keepsLogs: the broker gets no log lines.
 	keepsLogs bool
 	// lostLeasesMax is 0 for no limit.
@@ -180,6 +183,9 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 	WithMaxLostLeases(w.options.MaxLostLeases)(t)
 	for _, option := range options {
 		option(t)
+	}
+	if !t.hasOwnLifetime {
+		t.maxLifetime += min(max(t.timeout, 0), math.MaxInt64-t.maxLifetime)
 	}
 	t.handler = t.attempting(handler)
 	for _, interceptor := range slices.Backward(slices.Concat(w.options.Interceptors, t.interceptors)) {

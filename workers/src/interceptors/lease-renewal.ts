@@ -13,7 +13,7 @@ import { type Cancel, realTiming, type Timing } from '../timing.ts';
 export interface LeaseRenewalOptions {
   /** The lease to ask for each time. */
   readonly lease: Duration;
-  /** No renewal when the job has been worked on so long; default '1h'. */
+  /** No renewal when the job has been worked on so long; default '1h', or the `maxLifetime` of the task if that is longer. */
   readonly maxLifetime?: Duration;
   readonly timing?: Timing;
 }
@@ -32,8 +32,9 @@ export function leaseRenewal(options: LeaseRenewalOptions): Interceptor {
   const leaseMs = durationMs(options.lease);
   const lifetimeMs = durationMs(options.maxLifetime ?? '1h');
   const timing = options.timing ?? realTiming;
-  return builtIn('lease-renewal', async (_job, ctx, next) => {
-    const endMs = timing.now() + lifetimeMs;
+  return builtIn('lease-renewal', async (_job, ctx, next, scope) => {
+    const ofTaskMs = options.maxLifetime === undefined ? (scope?.lifetimeMsMax ?? 0) : 0;
+    const endMs = timing.now() + Math.max(lifetimeMs, ofTaskMs);
     let cancel: Cancel = () => {};
     const plan = () => {
       cancel = timing.after((leaseMs / 3) * (0.9 + timing.random() * 0.2), renew);

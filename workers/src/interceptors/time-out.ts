@@ -8,7 +8,7 @@ import { AttemptClock, clockKey } from '../attempt-clock.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import { LeaseLost, TimedOut } from '../errors.ts';
 import { peekSignal } from '../handler-context.ts';
-import { builtIn, type Interceptor } from '../interceptor.ts';
+import { builtInTimeOut, type Interceptor } from '../interceptor.ts';
 import { type Outcome, outcome } from '../outcome.ts';
 import { type Cancel, realTiming, type Timing } from '../timing.ts';
 
@@ -33,8 +33,8 @@ export function timeOut(options: TimeOutOptions): Interceptor {
   checkNames('options of timeOut', options, optionNames);
   const limitMs = durationMs(options.limit);
   const timing = options.timing ?? realTiming;
-  return builtIn(
-    'time-out',
+  return builtInTimeOut(
+    limitMs,
     (job, ctx, next, scope) =>
       new Promise<Outcome>((resolve) => {
         const outer = peekSignal(ctx);

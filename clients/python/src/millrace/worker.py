@@ -208,7 +208,8 @@ class Worker:
                 that are left. Default: 1 s, then 10 s, and 2 minutes before the last try; for a
                 job with a stored backoff, that one.
             renew: renew the lease while the handler runs.
-            max_lifetime: longest time for which leases are renewed.
+            max_lifetime: longest time for which leases are renewed. Left at one hour, it is
+                extended by `timeout`.
             interceptors: interceptors of this job type alone, inside those of the worker.
             max_lost_leases: default: that of the worker.
 
@@ -439,6 +440,14 @@ class _RunningWorker:
         return max(0.05, min(_CLOSE_MAX, until - self._loop.time()))
 
 
+def _lifetime(task: _Task) -> float:
+    """Return for how many seconds leases are renewed. The default leaves room for the timeout."""
+    lifetime, default = seconds(task.lifetime_max), 3_600.0
+    if task.timeout is None or lifetime != default:
+        return lifetime
+    return lifetime + seconds(task.timeout)
+
+
 def _job_type(
     worker: Worker,
     name: str,
@@ -466,7 +475,7 @@ def _job_type(
         failures=FailureLimit(),
         lease=seconds(worker._lease if task.lease is None else task.lease),
         renews=task.renews,
-        lifetime_max=seconds(task.lifetime_max),
+        lifetime_max=_lifetime(task),
         backoff=default_backoff
         if backoff is None
         else backoff

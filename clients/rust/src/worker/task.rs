@@ -49,6 +49,8 @@ pub struct Task {
     pub(super) max: Option<usize>,
     pub(super) lease: Option<Duration>,
     pub(super) lifetime: Duration,
+    /// The timeout does not add to it.
+    pub(super) has_own_lifetime: bool,
     pub(super) max_lost_leases: Option<u32>,
     pub(super) timeout: Option<Duration>,
     pub(super) variables: Vec<String>,
@@ -80,6 +82,7 @@ impl Task {
             max: None,
             lease: None,
             lifetime: LIFETIME,
+            has_own_lifetime: false,
             max_lost_leases: None,
             timeout: None,
             variables: Vec::new(),
@@ -101,9 +104,10 @@ impl Task {
         self
     }
 
-    /// Leases are not renewed any more after this time; with 0 they are never renewed. Default: 1 hour.
+    /// Leases are not renewed any more after this time; with 0 they are never renewed. Default: 1 hour plus the timeout.
     pub fn max_lifetime(mut self, lifetime: Duration) -> Self {
         self.lifetime = lifetime;
+        self.has_own_lifetime = true;
         self
     }
 
@@ -117,6 +121,9 @@ impl Task {
     /// future is dropped, and the attempt fails. Default: none.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
+        if !self.has_own_lifetime {
+            self.lifetime = LIFETIME.saturating_add(timeout);
+        }
         self
     }
 
@@ -170,4 +177,16 @@ pub(super) fn default_backoff(retries_left: i32) -> Duration {
         2 => 10,
         _ => 1,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_timeout_adds_to_the_default_lifetime_only() {
+        let task = || Task::new("long", |_: Job<()>| async { Ok(()) });
+        assert_eq!(task().timeout(6 * LIFETIME).lifetime, 7 * LIFETIME);
+        assert_eq!(task().max_lifetime(LIFETIME).timeout(6 * LIFETIME).lifetime, LIFETIME);
+    }
 }

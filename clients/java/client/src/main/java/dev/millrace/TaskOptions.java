@@ -12,15 +12,21 @@ import java.util.function.IntFunction;
  * }</pre>
  */
 public final class TaskOptions {
+  private static final Duration LIFETIME = Duration.ofHours(1);
+
+  /** A lifetime is counted in nanoseconds. */
+  private static final Duration ADDED_MAX = Duration.ofNanos(Long.MAX_VALUE).minus(LIFETIME);
+
   Integer max;
   Integer maxLostLeases;
   Duration lease;
-  Duration maxLifetime = Duration.ofHours(1);
+  Duration maxLifetime = LIFETIME;
   Duration timeout;
   List<String> variables = List.of();
   IntFunction<Duration> backoff = TaskOptions::defaultBackoff;
 
   boolean hasOwnBackoff;
+  private boolean hasOwnLifetime;
 
   TaskOptions() {}
 
@@ -55,10 +61,11 @@ public final class TaskOptions {
 
   /**
    * Leases are not renewed any more after this time; with zero they are never renewed. Default: 1
-   * hour.
+   * hour plus the {@link #timeout(Duration) timeout}.
    */
   public TaskOptions maxLifetime(Duration maxLifetime) {
     this.maxLifetime = maxLifetime;
+    this.hasOwnLifetime = true;
     return this;
   }
 
@@ -69,6 +76,10 @@ public final class TaskOptions {
    */
   public TaskOptions timeout(Duration timeout) {
     this.timeout = timeout;
+    if (!hasOwnLifetime) {
+      var added = timeout == null ? Duration.ZERO : timeout;
+      maxLifetime = LIFETIME.plus(added.compareTo(ADDED_MAX) < 0 ? added : ADDED_MAX);
+    }
     return this;
   }
 
