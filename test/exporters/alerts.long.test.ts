@@ -42,6 +42,18 @@ test('all three alerts arrive, while a dead URL holds no record and is shown now
     await expect.poll(() => posted, WAIT).toContain(line);
   await client.schedules.remove('ledger');
 
+  const nextJob = async () => {
+    for await (const job of client.activateJobs({ type: 'hook', lease: '10m', max: 1, requestTimeout: '40s' })) return job.key;
+    throw new Error('no job has come');
+  };
+  await client.enqueue('hook', {}, { backoff: { from: 1, to: 1 } });
+  for (const retries of [3, 2, 1])
+    await client.failJob({ jobKey: await nextJob(), retries, message: 'partner is down', backoff: retries === 1 ? '1h' : 0 });
+  await expect.poll(() => posted, WAIT).toContain('`hook` keeps failing, with 1 job to retry: `partner is down`');
+  await client.enqueue('hook');
+  await client.completeJob({ jobKey: await nextJob() });
+  await expect.poll(async () => (await client.statistics('jobs', { type: 'hook' })).items[0], WAIT).not.toHaveProperty('repeatedError');
+
   const ask = async (path: string): Promise<string> => (await fetch(`http://${broker.management}${path}`)).text();
   await expect.poll(() => log, WAIT).toContain('alerts cannot be posted');
   await expect.poll(() => ask('/exporters'), WAIT).toMatch(/^(?!.*"behindRecords": ?[1-9]).*"dead".*"behindRecords": ?0/s);

@@ -35,6 +35,7 @@ function TypeRow({ jobs, knowsLimits }: { readonly jobs: JobType; readonly knows
           {type}
         </a>{' '}
         {isSuspended && <StateWord state="suspended" />}
+        {counts.backingOff > 0 && <div class="narrow warning">{t('{n} jobs wait for a retry', { n: counts.backingOff })}</div>}
       </td>
       <PhaseCells counts={counts} />
       <td class="number wide">{oldest === undefined ? <span class="dim">–</span> : age(oldest)}</td>

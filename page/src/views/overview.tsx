@@ -25,6 +25,7 @@ import { Row } from '../parts/table.tsx';
 import { figuresNow } from '../process-figures.ts';
 import { type Process, processesOf } from '../processes.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
+import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
 import { useChosen } from '../use-chosen.ts';
 import { age, clock, count, t } from '../words.ts';
@@ -46,6 +47,8 @@ interface Situation {
   readonly processes: readonly Process[];
   readonly incidents: readonly ErrorGroup[];
   readonly jobs: readonly JobGroup[];
+  /** Job types that keep failing. Their first incident may be hours away. */
+  readonly failing: readonly JobGroup[];
   readonly firstTask: { readonly processInstanceKey: string; readonly title: string; readonly elementName: string } | undefined;
 }
 
@@ -75,6 +78,7 @@ async function situation(): Promise<Situation> {
     processes: processesOf(definitions),
     incidents: acrossVersions(incidents),
     jobs: jobs.filter(isLong).map((group) => ({ ...group, waiting: jobsByPhase(group).waiting })),
+    failing: jobs.filter(({ repeatedError }) => repeatedError !== undefined).sort((one, other) => other.retrying - one.retrying),
     firstTask: task,
   };
 }
@@ -125,11 +129,13 @@ function LargestCause({ group, elements }: { readonly group: ErrorGroup; readonl
 }
 
 /** The answer to "what needs a person?". */
-function AnswerLine({ incidents, jobs, firstTask: task, elements }: SituationProps): JSX.Element {
+function AnswerLine({ incidents, jobs, failing, firstTask: task, elements }: SituationProps): JSX.Element {
   const open = incidents.reduce((sum, { incidentCount }) => sum + incidentCount, 0);
   const waiting = jobs.reduce((sum, { waiting: jobsWaiting }) => sum + jobsWaiting, 0);
+  const retrying = failing.reduce((sum, group) => sum + group.retrying, 0);
   const parts = [
     ...(open > 0 ? [t('{n} incidents', { n: open })] : []),
+    ...(retrying > 0 ? [t('{n} jobs are failing repeatedly', { n: retrying })] : []),
     ...(waiting > 0 ? [t('{n} jobs are waiting too long for a worker', { n: waiting })] : []),
   ];
   if (parts.length > 0)
@@ -160,11 +166,31 @@ function Where({ element, process }: { readonly element: string; readonly proces
   );
 }
 
+function FailingRow({ group, process }: { readonly group: JobGroup; readonly process: string }): JSX.Element {
+  const { type, tenantId, retrying, repeatedError = '' } = group;
+  const to = link('/jobs', { type });
+  const text = t('{type} keeps failing: {error}', { type, error: headOf(repeatedError) });
+  return (
+    <Row to={to}>
+      <td title={text}>
+        <Mark state="incident" />
+        <a href={to} tabIndex={-1}>
+          {text}
+        </a>
+      </td>
+      <td class="wide dim">{withTenants(process, tenantId)}</td>
+      <td class="number">{count(retrying)}</td>
+      <td />
+      <td class="wide warning">{t('they are tried again')}</td>
+    </Row>
+  );
+}
+
 /** What stands still, the largest group first. */
-function Causes({ incidents, jobs, processes, elements }: SituationProps): JSX.Element | null {
+function Causes({ incidents, jobs, failing, processes, elements }: SituationProps): JSX.Element | null {
   const hasJobs = jobs.length > 0;
   const { value: capped = [] } = useAnswer(String(hasJobs), async () => (hasJobs ? await cappedTypes() : []), LIMITS_PAUSE_MS);
-  if (incidents.length + jobs.length === 0) return null;
+  if (incidents.length + jobs.length + failing.length === 0) return null;
   const processName = (id: string): string => processes.find(({ processDefinitionId }) => processDefinitionId === id)?.name ?? id;
   return (
     <table class="fixed">
@@ -204,6 +230,13 @@ function Causes({ incidents, jobs, processes, elements }: SituationProps): JSX.E
               <WorksNow {...group} />
             </td>
           </Row>
+        ))}
+        {failing.slice(0, CAUSES_MAX).map((group) => (
+          <FailingRow
+            key={`${group.type} ${group.tenantId} ${group.processDefinitionId}`}
+            group={group}
+            process={processName(group.processDefinitionId)}
+          />
         ))}
         {jobs.map(({ type, processDefinitionId, tenantId, waiting, oldestCreationTime }) => (
           <Row key={`${type} ${tenantId} ${processDefinitionId}`} to={link('/jobs', { type })}>

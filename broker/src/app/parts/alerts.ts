@@ -1,7 +1,7 @@
-/** Tells the exporters of alerts which job types have no worker. No record says that: only the gateways know their workers. */
+/** Tells the exporters of alerts which job types have no worker, or keep failing. No single record says either. */
 import { isProblem } from '../../core/protocol/problem.ts';
 import { ALERTS } from '../../shell/downstream/exporters/exporter-spec.ts';
-import type { UnservedJobs } from '../../shell/downstream/exporters/thread-messages.ts';
+import type { FailingJobs, UnservedJobs } from '../../shell/downstream/exporters/thread-messages.ts';
 import type { Refusal } from '../../shell/gateway/service/refusal.ts';
 import { parseDurationMs } from '../../shell/platform/duration.ts';
 import type { Assembly } from '../assembly.ts';
@@ -12,19 +12,30 @@ const LOOK_MS_MAX = 10_000;
 export function workerAlerts(assembly: Assembly): void {
   const { platform, log } = assembly.environment;
   const { exporters } = assembly.get('exporting');
-  const { workerQueries } = assembly.get('gateway').context;
+  const { context } = assembly.get('gateway');
   const threads = exporters
     .status()
     .flatMap(({ name }) => exporters.get(name) ?? [])
-    .filter(({ settings: { spec } }) => spec.module === ALERTS && spec.options['on']?.includes('no-worker') !== false);
+    .filter(({ settings: { spec } }) => spec.module === ALERTS);
   if (threads.length === 0) return;
   const waits = threads.map(({ settings: { spec } }) => parseDurationMs(spec.options['noWorkerAfter'] ?? '') || LOOK_MS_MAX);
   const lookMs = Math.min(LOOK_MS_MAX, ...waits);
 
-  /** The list covers the cluster, so only the leader of partition 1 asks. */
+  /** The answers cover the cluster, so only the leader of partition 1 asks. */
+  const isWanted = (kind: string): boolean =>
+    threads.some((thread) => thread.isExporting(1) && thread.settings.spec.options['on']?.includes(kind) !== false);
+
+  async function failingTypes(): Promise<readonly FailingJobs[]> {
+    const found = isWanted('failing') ? await context.readModel?.()?.statistics('jobs', {}) : undefined;
+    if (isProblem(found)) throw new Error(found.problem);
+    return (found?.items ?? []).flatMap(({ type, tenantId, retrying, repeatedError: error }) =>
+      error === undefined ? [] : { type, tenantId, retrying, error },
+    );
+  }
+
   async function unservedTypes(): Promise<readonly UnservedJobs[]> {
-    if (!threads.some((thread) => thread.isExporting(1))) return [];
-    const list = await workerQueries.listWorkers({ type: '' }, {});
+    if (!isWanted('no-worker')) return [];
+    const list = await context.workerQueries.listWorkers({ type: '' }, {});
     if (isProblem<Refusal>(list)) throw new Error(list.problem);
     return list.jobTypes.filter(({ isUnserved }) => isUnserved).map(({ type, tenantId, waiting }) => ({ type, tenantId, waiting }));
   }
@@ -32,7 +43,9 @@ export function workerAlerts(assembly: Assembly): void {
   let cancel: (() => void) | undefined;
   async function look(): Promise<void> {
     const types = await unservedTypes().catch((error: unknown) => log.warn({ error }, 'the workers cannot be listed for alerts'));
+    const failing = await failingTypes().catch((error: unknown) => log.warn({ error }, 'the jobs cannot be counted for alerts'));
     if (cancel === undefined) return;
+    if (failing !== undefined) for (const thread of threads) thread.tellFailing(failing);
     if (types !== undefined) for (const thread of threads) thread.tellUnserved(types);
     plan();
   }

@@ -80,6 +80,7 @@ cancelLimit();
 port.on('message', (message: ToThread) => {
   if (message.kind === 'close') return void close(exporter);
   if (message.kind === 'unserved') return (exporter as AlertExporter).unserved(message.types);
+  if (message.kind === 'failing') return (exporter as AlertExporter).failing(message.types);
   if (message.kind === 'open') {
     const { partition, feedId } = message;
     const tell = (news: FromExport): void => send({ ...news, feedId });

@@ -47,6 +47,8 @@ export interface Statistics {
       readonly waiting: number;
       /** Those of them that back off. Absent: none. */
       readonly backingOff?: number;
+      /** The error of a job that has failed three times and will be retried, if no job of its task has completed since. */
+      readonly repeatedError?: string;
       /** With `withLeases`: those of them that run. */
       readonly leased?: number;
       /** Those of them that have failed, and wait for their next try. */

@@ -143,3 +143,20 @@ test('a webhook of Teams gets a card', async () => {
   const body = [{}, { inlines: [{ text: expect.stringContaining('late') }] }];
   expect(bodies).toMatchObject([{ type: 'message', attachments: [{ content: { type: 'AdaptiveCard', body } }] }]);
 });
+
+test('a job type that keeps failing is reported again only after it has recovered', async () => {
+  const { chat, exporter } = await begin();
+  for (const [minute, error] of [
+    [0, 'down'],
+    [10, 'still down'],
+    [20, 'still down'],
+    [40, 'down again'],
+  ] as const) {
+    chat.nowMs = minute * 60_000;
+    exporter.failing([]);
+    exporter.failing([{ type: 'mail', tenantId: '<default>', retrying: 2, error }]);
+  }
+  await exporter.close?.();
+  const lines = ['down', 'down again'].map((error) => `\`mail\` keeps failing, with 2 jobs to retry: \`${error}\``);
+  expect(chat.texts.join().split('\n• ')).toEqual(['Millrace', ...lines]);
+});

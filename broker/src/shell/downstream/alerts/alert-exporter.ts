@@ -2,11 +2,13 @@
 import { parseDurationMs } from '../../platform/duration.ts';
 import { type Platform, systemPlatform } from '../../platform/platform.ts';
 import type { ExportedRecord, Exporter, ExporterContext } from '../exporters/exporter.ts';
-import type { UnservedJobs } from '../exporters/thread-messages.ts';
+import type { FailingJobs, UnservedJobs } from '../exporters/thread-messages.ts';
 import { AlertPoster } from './alert-poster.ts';
 import { AlertQueue } from './alert-queue.ts';
 
-const KINDS = ['incident', 'no-worker', 'schedule'];
+const KINDS = ['incident', 'no-worker', 'schedule', 'failing'];
+/** A job type is reported again only after it has not been failing for so long, because its jobs run between their failures. */
+const RECOVERY_MS = 15 * 60_000;
 /** Schedules whose last failure is remembered. Beyond it, one may be reported twice. */
 const SCHEDULES_MAX = 10_000;
 const TIME_MS = { min: 1_000, max: 24 * 3_600_000 };
@@ -14,6 +16,8 @@ const TIME_MS = { min: 1_000, max: 24 * 3_600_000 };
 export interface AlertExporter extends Exporter {
   /** Gets all job types that have waiting jobs and no worker, every few seconds. */
   unserved(types: readonly UnservedJobs[]): void;
+  /** The same for those that keep failing. */
+  failing(types: readonly FailingJobs[]): void;
 }
 
 type IncidentValue = Readonly<Record<'bpmnProcessId' | 'elementId' | 'errorType' | 'errorMessage' | 'tenantId', string>>;
@@ -33,6 +37,7 @@ export function createExporter(
   const queue = new AlertQueue();
   const poster = new AlertPoster({ url: urlOf(options['url']), everyMs: timeOf('every', options['every']), queue, log, platform });
   const failedRuns = new Map<string, number>();
+  const lastFailingMs = new Map<string, number>();
   let unserved = new Map<string, { readonly sinceMs: number; readonly isReported: boolean }>();
   return {
     async export(batch) {
@@ -54,6 +59,15 @@ export function createExporter(
         if (isDue && !isReported) queue.add({ kind: 'no-worker', name: type, tenantId, count: waiting });
         unserved.set(key, { sinceMs, isReported: isDue });
       }
+      poster.wake();
+    },
+    failing(types) {
+      if (!kinds.includes('failing')) return;
+      const nowMs = platform.clock.monotonicMs();
+      for (const [key, seenMs] of lastFailingMs) if (nowMs - seenMs > RECOVERY_MS) lastFailingMs.delete(key);
+      for (const { type, tenantId, retrying, error } of types.filter((one) => !lastFailingMs.has(`${one.tenantId} ${one.type}`)))
+        queue.add({ kind: 'failing', name: type, tenantId, error, count: retrying });
+      for (const { type, tenantId } of types) lastFailingMs.set(`${tenantId} ${type}`, nowMs);
       poster.wake();
     },
     close: () => poster.close(),

@@ -12,7 +12,7 @@ import type { BatchSize, ExportedPartition, ReplicaFate } from './exporter.ts';
 import { READ_MODEL } from './exporter-spec.ts';
 import { type FeedStatus, PartitionFeed, type Recalled } from './partition-feed.ts';
 import { StoredPositions } from './stored-positions.ts';
-import type { FromExport, FromThread, ThreadSettings, ToThread, UnservedJobs } from './thread-messages.ts';
+import type { FailingJobs, FromExport, FromThread, ThreadSettings, ToThread, UnservedJobs } from './thread-messages.ts';
 
 /** A quarter of V8's default, which would save the history less than a tenth of its time. */
 const HISTORY_LIMITS = { maxYoungGenerationSizeMb: 12 };
@@ -223,6 +223,10 @@ export class ExporterThread {
   /** Only for an exporter of alerts. */
   tellUnserved(types: readonly UnservedJobs[]): void {
     if (!this.#isPaused) this.#send({ kind: 'unserved', types });
+  }
+
+  tellFailing(types: readonly FailingJobs[]): void {
+    if (!this.#isPaused) this.#send({ kind: 'failing', types });
   }
 
   status(): ExporterStatus {

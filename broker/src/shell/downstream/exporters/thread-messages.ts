@@ -21,9 +21,18 @@ export interface UnservedJobs {
   readonly waiting: number;
 }
 
+/** A job type whose jobs fail again and again, while none completes. */
+export interface FailingJobs {
+  readonly type: string;
+  readonly tenantId: string;
+  readonly retrying: number;
+  readonly error: string;
+}
+
 export type ToThread =
   /** Only for an exporter of alerts. */
   | { readonly kind: 'unserved'; readonly types: readonly UnservedJobs[] }
+  | { readonly kind: 'failing'; readonly types: readonly FailingJobs[] }
   /** Open a partition, and answer with its position. `feedId`: see {@link FromThread}. */
   | { readonly kind: 'open'; readonly partition: ExportedPartition; readonly feedId: number }
   /** See `PartitionExport.skip`. */

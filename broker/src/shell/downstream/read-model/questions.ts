@@ -327,6 +327,8 @@ export interface Statistics {
       readonly retrying: number;
       /** Those of `waiting` that back off. Absent: none. */
       readonly backingOff?: number;
+      /** The error of a job that has failed three times and will be retried, if no job of its task has completed since. */
+      readonly repeatedError?: string;
       /** Those of `waiting`, and those of `suspended`, that are leased to a worker. */
       readonly leased?: number;
       readonly leasedSuspended?: number;

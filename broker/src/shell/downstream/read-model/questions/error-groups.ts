@@ -1,4 +1,4 @@
-/** Finds the numbers that all messages of a group of incidents have in common. */
+/** Finds the numbers and addresses that all messages of a group of incidents have in common. */
 import { commonMessage, errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { QuestionProblem } from '../questions.ts';
@@ -11,6 +11,11 @@ const SEARCHES_MAX = 16;
 /** SQLite refuses long patterns. */
 const MESSAGE_LENGTH_MAX = 2_000;
 
+function hasUnprovenPart(common: string): boolean {
+  const rest = common.includes('#') ? common.slice(common.indexOf('#')) : '';
+  return errorPattern(rest) !== rest;
+}
+
 /**
  * Returns the common message of each group. A group has its `lowest` and `highest` message, which prove only what stands before
  * their first difference. For a number behind it, the group is searched for a message without it.
@@ -20,7 +25,7 @@ export function* commonMessages(groups: readonly SqlRow[], found: Sql, condition
   let searches = 0;
   for (const { definition = null, element = null, type = null, hash = null, lowest, highest, count } of groups) {
     let common = commonMessage(String(lowest), String(highest));
-    while (Number(count) > 2 && /#.*\d/s.test(common) && lowest !== highest) {
+    while (Number(count) > 2 && hasUnprovenPart(common) && lowest !== highest) {
       const like = yield* condition('incidents', { errorMessage: { $like: common.replace(/[*?\\]/g, '\\$&').replaceAll('#', '*') } });
       if (searches++ >= SEARCHES_MAX || common.length > MESSAGE_LENGTH_MAX || isProblem<QuestionProblem>(like)) {
         common = errorPattern(common);

@@ -77,7 +77,7 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
     lowest: ['firstCreationTime', 'errorMessage'],
     highest: ['lastCreationTime', 'lastCompletionTime', 'lastErrorMessage'],
   },
-  jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'] },
+  jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'], highest: ['repeatedError'] },
   retries: { group: [] },
   batchInstances: { group: ['processInstanceKey'] },
   instancesByError: {

@@ -214,6 +214,13 @@ const OLDEST = `CASE WHEN ${IS_PAUSED} OR j.state = ${FAILED} AND j.retries <= 0
   WHEN j.state = ${JOB_STATES.indexOf('CREATED')} THEN (SELECT n.created ${FREE_JOBS} LIMIT 1)
   ELSE (SELECT min(o.updated) FROM (SELECT n.updated ${FREE_JOBS} LIMIT ${WAITS_LOOKED_AT_MAX}) o) END`;
 
+/** With the default backoff, a job has failed so often after three seconds. */
+const FAILURES_IN_A_ROW = 3;
+
+/** SQL: whether the job `j` has failed repeatedly, and none of its task has completed since. It stands for its kind. */
+const KEEPS_FAILING = `j.state % ${BACKING_OFF} = ${FAILED} AND j.retries > 0 AND j.failures >= ${FAILURES_IN_A_ROW}
+  AND NOT EXISTS (SELECT 1 FROM element_count c WHERE c.definition = j.definition AND c.element = j.element AND c.last_completed >= j.updated)`;
+
 function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['jobs']['about'], condition: Condition): Items<'jobs'> {
   const found = yield* condition('processDefinitions', {});
   if (isProblem<QuestionProblem>(found)) return found;
@@ -226,7 +233,7 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     j.state % ${BACKING_OFF} = ${FAILED} AND j.retries > 0 AS is_retrying, j.state >= ${BACKING_OFF} AS is_backing_off,
     j.state = ${PARKED_JOB} AS is_parked, (SELECT count(*) ${alike(KIND.length)}) AS jobs, coalesce(s.jobs, 0) AS halted,
     (SELECT count(*) ${alike(KIND.length)} AND :jobIsSuspended) - coalesce(s.held, 0) AS held,
-    ${OLDEST} AS oldest,
+    ${OLDEST} AS oldest, CASE WHEN ${KEEPS_FAILING} THEN coalesce(j.error_message, '') END AS repeated_error,
     ${withLeases === true ? leasedSql('NOT :jobIsSuspended') : 0} AS leased, ${withLeases === true ? leasedSql(':jobIsSuspended') : 0} AS leased_held
     FROM kind JOIN job j ON j.key = kind.key ${type === undefined ? '' : 'AND j.type = ?'}
     LEFT JOIN (${STOPPED_KINDS}) s ON ${KIND.map((column) => `s.${column} = j.${column}`).join(' AND ')}`;
@@ -237,7 +244,8 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     SELECT g.type, x.process, x.tenant, sum(${free}) AS waiting, sum(CASE WHEN is_backing_off THEN ${free} ELSE 0 END) AS backing_off,
     sum(CASE WHEN is_retrying THEN ${free} ELSE 0 END) AS retrying, sum(CASE WHEN is_failed THEN jobs ELSE halted END) AS failed,
     sum(CASE WHEN is_parked THEN jobs ELSE 0 END) AS parked, sum(jobs) AS jobs, min(CASE WHEN NOT is_failed AND NOT ${isStopped} THEN oldest END) AS oldest,
-    sum(CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE leased END) AS leased, sum(CASE WHEN is_failed THEN 0 ELSE leased + leased_held END) AS leases
+    sum(CASE WHEN is_failed OR ${isStopped} THEN 0 ELSE leased END) AS leased, sum(CASE WHEN is_failed THEN 0 ELSE leased + leased_held END) AS leases,
+    max(CASE WHEN ${free} > 0 THEN repeated_error END) AS repeated_error
     FROM g JOIN definition x ON x.key = g.definition WHERE ${found.text} GROUP BY g.type, x.process, x.tenant ORDER BY oldest`;
   const rows = yield query(sql, [...(type === undefined ? [] : [type, type, type]), ...found.parameters]);
   return rows.map((row) => ({
@@ -250,6 +258,7 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     suspended: Number(row['jobs']) - Number(row['failed']) - Number(row['waiting']) - Number(row['parked']),
     ...(Number(row['parked']) > 0 && { parked: Number(row['parked']) }),
     ...(Number(row['backing_off']) > 0 && { backingOff: Number(row['backing_off']) }),
+    ...(row['repeated_error'] !== null && { repeatedError: textOf(row['repeated_error']) }),
     oldestCreationTime: dateOf(row['oldest']),
     ...(withLeases === true && { leased: Number(row['leased']), leasedSuspended: Number(row['leases']) - Number(row['leased']) }),
   }));
