@@ -52,7 +52,7 @@ export interface ScheduleRun {
   readonly key: ProcessInstanceKey | undefined;
 }
 
-/** A schedule with its settings. Durations are milliseconds. */
+/** A schedule with its settings. Durations are milliseconds, and `startAt` and `endAt` are ISO 8601 text in UTC. */
 export interface Schedule extends ScheduleSettings {
   readonly tenantId: string;
   readonly job: string | undefined;
@@ -60,10 +60,6 @@ export interface Schedule extends ScheduleSettings {
   /** Only `set` and `get` return them. */
   readonly variables: Variables | undefined;
   readonly jitter: number;
-  /** ISO 8601 text in UTC. */
-  readonly startAt?: string | undefined;
-  /** ISO 8601 text in UTC. */
-  readonly endAt?: string | undefined;
   readonly isPaused: boolean;
   /** The run whose failure has paused it. */
   readonly pausedByRunKey?: ProcessInstanceKey | undefined;
