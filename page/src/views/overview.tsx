@@ -166,6 +166,10 @@ function Where({ element, process }: { readonly element: string; readonly proces
   );
 }
 
+function keyOf({ type, tenantId, processDefinitionId }: JobGroup): string {
+  return `${type} ${tenantId} ${processDefinitionId}`;
+}
+
 function FailingRow({ group, process }: { readonly group: JobGroup; readonly process: string }): JSX.Element {
   const { type, tenantId, retrying, repeatedError = '' } = group;
   const to = link('/jobs', { type });
@@ -232,11 +236,7 @@ function Causes({ incidents, jobs, failing, processes, elements }: SituationProp
           </Row>
         ))}
         {failing.slice(0, CAUSES_MAX).map((group) => (
-          <FailingRow
-            key={`${group.type} ${group.tenantId} ${group.processDefinitionId}`}
-            group={group}
-            process={processName(group.processDefinitionId)}
-          />
+          <FailingRow key={keyOf(group)} group={group} process={processName(group.processDefinitionId)} />
         ))}
         {jobs.map(({ type, processDefinitionId, tenantId, waiting, oldestCreationTime }) => (
           <Row key={`${type} ${tenantId} ${processDefinitionId}`} to={link('/jobs', { type })}>

@@ -1,8 +1,9 @@
 /** Jobs, ids and schedules agree with their model, and planted bugs are found. The nightly search of seeds runs all stages. */
-import { testEvent, testPlantedBugs } from '../seed-tests.ts';
+import { expect } from 'vitest';
+import { testNewSeeds, testPlantedBugs } from '../seed-tests.ts';
 import { plantedBugs, runPlanted } from './planted-bugs.ts';
 import { runSeed } from './world.ts';
 
-testEvent('runs and schedules keep their promises while they move', 1, (seed) => runSeed(seed, 'fleet'), 'deliveredAfterMove');
+testNewSeeds('runs', 1, runSeed, ([run]) => expect(run?.marks?.delivered).toBeGreaterThan(0));
 
 testPlantedBugs(plantedBugs, runPlanted);

@@ -123,5 +123,5 @@ function fleet(random: Random): Promise<Outcome> {
   });
 }
 
-export const stages = { crashes, upgrade, restore, fleet } as const;
+export const stages = { crashes, fleet, upgrade, restore } as const;
 export type StageName = keyof typeof stages;
