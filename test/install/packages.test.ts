@@ -34,6 +34,7 @@ it('the package millrace depends on all that its packages need', () => {
   const needed = folders.flatMap((folder) => Object.entries(manifestOf(folder).dependencies ?? {}));
   const foreign = Object.fromEntries(needed.filter(([name]) => !name.startsWith('@millrace/')));
   expect(root.dependencies, 'npm installs only the dependencies of the top package.json from git: list them there, too').toEqual(foreign);
+  expect(root.optionalDependencies).toEqual(manifestOf('broker').optionalDependencies);
 });
 
 it('npm leaves out the workspace tools only where it prepares an installation from git', async () => {

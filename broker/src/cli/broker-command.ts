@@ -7,8 +7,10 @@ import { makeDataFolder } from '../app/data-folder.ts';
 import { leftOutProblem } from '../app/processes/process-folders.ts';
 import { type Starter, supervisor } from '../app/processes/process-link.ts';
 import type { Logger } from '../shell/platform/logger.ts';
+import { memoryLimits, processBytes } from '../shell/platform/memory-limits.ts';
+import { reclaimMemory } from '../shell/platform/memory-reclaimer.ts';
 import { systemPlatform } from '../shell/platform/platform.ts';
-import { applyServerSettings } from '../shell/platform/v8-settings.ts';
+import { applyServerSettings, SMALL_PROCESS_BYTES } from '../shell/platform/v8-settings.ts';
 import { EXIT } from './exit.ts';
 import { nextSignal, secondSignal } from './next-signal.ts';
 
@@ -50,9 +52,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   const logger = await createLogger(config.logLevel);
   const log = cluster.isWorker ? logger.child({ process: config.nodeId }) : logger;
   const starter = cluster.isWorker ? supervisor : terminal(kind, log);
-  // Without the settings, the start doubles the young generation. They slow it, but a cluster waits for elections anyway.
-  const isClusterBroker = kind === 'broker' && config.clusterSize > 1;
-  if (isClusterBroker) applyServerSettings('cluster-broker');
+  const finishTuning = tuneProcess(kind, config, log);
   let broker: FleetProxy;
   try {
     broker = await { broker: startBroker, gateway: startGateway, proxy: startProxy }[kind](config, {
@@ -73,7 +73,7 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
     management: broker.managementAddress,
     ...(kind === 'broker' ? { data: config.dataDir } : {}),
   });
-  if (!isClusterBroker) applyServerSettings(kind === 'broker' ? 'single-broker' : 'other');
+  finishTuning?.();
   const signal = await stopAsked;
   log.info({ signal }, 'stopping');
   await broker.stop();
@@ -81,6 +81,18 @@ export async function runServer(kind: ServerKind, flags: ConfigSources['flags'],
   starter.ended();
   exitSoon(log);
   return EXIT.success;
+}
+
+/** Fits the process to its role and its memory. Returns what is left to do after the start. */
+function tuneProcess(kind: ServerKind, { clusterSize }: Config, log: Logger): (() => void) | undefined {
+  const limitBytes = processBytes(memoryLimits(), cluster.isWorker ? clusterSize : 1);
+  if (kind !== 'broker') return () => applyServerSettings();
+  reclaimMemory(limitBytes, systemPlatform.timers, log);
+  const apply = (): void => applyServerSettings(clusterSize > 1 ? 'cluster-broker' : 'single-broker', limitBytes);
+  // The settings slow the start, but without them it grows the young generation for good. A cluster waits for elections anyway.
+  if (clusterSize === 1 && limitBytes >= SMALL_PROCESS_BYTES) return apply;
+  apply();
+  return undefined;
 }
 
 /** The starter of a process that no supervisor has started. */

@@ -3,7 +3,7 @@
 import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { DIRECT_GROWTH, GRADUAL_GROWTH, LITTLE_GROWTH, sizeHeapsByCost } from './heap-sizing.ts';
-import { memoryLimits } from './memory-limits.ts';
+import { memoryLimits, processBytes } from './memory-limits.ts';
 
 /**
  * If most objects from one place in the code have lived long, V8 creates all later ones in the old generation. One burst is
@@ -22,8 +22,8 @@ const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
 /** It shortens the warm-up of a cluster. A single broker has less code to compile, and gains more from inlining. */
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=250';
 
-/** Below this limit, memory is scarcer than time. Node gives its heap half of a container. */
-const SMALL_HEAP_BYTES = 384 * 1024 * 1024;
+/** Below this limit of a process, memory is scarcer than time. */
+export const SMALL_PROCESS_BYTES = 768 * 1024 * 1024;
 
 /** Other servers are gateways, proxies and standbys. */
 type ServerRole = 'single-broker' | 'cluster-broker' | 'other';
@@ -35,12 +35,11 @@ type ServerRole = 'single-broker' | 'cluster-broker' | 'other';
  * in the background, so each flag must tolerate a change during a compilation. A lower `--max-inlined-bytecode-size` does not: V8
  * checks it twice, and aborts the process.
  */
-export function applyServerSettings(role: ServerRole = 'other'): void {
+export function applyServerSettings(role: ServerRole = 'other', limitBytes = processBytes(memoryLimits(), 1)): void {
   const flags = [NO_PRETENURING];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
   if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, ...(role === 'single-broker' ? [] : [LESS_INLINING]));
   for (const flag of flags) setFlagsFromString(flag);
-  const { heapBytes, containerBytes } = memoryLimits();
-  if (Math.min(heapBytes, containerBytes / 2) < SMALL_HEAP_BYTES) sizeHeapsByCost(LITTLE_GROWTH);
+  if (limitBytes < SMALL_PROCESS_BYTES) sizeHeapsByCost(LITTLE_GROWTH);
   else sizeHeapsByCost(role === 'cluster-broker' ? GRADUAL_GROWTH : DIRECT_GROWTH);
 }

@@ -2,9 +2,8 @@
 import { existsSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import Libsql from 'libsql';
+import { collectGarbage } from '../../platform/collect-garbage.ts';
 import { sqliteDialect } from './sqlite-dialect.ts';
 import { decodeRow, isSelect, withTextsAsBytes } from './sqlite-texts.ts';
 import { type Database, readable, type SqlRow, type SqlValue, type Statements } from './statements.ts';
@@ -43,8 +42,7 @@ function release(connection: Libsql.Database): void {
  */
 export async function releaseClosedFiles(): Promise<void> {
   await nextTurn();
-  setFlagsFromString('--expose-gc');
-  (runInNewContext('gc') as () => void)();
+  collectGarbage();
 }
 
 /** Whether SQLite says that a file is damaged. One that is busy, full or cannot be read is not. */

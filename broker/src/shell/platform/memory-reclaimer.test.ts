@@ -1,0 +1,59 @@
+/** A process near its limit gives unused memory back, and one with room does nothing. */
+import { expect, test, vi } from 'vitest';
+import { processBytes } from './memory-limits.ts';
+import { type ProcessMemory, reclaimMemory } from './memory-reclaimer.ts';
+
+const MIB = 1024 * 1024;
+
+function start(parts: Partial<ProcessMemory> = {}) {
+  const sizes = { used: 0, free: 0, deadBuffers: 0 };
+  const calls: string[] = [];
+  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  let look = (): void => {};
+  const schedule = (_delayMs: number, next: () => void) => {
+    look = next;
+    return () => {};
+  };
+  const change = (call: string, changes: Partial<typeof sizes>): void => {
+    calls.push(call);
+    Object.assign(sizes, changes);
+  };
+  reclaimMemory(512 * MIB, { schedule }, log, {
+    residentBytes: () => (sizes.used + sizes.free + sizes.deadBuffers) * MIB,
+    bufferBytes: () => sizes.deadBuffers * MIB,
+    collectGarbage: () => change('collect', { free: sizes.free + sizes.deadBuffers, deadBuffers: 0 }),
+    tightenAllocator: () => ({ trim: () => change('trim', { free: 0 }) }),
+    ...parts,
+  });
+  const callsAt = (mib: Partial<typeof sizes>): readonly string[] => {
+    Object.assign(sizes, mib);
+    for (let looks = 0; looks < 5; looks++) look();
+    return calls.splice(0);
+  };
+  return { callsAt, log };
+}
+
+test('memory is reclaimed near the limit, and again only after it has grown', () => {
+  const { callsAt } = start();
+  expect(callsAt({ used: 100, free: 100, deadBuffers: 50 })).toEqual([]);
+  expect(callsAt({ used: 220 })).toEqual(['trim']);
+  expect(callsAt({ free: 10 })).toEqual([]);
+  expect(callsAt({ used: 400 })).toEqual(['collect', 'trim']);
+  expect(callsAt({ deadBuffers: 10 })).toEqual([]);
+  expect(callsAt({ deadBuffers: 30 })).toEqual(['collect', 'trim']);
+});
+
+test('without access to the allocator, it warns once and still collects', () => {
+  const { callsAt, log } = start({ tightenAllocator: () => ({ problem: 'no library' }) });
+  callsAt({ used: 300 });
+  expect(callsAt({ used: 400, deadBuffers: 30 })).toEqual(['collect']);
+  expect(log.warn).toHaveBeenCalledOnce();
+});
+
+test.each([
+  [128, Number.POSITIVE_INFINITY, 1, 512],
+  [4096, Number.POSITIVE_INFINITY, 4, 8192],
+  [1024, 1600, 4, 400],
+])('with a heap of %i MiB and a container of %d MiB for %i, a process gets %i MiB', (heap, container, processes, limit) => {
+  expect(processBytes({ heapBytes: heap * MIB, containerBytes: container * MIB }, processes) / MIB).toBe(limit);
+});

@@ -1,0 +1,91 @@
+/**
+ * Gives unused memory back when the process nears its limit. The memory budget bounds what a broker uses, but neither the allocator
+ * nor V8 knows the limit of the whole process. A process with room pays for nothing but the looks.
+ */
+import { getHeapStatistics } from 'node:v8';
+import { isProblem } from '../../core/protocol/problem.ts';
+import { tightenAllocator } from './allocator.ts';
+import { collectGarbage } from './collect-garbage.ts';
+import type { Logger } from './logger.ts';
+import type { Timers } from './timers.ts';
+
+/** Shares of the limit from which the allocator is trimmed, and from which dead buffers are collected. */
+const TRIMMED_FROM = 1 / 2;
+const COLLECTED_FROM = 3 / 4;
+/** Either is repeated only after a growth by this share of the limit, so memory that is really in use causes no work. */
+const GROWTH_MIN = 1 / 24;
+/** Time between two looks, in milliseconds. */
+const LOOK_MS = { withRoom: 1_000, nearLimit: 50 };
+
+export interface ProcessMemory {
+  residentBytes(): number;
+  /** Of the main thread's buffers, dead or alive. V8 lets them grow by 64 MiB between two full collections. */
+  bufferBytes(): number;
+  readonly collectGarbage: typeof collectGarbage;
+  readonly tightenAllocator: typeof tightenAllocator;
+}
+
+const ownMemory: ProcessMemory = {
+  residentBytes() {
+    try {
+      return process.memoryUsage.rss();
+    } catch {
+      // It needs a free file descriptor.
+      return 0;
+    }
+  },
+  bufferBytes: () => getHeapStatistics().external_memory,
+  collectGarbage,
+  tightenAllocator,
+};
+
+/** Runs until the process ends, and does not keep it alive. */
+export function reclaimMemory(limitBytes: number, timers: Pick<Timers, 'schedule'>, log: Logger, memory = ownMemory): void {
+  const [resident, buffers] = [new Growth(GROWTH_MIN * limitBytes), new Growth(GROWTH_MIN * limitBytes)];
+  let allocator: ReturnType<typeof tightenAllocator>;
+  const trim = (): void => {
+    if (allocator === undefined) {
+      allocator = memory.tightenAllocator();
+      if (isProblem(allocator)) log.warn({ limitBytes }, allocator.problem);
+    }
+    if (!isProblem(allocator)) allocator?.trim();
+  };
+  const look = (): boolean => {
+    const bytes = memory.residentBytes();
+    if (bytes < TRIMMED_FROM * limitBytes) return false;
+    const collects = buffers.isLarge(memory.bufferBytes()) && bytes >= COLLECTED_FROM * limitBytes;
+    if (collects) {
+      memory.collectGarbage();
+      buffers.beginAt(memory.bufferBytes());
+      // Another thread frees the buffers, so the next look trims.
+      resident.beginAt(0);
+    } else if (resident.isLarge(bytes)) {
+      trim();
+      resident.beginAt(memory.residentBytes());
+    }
+    return true;
+  };
+  const lookLater = (isNearLimit: boolean): void => {
+    timers.schedule(isNearLimit ? LOOK_MS.nearLimit : LOOK_MS.withRoom, () => lookLater(look()));
+  };
+  lookLater(false);
+}
+
+/** How far a size has risen above its lowest value. */
+class Growth {
+  readonly #largeBytes: number;
+  #lowestBytes = 0;
+
+  constructor(largeBytes: number) {
+    this.#largeBytes = largeBytes;
+  }
+
+  isLarge(bytes: number): boolean {
+    this.#lowestBytes = Math.min(this.#lowestBytes, bytes);
+    return bytes - this.#lowestBytes >= this.#largeBytes;
+  }
+
+  beginAt(bytes: number): void {
+    this.#lowestBytes = bytes;
+  }
+}
