@@ -1,7 +1,7 @@
 /**
  * Piles up work of each kind in one small broker, kills it, and works everything off. It fails if a value is wrong, if work is missing
  * or refused for good, or if the process ever exceeds `--memory-mib`. `--scale` multiplies all counts. It also prints what a bulk
- * cancellation and a bulk retry cost beside the enqueueing of their jobs.
+ * cancellation and a bulk retry cost beside the enqueueing of their jobs; `--only-repairs` does nothing else.
  */
 import { deepStrictEqual, ok } from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -15,7 +15,11 @@ import { silentLogger, worker } from '@millrace/worker';
 import { type PhaseCost, WatchedBroker } from './watched-broker.ts';
 
 const { values: flags } = parseArgs({
-  options: { scale: { type: 'string', default: '1' }, 'memory-mib': { type: 'string', default: '512' } },
+  options: {
+    scale: { type: 'string', default: '1' },
+    'memory-mib': { type: 'string', default: '512' },
+    'only-repairs': { type: 'boolean' },
+  },
 });
 const [scale, memoryMib] = [Number(flags.scale), Number(flags['memory-mib'])];
 ok(scale > 0 && memoryMib > 0, `Expected --scale and --memory-mib above 0, but got ${process.argv.slice(2).join(' ')}`);
@@ -52,7 +56,8 @@ const large = kindOf('large', 20_000, 100_000);
 const mail = kindOf('mail', 50_000, 20_000);
 const failing = kindOf('failing', 100_000, 1_000);
 const junk = kindOf('junk', 100_000, 1_000);
-const finishing = [small, large, mail, failing];
+/** The large values come while the index of all ids is in memory. */
+const finishing = [large, mail, failing, small];
 
 const noise = randomBytes(12_000_000).toString('base64');
 const folder = mkdtempSync(join(tmpdir(), 'millrace-backlog-'));
@@ -84,6 +89,7 @@ async function sendAll(kind: Kind, send: (numbers: number[]) => Promise<readonly
             throw result;
         numbers = numbers.filter((_, index) => results[index] instanceof Error);
         refusals += numbers.length;
+        broker.progress = `${next} of ${kind.count} sent, ${refusals} repeated`;
       }
     }
   };
@@ -184,11 +190,22 @@ async function checkIds(): Promise<void> {
   }
 }
 
-try {
+async function pileUp(): Promise<void> {
   for (let end = small.count / PARTS; end <= small.count; end += small.count / PARTS)
     await broker.phase(`${end} jobs of 1 kB with ids`, () => enqueue(small, end - small.count / PARTS, end));
   await broker.phase(`${large.count} jobs of 100 kB`, () => enqueue(large).then(reachHistory));
   await broker.phase(`${mail.count} messages of 20 kB`, () => sendAll(mail, (numbers) => Promise.all(numbers.map(publish))));
+}
+
+async function workAllOff(): Promise<void> {
+  await enqueue(mail).then(reachHistory);
+  for (const kind of finishing) await broker.phase(`work off '${kind.name}'`, () => workOff(kind));
+  await broker.phase('ids after the end', checkIds);
+  console.log('All work has ended with the right values.');
+}
+
+try {
+  if (flags['only-repairs'] !== true) await pileUp();
   const enqueued = await enqueueForRepair(failing);
   await broker.phase('they fail', failAll);
   const firstPeakMib = broker.peakMib;
@@ -197,11 +214,9 @@ try {
   await broker.phase(`ids after a kill, and a start of ${Math.round(broker.process.startMs)} ms`, checkIds);
   await repair('CANCEL_PROCESS_INSTANCE', junk, await enqueueForRepair(junk));
   await repair('RESOLVE_INCIDENT', failing, enqueued);
-  await enqueue(mail).then(reachHistory);
-  for (const kind of finishing) await broker.phase(`work off '${kind.name}'`, () => workOff(kind));
-  await broker.phase('ids after the end', checkIds);
+  if (flags['only-repairs'] !== true) await workAllOff();
   const peakMib = Math.max(firstPeakMib, broker.peakMib);
-  console.log(`All work has ended with the right values. ${refusals} commands were repeated. The peak was ${peakMib} of ${memoryMib} MiB.`);
+  console.log(`${refusals} commands were repeated. The peak was ${peakMib} of ${memoryMib} MiB.`);
   if (!(peakMib <= memoryMib)) process.exitCode = 1;
 } finally {
   await broker.kill();

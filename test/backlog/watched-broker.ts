@@ -6,8 +6,11 @@ import { type BrokerProcess, startServer } from '../broker-process.ts';
 
 const MIB = 1024 * 1024;
 const LOOK_MS = 250;
-/** A start or a count that stands still for so long has failed, in milliseconds. */
-const STALL_MS_MAX = 300_000;
+/** A search costs the broker time, so the pause grows to this share of the wait. */
+const LOOK_SHARE = 1 / 20;
+const PROGRESS_MS = 60_000;
+/** A start or a count that stands still for so long has failed, in milliseconds. The history can be minutes behind. */
+const STALL_MS_MAX = 1_200_000;
 
 export interface PhaseCost {
   readonly seconds: number;
@@ -17,6 +20,8 @@ export interface PhaseCost {
 export class WatchedBroker {
   readonly process: BrokerProcess;
   readonly client: Client;
+  /** How far the present phase is. A long one prints it. */
+  progress = '';
 
   private constructor(process: BrokerProcess) {
     this.process = process;
@@ -37,7 +42,8 @@ export class WatchedBroker {
   /** Runs a phase, and prints a line about it. */
   async phase(name: string, run: () => Promise<unknown>): Promise<PhaseCost> {
     const [startMs, startMicros] = [performance.now(), this.process.cpuMicros()];
-    await run();
+    const timer = setInterval(() => console.log(`${name}: ${this.progress}; the peak is ${this.peakMib} MiB`), PROGRESS_MS);
+    await run().finally(() => clearInterval(timer));
     const cost = { seconds: Math.round(performance.now() - startMs) / 1e3, cpuSeconds: (this.process.cpuMicros() - startMicros) / 1e6 };
     const metrics = await (await fetch(`http://${this.process.management}/metrics`)).text();
     const stateMib = Math.round(Number(/^millrace_partition_memory_bytes\S* (\S+)/m.exec(metrics)?.[1]) / MIB);
@@ -51,10 +57,11 @@ export class WatchedBroker {
     let [last, changedMs] = [-1, performance.now()];
     for (let now = await count(); now !== wanted; now = await count()) {
       if (now !== last) [last, changedMs] = [now, performance.now()];
+      this.progress = `${now} of ${wanted} ${what}`;
       const end = this.process.child.exitCode ?? this.process.child.signalCode;
       if (end !== null) throw new Error(`Expected ${wanted} ${what}, but the broker ended with ${end} at ${now}`);
       if (performance.now() - changedMs > STALL_MS_MAX) throw new Error(`Expected ${wanted} ${what}, but they stay at ${now}`);
-      await sleep(LOOK_MS);
+      await sleep(Math.max(LOOK_MS, LOOK_SHARE * (performance.now() - changedMs)));
     }
   }
 
