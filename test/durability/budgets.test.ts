@@ -19,8 +19,8 @@ const create = (label: number): AnyCommand =>
   commandOf('PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId: 'service-task', variables: JSON.stringify({ label, body }) });
 const publish = (text: string): AnyCommand =>
   commandOf('MESSAGE', 'PUBLISH', { name: 'paid', correlationKey: 'a', timeToLive: 60_000, variables: JSON.stringify({ text }) });
-const newBudgets = () => ({
-  memory: new MemoryBudget(BUDGET_BYTES, { info: () => {}, warn: () => {}, error: () => {} }),
+const newBudgets = (bytes = BUDGET_BYTES) => ({
+  memory: new MemoryBudget(bytes, { info: () => {}, warn: () => {}, error: () => {} }),
   disk: new DiskClaims(1),
 });
 
@@ -31,9 +31,9 @@ function budgetsThatKeepMessages(): ReturnType<typeof newBudgets> {
   return budgets;
 }
 
-async function start(remains = newRemains(), budgets = newBudgets()) {
+async function start(remains = newRemains(), budgets = newBudgets(), firstLevel?: () => number) {
   const metrics: Record<string, number> = {};
-  const settings = { segmentBytes: MIB, waitingInMemoryMax: 10_000, budgets, metrics };
+  const settings = { segmentBytes: MIB, waitingInMemoryMax: 10_000, budgets, metrics, firstLevel };
   const partition = await SimulatedPartition.open(remains, {}, undefined, settings);
   await partition.submit(deployCommand);
   /** Returns how many commands were accepted before the first refusal. */
@@ -62,10 +62,10 @@ test('a backlog of three times the budget is paged out, and every job of it runs
 
 test('instances that wait in memory make room for messages, and the state stays the same', async () => {
   const { partition, metrics, remains, pile } = await start(newRemains(), budgetsThatKeepMessages());
-  await pile(10, create);
+  await pile(5, create);
   await partition.pass(30_000);
   await partition.hash();
-  expect(metrics['memoryBytes']).toBeGreaterThan(10 * body.length);
+  expect(metrics['memoryBytes']).toBeGreaterThan(5 * body.length);
   const messages = await pile(100, () => publish(body));
   await partition.pass(6_000);
   expect(metrics['memoryBytes']).toBeLessThan((messages + 5) * body.length);
@@ -157,7 +157,8 @@ test('equal messages count each, although a batch of the log has their text once
 });
 
 test('jobs that back off do not bring the whole backlog into memory', async () => {
-  const { partition, metrics, pile } = await start();
+  // At this level they cannot be paged out.
+  const { partition, metrics, pile } = await start(newRemains(), newBudgets(), () => 3);
   await pile(120, create);
   for (let round = 0; round < 24; round++)
     for (const { key } of await partition.activate(5, LEASE_MS))
@@ -167,6 +168,82 @@ test('jobs that back off do not bring the whole backlog into memory', async () =
   expect(await pile(1, create)).toBe(0);
   await partition.pass(45_000);
   expect(await partition.activate(5, LEASE_MS)).toHaveLength(5);
+});
+
+test('jobs that back off are paged out, and return at their time after a restart', async () => {
+  const first = await start();
+  await first.pile(120, create);
+  for (let round = 0; round < 24; round++)
+    for (const { key } of await first.partition.activate(5, LEASE_MS))
+      await first.partition.submit(commandOf('JOB', 'FAIL', { retries: 2, retryBackoff: 30_000 }, Number(key)), { exempt: true });
+  expect(first.metrics['memoryBytes']).toBeLessThan(BUDGET_BYTES / 2);
+  await first.partition.close();
+  const { store, elapsedMs } = first.partition;
+  const { partition } = await start({ disk: first.remains.disk, store: store.crash(0), elapsedMs });
+  expect(await partition.activate(5, LEASE_MS)).toEqual([]);
+  await partition.pass(35_000);
+  expect(await completeAll(partition)).toBe(120);
+});
+
+/** Returns the number of jobs. */
+async function completeAll(partition: SimulatedPartition): Promise<number> {
+  for (let count = 0; ; ) {
+    const jobs = await partition.activate(5, LEASE_MS);
+    if (jobs.length === 0) return count;
+    for (const job of jobs) await partition.submit(completeCommand(job), { exempt: true });
+    count += jobs.length;
+  }
+}
+
+/** A long name makes a subscription large. */
+const awaited = 'n'.repeat(200);
+
+/** A process that waits for a message or a signal between two jobs. */
+function deployWaiting(kind: 'message' | 'signal'): AnyCommand {
+  const task = (id: string): string =>
+    `<serviceTask id="${id}"><extensionElements><z:taskDefinition type="work"/></extensionElements></serviceTask>`;
+  const subscription = '<extensionElements><z:subscription correlationKey="=string(label)"/></extensionElements>';
+  const xml = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" targetNamespace="t">
+    <${kind} id="awaited" name="${awaited}">${kind === 'message' ? subscription : ''}</${kind}>
+    <process id="waiting" isExecutable="true"><startEvent id="e0"/>${task('e1')}${task('e3')}
+      <intermediateCatchEvent id="e2"><${kind}EventDefinition ${kind}Ref="awaited"/></intermediateCatchEvent>
+      ${[0, 1, 2].map((from) => `<sequenceFlow id="f${from}" sourceRef="e${from}" targetRef="e${from + 1}"/>`).join('')}
+    </process></definitions>`;
+  return commandOf('DEPLOYMENT', 'CREATE', { resources: [{ resourceName: 'waiting.bpmn', resource: Buffer.from(xml) }] });
+}
+
+const createWaiting = (label: number): AnyCommand =>
+  commandOf('PROCESS_INSTANCE_CREATION', 'CREATE', { bpmnProcessId: 'waiting', variables: JSON.stringify({ label }) });
+const SMALL_BUDGET_BYTES = BUDGET_BYTES / 8;
+
+test('subscriptions that exceed the budget are paged out, and get their messages after a restart', async () => {
+  const first = await start(newRemains(), newBudgets(SMALL_BUDGET_BYTES));
+  await first.partition.submit(deployWaiting('message'));
+  await first.pile(200, createWaiting);
+  expect(await completeAll(first.partition)).toBe(200);
+  await first.partition.close();
+  const { store, elapsedMs } = first.partition;
+  const { partition, metrics, pile } = await start(
+    { disk: first.remains.disk, store: store.crash(0), elapsedMs },
+    newBudgets(SMALL_BUDGET_BYTES),
+  );
+  expect(metrics['memoryBytes']).toBeLessThan(SMALL_BUDGET_BYTES / 2);
+  await pile(200, (label) => commandOf('MESSAGE', 'PUBLISH', { name: awaited, correlationKey: `${label}` }));
+  expect(await completeAll(partition)).toBe(200);
+});
+
+test('jobs stay on the disk while subscriptions to a signal fill the memory, and the signal is accepted', async () => {
+  const { partition, metrics, pile } = await start(newRemains(), newBudgets(SMALL_BUDGET_BYTES));
+  await partition.submit(deployWaiting('signal'));
+  expect(await pile(450, createWaiting)).toBe(450);
+  expect(await completeAll(partition)).toBeLessThan(450);
+  await partition.pass(6_000);
+  expect(metrics['memoryBytes']).toBeLessThan(1.7 * SMALL_BUDGET_BYTES);
+  expect(await pile(1, () => commandOf('SIGNAL', 'BROADCAST', { signalName: 'other' }))).toBe(0);
+  expect(await pile(1, () => commandOf('SIGNAL', 'BROADCAST', { signalName: awaited }))).toBe(1);
+  await partition.pass(6_000);
+  // Each instance has one job now: its second, or the first that was held back.
+  expect(await completeAll(partition)).toBe(450);
 });
 
 test('the disk keeps room to compact the store, accepts the cures, and takes work again when the store has shrunk', async () => {

@@ -45,7 +45,8 @@ export interface Defects {
   readonly store?: (sound: StateStore) => StateStore;
 }
 
-interface Settings extends Partial<Pick<OpenPartitionOptions, 'segmentBytes' | 'waitingInMemoryMax' | 'budgets' | 'metrics'>> {
+interface Settings
+  extends Partial<Pick<OpenPartitionOptions, 'segmentBytes' | 'waitingInMemoryMax' | 'budgets' | 'metrics' | 'firstLevel'>> {
   readonly isOnlyPartition?: boolean;
 }
 

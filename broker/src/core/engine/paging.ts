@@ -56,11 +56,14 @@ class Needs {
   }
 
   #named(record: AnyRecord): void {
-    const { messages, creations } = this.#state;
-    if (record.valueType === 'MESSAGE') this.#row(messages.paged, record.key);
+    const { messages, creations, messageSubscriptions: subscriptions } = this.#state;
+    if (record.valueType === 'MESSAGE' && record.intent === 'PUBLISH') this.#all(subscriptions.paged, subscriptions.pagedFor(record.value));
+    else if (record.valueType === 'MESSAGE') this.#row(messages.paged, record.key);
     else if (record.valueType === 'MESSAGE_BATCH') for (const key of record.value.messageKeys) this.#row(messages.paged, key);
-    else if (record.valueType === 'MESSAGE_SUBSCRIPTION') this.#row(messages.paged, record.value.messageKey);
-    else if (record.valueType === 'PROCESS_INSTANCE_CREATION' && record.intent === 'ENQUEUE' && record.value.businessId !== '') {
+    else if (record.valueType === 'MESSAGE_SUBSCRIPTION') {
+      this.#row(messages.paged, record.value.messageKey);
+      this.#row(subscriptions.paged, record.key);
+    } else if (record.valueType === 'PROCESS_INSTANCE_CREATION' && record.intent === 'ENQUEUE' && record.value.businessId !== '') {
       this.#all(creations.paged, creations.pagedWith(record.value));
       this.#heldId(record.value);
     }
@@ -80,13 +83,12 @@ class Needs {
     const instance = this.#page(named);
     if (!this.#hasRows || instance === undefined || instance === this.#lastInstance) return;
     this.#lastInstance = instance;
-    const { pages, creations, timers, incidents, jobs } = this.#state;
+    const { pages, creations, timers, incidents, jobs, processMessageSubscriptions } = this.#state;
     const creation = this.#row(creations.paged, instance) ? undefined : creations.get(instance)?.value;
     if (creation !== undefined && creation.enqueued.runKey >= 0n) this.#heldId(creation);
     for (const key of [instance, jobs.table.get(named)?.value.elementInstanceKey ?? named, ...pages.keysOf(instance)]) {
       this.#row(jobs.pagedDelays, key);
-      this.#all(timers.paged, timers.byElement.paged.of(key));
-      this.#all(incidents.paged, incidents.byElement.paged.of(key));
+      for (const { paged, byElement } of [timers, incidents, processMessageSubscriptions]) this.#all(paged, byElement.paged.of(key));
     }
   }
 

@@ -90,6 +90,8 @@ const ROW_EVENTS = new Map<number, readonly [ValueTypeName, string]>([
   [TABLES.incidents, ['INCIDENT', 'CREATED']],
   [TABLES.timers, ['TIMER', 'CREATED']],
   [TABLES.messages, ['MESSAGE', 'PUBLISHED']],
+  [TABLES['message-subscriptions'], ['MESSAGE_SUBSCRIPTION', 'CREATED']],
+  [TABLES['process-message-subscriptions'], ['PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED']],
 ]);
 
 /** Returns the event of a row that is paged out, if it has one. It belongs behind {@link instanceRecords}. */

@@ -18,6 +18,11 @@ import { openMissingCopy } from './subscription-copies.ts';
 type LinkedCluster = Value<'LINKED_CLUSTER'>;
 type Place = Pick<LinkedCluster, 'piece' | 'afterKey'>;
 
+interface SlicedRows {
+  readonly table: { countersOf(piece: number): readonly number[] };
+  readonly paged?: { requireFrom(keys: readonly number[], index: number): void };
+}
+
 /** Most rows that one command looks at, and most records after which it stops. */
 const SEEN_ROWS_MAX = 5_000;
 const RECORDS_MAX = 1_000;
@@ -86,7 +91,7 @@ export function continueWith(p: Processing, cluster: LinkedCluster): void {
 
 function copySlice(p: Processing, cluster: LinkedCluster): void {
   const { processMessageSubscriptions: subscriptions } = p.state;
-  const place = visitSlice(p, subscriptions.table, cluster, (key) => {
+  const place = visitSlice(p, subscriptions, cluster, (key) => {
     if (key >= cluster.fromKey) openMissingCopy(p, key, cluster);
     return subscriptions.unanswered(cluster.clusterId) < UNANSWERED_COPYING_MAX;
   });
@@ -101,9 +106,9 @@ function copySlice(p: Processing, cluster: LinkedCluster): void {
 function deleteSlice(p: Processing, cluster: LinkedCluster): void {
   const { processMessageSubscriptions, messageSubscriptions, fleetDeliveries } = p.state;
   const stages = [
-    [processMessageSubscriptions.table, deleteCopy],
-    [messageSubscriptions.table, deleteSubscription],
-    [fleetDeliveries.table, deleteDelivery],
+    [processMessageSubscriptions, deleteCopy],
+    [messageSubscriptions, deleteSubscription],
+    [fleetDeliveries, deleteDelivery],
   ] as const;
   const stage = stages[cluster.table];
   if (stage === undefined) {
@@ -111,8 +116,8 @@ function deleteSlice(p: Processing, cluster: LinkedCluster): void {
     followFleet(p, cluster);
     return;
   }
-  const [table, remove] = stage;
-  const place = visitSlice(p, table, cluster, (key) => {
+  const [rows, remove] = stage;
+  const place = visitSlice(p, rows, cluster, (key) => {
     remove(p, key, cluster);
     return true;
   });
@@ -138,17 +143,15 @@ function deleteDelivery(p: Processing, key: number, { clusterId, pairing }: Link
 }
 
 /** Visits the keys behind a place while `visit` returns true. Returns the place that was reached; undefined at the end of the table. */
-function visitSlice(
-  p: Processing,
-  table: { countersOf(piece: number): readonly number[] },
-  from: Place,
-  visit: (key: number) => boolean,
-): Place | undefined {
+function visitSlice(p: Processing, { table, paged }: SlicedRows, from: Place, visit: (key: number) => boolean): Place | undefined {
   let seen = 0;
-  for (let { piece, afterKey } = from; piece < PIECES; piece++, afterKey = -1)
-    for (const key of table.countersOf(piece)) {
+  for (let { piece, afterKey } = from; piece < PIECES; piece++, afterKey = -1) {
+    const keys = table.countersOf(piece);
+    for (const [index, key] of keys.entries()) {
       if (key <= afterKey) continue;
+      paged?.requireFrom(keys, index);
       if (!visit(key) || ++seen === SEEN_ROWS_MAX || p.records.length >= RECORDS_MAX || !p.hasRoom) return { piece, afterKey: key };
     }
+  }
   return undefined;
 }

@@ -219,6 +219,7 @@ function* placesBehind(p: Processing, from: Place): Generator<Place> {
       const keys = tables[table]?.countersOf(piece).filter((key) => key > after) ?? [];
       for (const [index, key] of keys.entries()) {
         if (table === STAGES.messages) messages.paged.requireFrom(keys, index);
+        if (table === STAGES.subscriptions) messageSubscriptions.paged.requireFrom(keys, index);
         yield { table, piece, key };
       }
     }

@@ -27,14 +27,17 @@ export function openCopies(p: Processing, original: Subscription): void {
   }
 }
 
-/** Ids of the partitions that have not confirmed an open subscription or a copy of it. That includes copies that were put off. */
-export function unconfirmedPartitions(p: Reader, originalKey: number): readonly number[] {
+/**
+ * Ids of the partitions that have not confirmed an open subscription or a copy of it. That includes copies that were put off.
+ * `isPinned`: the caller is outside a step, and keeps these rows in memory, but not the element's others.
+ */
+export function unconfirmedPartitions(p: Reader, originalKey: number, isPinned = false): readonly number[] {
   const { processMessageSubscriptions: subscriptions, linkedClusters } = p.state;
-  const row = subscriptions.get(originalKey);
+  const row = isPinned ? subscriptions.table.peek(originalKey) : subscriptions.get(originalKey);
   if (row === undefined || row.state === 'DELETING') return [];
   const ids = row.state === 'CREATING' ? [row.value.subscriptionPartitionId] : [];
   if (linkedClusters.all.length === 0) return ids;
-  const copies = siblingsOf(p, { ...row.value, subscriptionKey: originalKey });
+  const copies = siblingsOf(p, { ...row.value, subscriptionKey: originalKey }, isPinned);
   for (const copy of copies) if (subscriptions.get(copy.subscriptionKey)?.state === 'CREATING') ids.push(copy.subscriptionPartitionId);
   for (const cluster of linkedClusters.all)
     if (cluster.phase === 'COPYING' && needsCopy(p, cluster, row.value) && !copies.some(({ clusterId }) => clusterId === cluster.clusterId))
@@ -100,10 +103,15 @@ export function closeSiblings(p: Processing, taken: Subscription): void {
 }
 
 /** The other open rows of the same subscription. */
-function siblingsOf(p: Reader, { subscriptionKey, originalKey, elementInstanceKey }: Subscription): readonly Subscription[] {
+function siblingsOf(
+  p: Reader,
+  { subscriptionKey, originalKey, elementInstanceKey }: Subscription,
+  isPinned = false,
+): readonly Subscription[] {
   const { processMessageSubscriptions: subscriptions } = p.state;
   const first = originalKey < 0 ? subscriptionKey : originalKey;
-  return subscriptions.ofElement(elementInstanceKey).flatMap((key) => {
+  const index = isPinned ? subscriptions.byElement.resident : subscriptions.byElement;
+  return index.keys(elementInstanceKey).flatMap((key) => {
     const row = subscriptions.get(key);
     if (row === undefined || key === subscriptionKey || row.state === 'DELETING') return [];
     return key === first || row.value.originalKey === first ? [{ ...row.value, subscriptionKey: key }] : [];

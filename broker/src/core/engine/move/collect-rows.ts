@@ -75,7 +75,7 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<Ins
     variables: find(state.variables.table, scopes, (scope) => Array.from(state.variables.of(scope).values(), ({ key }) => key)).map(
       (row) => ({ ...row, isInherited: row.isInherited === true }),
     ),
-    jobs: find(state.jobs, jobOwners, ({ jobKey }) => jobKey).map(({ bucket: _, ...job }) => job),
+    jobs: find(state.jobs, jobOwners, ({ jobKey }) => jobKey).map(({ key, state, value }) => ({ key, state, value })),
     journalEntries: find(state.journals.entries, jobOwners, ({ jobKey }) => state.journals.of(jobKey).keys()),
     journalCalls: find(state.journals.calls, instances, itself),
     userTasks: find(state.userTasks, elements, (row) => row.userTaskKey).map((row) => ({ ...row, draft: row.draft ? [row.draft] : [] })),

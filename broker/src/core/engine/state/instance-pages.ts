@@ -4,7 +4,7 @@
  */
 import type { ElementInstanceRow, ElementInstances } from './element-instances.ts';
 import { laneOf } from './job-lanes.ts';
-import { isDelayed, type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
+import { backsOffInMemory, type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
 import type { Journals } from './journals.ts';
 import type { WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
@@ -317,7 +317,7 @@ export function pageIndexOf(instance: number, rows: readonly PageRow[]): PageInd
     else if (table === TABLES['element-instances'] || table === TABLES['user-tasks']) keys.push(key);
     else if (table === TABLES.jobs) {
       const { state, value } = row as JobRow;
-      if (state === 'ACTIVATED' || (state === 'FAILED' && value.recurringTime >= 0 && !isDelayed(row as JobRow))) return undefined;
+      if (state === 'ACTIVATED' || backsOffInMemory(row as JobRow)) return undefined;
       keys.push(key);
       if (state === 'ACTIVATABLE')
         jobs.push({ key, priority: value.priority, queue: laneOf(row as JobRow) ?? queueName(value.tenantId, value.type) });

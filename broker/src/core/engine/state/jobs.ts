@@ -6,6 +6,7 @@ import { type JobLanes, laneOf } from './job-lanes.ts';
 import { compareJobs, PagedJobs, type WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
 import { PagedIndex, PagedRows } from './paged-rows.ts';
+import type { PartitionState } from './partition-state.ts';
 import type { Residency } from './residency.ts';
 import { SortedKeys } from './sorted-keys.ts';
 import { Table } from './table.ts';
@@ -24,6 +25,16 @@ export interface JobRow {
   readonly value: Value<'JOB'>;
   /** What it counts for under the limit of its type. Then it waits in a lane, not in the queue of the type. */
   readonly bucket?: string;
+  /** It backs off, and a {@link DelayRow} has its date. */
+  readonly hasDelayRow?: true;
+}
+
+/** From this feature level on, jobs that back off can be paged out. Earlier builds cannot read such a page. */
+const PAGED_BACKOFF_LEVEL = 4;
+
+/** Whether a job backs off, and only its own row says until when. So it must stay in memory. */
+export function backsOffInMemory(row: JobRow): boolean {
+  return row.state === 'FAILED' && row.value.recurringTime >= 0 && row.hasDelayRow !== true && !isDelayed(row);
 }
 
 /** Whether an enqueued job waits for its time. It is FAILED like one that backs off, but was never leased and has not failed. */
@@ -31,7 +42,7 @@ export function isDelayed({ state, value }: JobRow): boolean {
   return state === 'FAILED' && value.recurringTime >= 0 && isUntried(value);
 }
 
-/** The date of a delayed job, apart from it so that its instance can be paged out. */
+/** The date of a job that is delayed or backs off, apart from it so that its instance can be paged out. */
 interface DelayRow {
   readonly dueAtMs: number;
   readonly processInstanceKey: number;
@@ -49,18 +60,19 @@ export class Jobs {
   readonly lanes: JobLanes;
   /** Leases of activated jobs. */
   readonly leases: DueIndex<JobRow>;
-  /** Failed jobs that become activatable again. */
+  /** See {@link backsOffInMemory}. */
   readonly backoffs: DueIndex<JobRow>;
-  /** Delayed jobs. */
+  /** Delayed jobs, and the others that back off. */
   readonly delays: DueIndex<DelayRow>;
   readonly pagedDelays: PagedRows<number, DelayRow>;
   readonly #delayed: Table<number, DelayRow>;
   readonly #residency: Residency;
+  readonly #partition: PartitionState;
 
-  /**
-   * `isBanned` tells of a process instance that takes no more commands: its jobs never come due.
-   */
-  constructor(undoLog: UndoLog, residency: Residency, isBanned: (processInstanceKey: number) => boolean, lanes: JobLanes) {
+  /** The jobs of a banned process instance never come due. */
+  constructor(undoLog: UndoLog, residency: Residency, partition: PartitionState, lanes: JobLanes) {
+    const isBanned = (processInstanceKey: number): boolean => partition.isBanned(processInstanceKey);
+    this.#partition = partition;
     this.table = new Table('jobs', undoLog);
     this.lanes = lanes;
     this.table.watch((key, before, after) => {
@@ -72,9 +84,7 @@ export class Jobs {
       row.state === 'ACTIVATED' && !isBanned(row.value.processInstanceKey) ? row.value.deadline : undefined,
     );
     this.backoffs = new DueIndex(this.table, (row) =>
-      row.state === 'FAILED' && row.value.recurringTime >= 0 && !isDelayed(row) && !isBanned(row.value.processInstanceKey)
-        ? row.value.recurringTime
-        : undefined,
+      backsOffInMemory(row) && !isBanned(row.value.processInstanceKey) ? row.value.recurringTime : undefined,
     );
     this.#delayed = new Table('delayed-jobs', undoLog);
     this.pagedDelays = new PagedRows(this.#delayed, residency, {
@@ -103,13 +113,15 @@ export class Jobs {
   /** Without a `bucket`, a job keeps the one that it has, as long as its limit has the same expression. */
   put(key: number, state: JobState, value: Value<'JOB'>, bucket?: string): void {
     if (this.#residency.isUnknown(key)) this.get(key);
-    if (state === 'FAILED' && isDelayed({ state, value }))
+    let row: JobRow = { state, value };
+    if (backsOffInMemory(row) && this.#partition.level >= PAGED_BACKOFF_LEVEL) row = { state, value, hasDelayRow: true };
+    if (row.hasDelayRow === true || isDelayed(row))
       this.#delayed.put(key, { dueAtMs: value.recurringTime, processInstanceKey: value.processInstanceKey });
     else if (this.#delayed.size > 0) this.#delayed.delete(key);
-    if (!this.lanes.isUsed) return this.table.put(key, { state, value });
+    if (!this.lanes.isUsed) return this.table.put(key, row);
     const before = this.table.get(key);
     const name = bucket ?? before?.bucket;
-    const row = name !== undefined && this.lanes.isCurrent(name, value.type) ? { state, value, bucket: name } : { state, value };
+    if (name !== undefined && this.lanes.isCurrent(name, value.type)) row = { ...row, bucket: name };
     this.table.put(key, row);
     this.lanes.move(before, row);
   }
@@ -118,7 +130,7 @@ export class Jobs {
     const before = this.get(key);
     if (before === undefined) return;
     this.table.delete(key);
-    if (isDelayed(before)) this.#delayed.delete(key);
+    if (before.hasDelayRow === true || isDelayed(before)) this.#delayed.delete(key);
     if (before.bucket !== undefined) this.lanes.move(before, undefined);
   }
 }

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { valueTypes } from '../../protocol/value-types.ts';
 import { MessageSubscriptions } from './message-subscriptions.ts';
+import { Residency } from './residency.ts';
 import { UndoLog } from './undo-log.ts';
 
 const processes = ['a', 'ab', 'b'];
@@ -17,7 +18,7 @@ const change = fc.record({
 test('each process has the free subscription of its lowest element first, whatever came and went', () => {
   fc.assert(
     fc.property(fc.array(change, { size: 'medium' }), (changes) => {
-      const subscriptions = new MessageSubscriptions(new UndoLog());
+      const subscriptions = new MessageSubscriptions(new UndoLog(), new Residency());
       for (const { key, state, ...members } of changes) {
         const value = valueTypes.MESSAGE_SUBSCRIPTION.codec.complete({ tenantId: 't', messageName: 'paid', ...members });
         if (state === undefined) subscriptions.table.delete(key);

@@ -6,7 +6,9 @@ import { clusterOfKey, counterOfKey, PARTITIONS_PER_CLUSTER, partitionOfKey } fr
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy, OrderedGroups } from './group-index.ts';
 import { PagedMap } from './paged-map.ts';
+import { type PagedGroups, PagedIndex, PagedRows } from './paged-rows.ts';
 import { afterBackoff, type Backoff, dueCommand, LINK_BACKOFF, PARTITION_BACKOFF, ResendIndex, type SendAttempts } from './resending.ts';
+import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
 
@@ -30,6 +32,8 @@ export interface FreeSubscription {
 /** Keys are signed numbers of 64 bits. */
 const BEHIND_ALL_KEYS = 2n ** 63n;
 const BEFORE_ALL_KEYS = -BEHIND_ALL_KEYS;
+/** A message needs all free subscriptions with its name and correlation key, so only this many of them are paged out. */
+const PAGED_ALIKE_MAX = 64;
 
 /**
  * Elements that wait for a message, on the message's partition: by correlation and process, by
@@ -37,18 +41,27 @@ const BEFORE_ALL_KEYS = -BEHIND_ALL_KEYS;
  */
 export class MessageSubscriptions {
   readonly table: Table<number, MessageSubscriptionRow>;
+  /** Only free subscriptions leave the memory. */
+  readonly paged: PagedRows<number, MessageSubscriptionRow>;
   /** Offers without an answer. */
   readonly offers: ResendIndex<MessageSubscriptionRow>;
   readonly #byName = new PagedMap<string, number>();
   /** By correlation. Those of one process lie together. */
   readonly #free = new OrderedGroups(byProcessAndElement);
+  readonly #pagedByName: PagedGroups<number>;
+  readonly #pagedFree: PagedGroups<number>;
   readonly #abroadByElement;
   readonly #abroadByCorrelation;
   readonly #busy;
   #offeredAbroad = 0;
 
-  constructor(undoLog: UndoLog) {
+  constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('message-subscriptions', undoLog);
+    this.paged = new PagedRows(this.table, residency, {
+      stays: ({ state, value }) => state !== 'CREATED' || this.#pagedFree.of(correlationOf(value)).length >= PAGED_ALIKE_MAX,
+    });
+    this.#pagedByName = this.paged.groupedBy(({ value }) => [nameOf(value)]);
+    this.#pagedFree = this.paged.groupedBy(({ value }) => [correlationOf(value)]);
     this.offers = new ResendIndex(
       this.table,
       ({ offer, value }) => afterBackoff(offer, backoffOf(value)),
@@ -94,12 +107,23 @@ export class MessageSubscriptions {
 
   /** Key of the subscription that a request means. */
   keyOf(of: Name): number | undefined {
+    if (this.paged.size > 0) for (const name of [nameOf(of), elementName(of)]) this.paged.require(this.#pagedByName.of(name));
     return this.#byName.get(nameOf(of)) ?? this.#byName.get(elementName(of));
+  }
+
+  /** The paged-out rows that a message needs. */
+  pagedFor({ tenantId, name, correlationKey }: Correlation): readonly number[] {
+    return this.#pagedFree.of(groupName(tenantId, name, correlationKey));
+  }
+
+  /** Whether a free subscription seems to wait for a message. It reads no paged-out row, so no step may depend on it. */
+  mayAwait(message: Correlation): boolean {
+    return this.#free.of(groupName(message.tenantId, message.name, message.correlationKey)).length + this.pagedFor(message).length > 0;
   }
 
   /** The free subscription that the element of another one has opened after its move. */
   successorOf(former: Value<'MESSAGE_SUBSCRIPTION'>): number | undefined {
-    const free = this.#free.of(correlationOf(former));
+    const free = this.#freeOf(correlationOf(former));
     return free.find(({ key }) => {
       const value = this.table.get(key)?.value;
       return value?.formerElementKey === former.elementInstanceKey && value.formerKey >= 0n;
@@ -109,7 +133,7 @@ export class MessageSubscriptions {
   /** Returns the {@link firstFree} subscription of each process, the lowest element instance key first. */
   firstFreeOfEach(tenantId: string, messageName: string, correlationKey: string): readonly FreeSubscription[] {
     const group = groupName(tenantId, messageName, correlationKey);
-    const free = this.#free.of(group);
+    const free = this.#freeOf(group);
     const found: FreeSubscription[] = [];
     let first = free[0];
     while (first !== undefined) {
@@ -131,10 +155,17 @@ export class MessageSubscriptions {
     from = BEFORE_ALL_KEYS,
   ): number | undefined {
     const group = groupName(tenantId, messageName, correlationKey);
-    const first = this.#free.of(group)[this.#free.placeOf(group, { bpmnProcessId, elementInstanceKey: from, key: 0 })];
+    const first = this.#freeOf(group)[this.#free.placeOf(group, { bpmnProcessId, elementInstanceKey: from, key: 0 })];
     return first?.bpmnProcessId === bpmnProcessId ? first.key : undefined;
   }
+
+  #freeOf(group: string): readonly FreeSubscription[] {
+    this.paged.require(this.#pagedFree.of(group));
+    return this.#free.of(group);
+  }
 }
+
+type Correlation = Pick<Value<'MESSAGE'>, 'tenantId' | 'name' | 'correlationKey'>;
 
 function backoffOf({ pairing }: { readonly pairing: number }): Backoff {
   return pairing > 0 ? LINK_BACKOFF : PARTITION_BACKOFF;
@@ -190,7 +221,11 @@ export class ProcessMessageSubscriptions {
   readonly table: Table<number, ProcessMessageSubscriptionRow>;
   /** Requests without an answer. */
   readonly requests: ResendIndex<ProcessMessageSubscriptionRow>;
-  readonly #ofElement;
+  /** Only acknowledged subscriptions leave the memory. */
+  readonly paged: PagedRows<number, ProcessMessageSubscriptionRow>;
+  readonly byElement: PagedIndex<number, ProcessMessageSubscriptionRow>;
+  /** Originals that the leader watches between steps. They and their copies stay in memory. */
+  pinned: Pick<ReadonlySet<number>, 'has'> = new Set();
   /** Copies whose request another cluster has not answered, by its id; and those of them that are to be opened. */
   readonly #unanswered;
   readonly #unopened;
@@ -202,7 +237,7 @@ export class ProcessMessageSubscriptions {
    * `isBanned` tells of a process instance that takes no more commands: its requests are not
    * repeated.
    */
-  constructor(undoLog: UndoLog, isBanned: (processInstanceKey: number) => boolean) {
+  constructor(undoLog: UndoLog, residency: Residency, isBanned: (processInstanceKey: number) => boolean) {
     this.table = new Table('process-message-subscriptions', undoLog);
     this.#isBanned = isBanned;
     this.requests = new ResendIndex(
@@ -211,7 +246,10 @@ export class ProcessMessageSubscriptions {
         request === undefined || isBanned(value.processInstanceKey) ? undefined : afterBackoff(request, backoffOf(value)),
       (key, { value }) => dueCommand('PROCESS_MESSAGE_SUBSCRIPTION', 'RETRY', key, value),
     );
-    this.#ofElement = indexBy(this.table, (row) => row.value.elementInstanceKey);
+    this.paged = new PagedRows(this.table, residency, {
+      stays: ({ state, value }, key) => state !== 'CREATED' || this.pinned.has(value.originalKey < 0 ? key : value.originalKey),
+    });
+    this.byElement = new PagedIndex(this.paged, ({ value }) => [value.elementInstanceKey]);
     this.#unanswered = indexBy(this.table, ({ value, state }) => (value.pairing > 0 && state !== 'CREATED' ? value.clusterId : undefined));
     this.#unopened = indexBy(this.table, ({ value, state }) => (value.pairing > 0 && state === 'CREATING' ? value.clusterId : undefined));
     this.table.watch((key, before, after) => {
@@ -226,7 +264,7 @@ export class ProcessMessageSubscriptions {
 
   /** Keys of the subscriptions of an element instance, oldest first. */
   ofElement(elementInstanceKey: number): readonly number[] {
-    return this.#ofElement.keys(elementInstanceKey);
+    return this.byElement.keys(elementInstanceKey);
   }
 
   /** Number of requests that another cluster has not answered. */
@@ -254,7 +292,7 @@ export class ProcessMessageSubscriptions {
    */
   keyOf({ subscriptionKey, elementInstanceKey, messageName }: ProcessName): number | undefined {
     if (subscriptionKey >= 0) return this.table.has(subscriptionKey) ? subscriptionKey : undefined;
-    for (const key of this.#ofElement.keys(elementInstanceKey)) if (this.table.get(key)?.value.messageName === messageName) return key;
+    for (const key of this.byElement.keys(elementInstanceKey)) if (this.table.get(key)?.value.messageName === messageName) return key;
     return undefined;
   }
 }

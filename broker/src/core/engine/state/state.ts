@@ -74,7 +74,7 @@ export class State {
   readonly jobLimits = new JobLimits(this.undoLog);
   readonly permitPools = new PermitPools(this.undoLog, this.jobLimits);
   readonly permitLinks = new PermitLinks(this.undoLog);
-  readonly jobs = new Jobs(this.undoLog, this.residency, this.#isBanned, new JobLanes(this.undoLog, this.jobLimits, this.partition));
+  readonly jobs = new Jobs(this.undoLog, this.residency, this.partition, new JobLanes(this.undoLog, this.jobLimits, this.partition));
   readonly userTasks = new UserTasks(this.undoLog, this.residency);
   readonly pages = new InstancePages(this.residency, this);
   readonly incidents = new Incidents(this.undoLog, this.residency);
@@ -87,9 +87,9 @@ export class State {
   readonly schedules = new Schedules(this.undoLog, this.moves);
   readonly creations = new Creations(this.undoLog, this.residency);
   readonly messages = new Messages(this.undoLog, this.residency);
-  readonly messageSubscriptions = new MessageSubscriptions(this.undoLog);
+  readonly messageSubscriptions = new MessageSubscriptions(this.undoLog, this.residency);
   readonly settledSubscriptions = new SettledSubscriptions(this.undoLog);
-  readonly processMessageSubscriptions = new ProcessMessageSubscriptions(this.undoLog, this.#isBanned);
+  readonly processMessageSubscriptions = new ProcessMessageSubscriptions(this.undoLog, this.residency, this.#isBanned);
   readonly messageStarts = new MessageStartSubscriptions(this.undoLog);
   readonly signalSubscriptions = new SignalSubscriptions(this.undoLog);
   readonly messageDeliveries = new Deliveries(this.undoLog, 'message-deliveries', 'MESSAGE');
@@ -120,6 +120,8 @@ export class State {
   readonly pagedTables = [
     ...[this.creations, this.incidents, this.timers, this.messages, this.batchOperations, ...this.requestAges].map(({ paged }) => paged),
     this.jobs.pagedDelays,
+    this.messageSubscriptions.paged,
+    this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];
   /** The requests to other partitions that are repeated at a time. */
   readonly repeatIndexes: readonly Pick<ResendIndex<object>, 'next' | 'commands'>[] = [

@@ -166,6 +166,11 @@ export class SignalSubscriptions {
     return this.table.get(key);
   }
 
+  /** Whether an element instance waits for a signal. */
+  isAwaited({ tenantId, signalName }: Value<'SIGNAL'>): boolean {
+    return this.#byName.of(groupName(tenantId, signalName)).some((key) => (this.get(key)?.value.catchEventInstanceKey ?? -1) >= 0);
+  }
+
   /**
    * At most `max` keys of the subscriptions to a signal that are above `after` and not above
    * `until`, oldest first.

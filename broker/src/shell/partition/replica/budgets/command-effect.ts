@@ -6,11 +6,12 @@ import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 
 /**
  * - `relieves`: it ends, removes, releases or only reads work.
+ * - `wakes`: a message or a signal that an instance waits for. It brings data, but it may be the only way to free memory.
  * - `continues`: work that was accepted may need it to end, but it brings data of its own.
  * - `begins`: it adds work.
  * - `buffers`: it adds a message that nobody waits for, which may stay for days.
  */
-export type CommandEffect = 'relieves' | 'continues' | 'begins' | 'buffers';
+export type CommandEffect = 'relieves' | 'wakes' | 'continues' | 'begins' | 'buffers';
 
 const EFFECTS: Readonly<Partial<Record<ValueTypeName, CommandEffect>>> = {
   BATCH_OPERATION: 'relieves',
@@ -36,10 +37,10 @@ const EFFECTS: Readonly<Partial<Record<ValueTypeName, CommandEffect>>> = {
  */
 export function effectOf(command: AnyCommand, state: State): CommandEffect {
   if (command.valueType === 'MESSAGE' || command.valueType === 'MESSAGE_CORRELATION') {
-    const { tenantId, name, correlationKey } = command.value;
-    if (state.messageSubscriptions.firstFreeOfEach(tenantId, name, correlationKey).length > 0) return 'continues';
+    if (state.messageSubscriptions.mayAwait(command.value)) return 'wakes';
     return command.valueType === 'MESSAGE' && command.value.timeToLive > 0 ? 'buffers' : 'begins';
   }
+  if (command.valueType === 'SIGNAL') return state.signalSubscriptions.isAwaited(command.value) ? 'wakes' : 'begins';
   if (command.valueType !== 'SCHEDULE') return EFFECTS[command.valueType] ?? 'begins';
   // Services set their schedules at each start, and must be able to start to work a backlog off.
   const isReplaced = command.intent === 'SET' && state.schedules.keyOf(nameOfSchedule(command.value)) !== undefined;

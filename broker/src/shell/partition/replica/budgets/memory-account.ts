@@ -6,7 +6,7 @@ import type { MemoryBudget } from './memory-budget.ts';
 /** Shares of a replica's part of the budget. Changed rows are weighed when log and variables have grown by so much. */
 const WEIGHED_EVERY = 1 / 16;
 /** So many changed rows are written without a wait, because a batch is copied several times. */
-const CHANGED_MAX = 1 / 4;
+const CHANGED_MAX = 1 / 8;
 /** Pages that are read before they are needed. */
 const READ_AHEAD_MAX = 1 / 16;
 /** Pages that are read between two batches of the store, while memory is short. */

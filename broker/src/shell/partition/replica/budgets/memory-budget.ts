@@ -19,19 +19,24 @@ const REFUSED_FROM: Readonly<Record<CommandEffect, number>> = {
   buffers: 0.75,
   begins: 1,
   continues: 1.25,
+  wakes: 1.75,
   relieves: Number.POSITIVE_INFINITY,
 };
 /** The share of the budget for process instances that could be paged out. It shrinks when other rows need the room. */
-const INSTANCES_SHARE = { max: 1 / 4, min: 1 / 32 };
+const INSTANCES_SHARE = { max: 1 / 8, ofRest: 1 / 4, min: 1 / 32 };
 /** The same for the other rows that could be paged out: of what the rest leaves, and at least of the whole budget. */
 const ROWS_SHARE = { ofRest: 1 / 8, min: 1 / 32 };
 /** So much of their share stays when they exceed it. */
 const ROWS_KEPT = 3 / 4;
+/** Jobs that run may take this share even if other rows fill the budget, so that work can end. */
+const RUNNING_SHARE = 1 / 4;
+/** From this share of the budget on, jobs are also held back by the rows that earlier ones have left, such as subscriptions to signals. */
+const OVERFULL_FROM = 1.5;
 /** A warning is repeated only after the use was this far below its limit. */
 const RECOVERED_SHARE = 0.9;
 
 const CURE =
-  "Let workers finish jobs, resolve incidents, give messages a shorter time to live, or raise the container's memory and --max-old-space-size";
+  "Let workers finish jobs, resolve incidents, wake or cancel waiting instances, give messages a shorter time to live, or raise the container's memory and --max-old-space-size";
 
 /** Estimated bytes of rows. */
 interface MemoryUse {
@@ -39,10 +44,12 @@ interface MemoryUse {
   instances: number;
   /** Of the other tables whose rows can be paged out. */
   rows: number;
+  /** What stays of their paged-out rows. */
+  indexes: number;
 }
 
-const KINDS = ['all', 'instances', 'rows'] as const;
-const NO_USE: Readonly<MemoryUse> = { all: 0, instances: 0, rows: 0 };
+const KINDS = ['all', 'instances', 'rows', 'indexes'] as const;
+const NO_USE: Readonly<MemoryUse> = { all: 0, instances: 0, rows: 0, indexes: 0 };
 
 /** `processes`: how many brokers share the container. */
 export function memoryBudgetBytes({ heapBytes, containerBytes }: MemoryLimits, processes: number): number {
@@ -70,7 +77,7 @@ export class MemoryBudget {
   /** Whether process instances must leave the memory. */
   get mustPage(): boolean {
     const { all, instances } = this.#sum;
-    const roomBytes = Math.min(INSTANCES_SHARE.max * this.bytes, (this.bytes - (all - instances)) / 2);
+    const roomBytes = Math.min(INSTANCES_SHARE.max * this.bytes, INSTANCES_SHARE.ofRest * (this.bytes - (all - instances)));
     return instances > Math.max(INSTANCES_SHARE.min * this.bytes, roomBytes);
   }
 
@@ -86,10 +93,11 @@ export class MemoryBudget {
     return this.mustPage || this.excessRowBytes > 0;
   }
 
-  /** Whether jobs must stay on the disk, because those that run or back off fill the memory. */
+  /** Whether jobs must stay on the disk, because earlier ones fill the memory. Indexes alone hold nothing back: jobs must end to free them. */
   get holdsJobsBack(): boolean {
-    const { all, instances } = this.#sum;
-    return all > REFUSED_FROM.continues * this.bytes && instances > INSTANCES_SHARE.max * this.bytes;
+    const { all, instances, indexes } = this.#sum;
+    if (all > OVERFULL_FROM * this.bytes) return all - indexes > RUNNING_SHARE * this.bytes;
+    return all > REFUSED_FROM.continues * this.bytes && instances > RUNNING_SHARE * this.bytes;
   }
 
   /** `comingBytes`: of the command, and of what else was accepted and is in no state. */
@@ -101,13 +109,14 @@ export class MemoryBudget {
 
   /** Notes what a replica has in memory, and returns its bytes. */
   note(partitionId: number, { tables, pages, pagedTables }: State): number {
-    let [all, rows] = [0, 0];
+    let [indexes, rows] = [0, 0];
     for (const paged of pagedTables) {
-      all += paged.bytes;
+      indexes += paged.bytes;
       rows += paged.table.bytes;
     }
+    let all = indexes;
     for (const { bytes } of tables.values()) all += bytes;
-    this.#replace(partitionId, { all, instances: pages.bytes, rows });
+    this.#replace(partitionId, { all, instances: pages.bytes, rows, indexes });
     if (this.admits('buffers', (1 - RECOVERED_SHARE) * this.bytes)) this.#hasWarned = false;
     return all;
   }

@@ -110,7 +110,7 @@ export class Admission {
     const reason = disk.refusal(exempt, bytes, this.#queues.inbox.bytes);
     if (reason === undefined || exempt) return reason;
     const effect = effectOf(command, engine.state);
-    return effect === 'relieves' || effect === 'continues' ? disk.refusal(true) : reason;
+    return effect === 'begins' || effect === 'buffers' ? reason : disk.refusal(true);
   }
 
   #memoryRefusal(command: AnyCommand, bytes: number): string | undefined {
@@ -123,7 +123,7 @@ export class Admission {
     return fits ? pages.refusal() : budget.refused();
   }
 
-  /** Workers that fail every job would otherwise bring a whole backlog into memory. Their demand is tried again. */
+  /** Workers could otherwise bring a whole backlog into memory. Their demand is tried again. */
   #activationRefusal(command: AnyCommand): string | undefined {
     const budget = this.#parts.pages.memory?.budget;
     if (command.valueType !== 'JOB_BATCH' || budget?.holdsJobsBack !== true) return undefined;

@@ -40,6 +40,7 @@ export class SubscriptionWait {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    parts.engine.state.processMessageSubscriptions.pinned = this.#waiters;
     this.#lagging = new LaggingPartitions(parts, () => this.#nowMs);
   }
 
@@ -86,7 +87,7 @@ export class SubscriptionWait {
 
   /** A partition that this broker leads has the request in its inbox before any message of the caller. */
   #lacking(key: number): readonly number[] {
-    return unconfirmedPartitions(this.#parts.engine, key).filter((id) => !this.#parts.effects.isLedHere(id));
+    return unconfirmedPartitions(this.#parts.engine, key, true).filter((id) => !this.#parts.effects.isLedHere(id));
   }
 
   /** Answers wait again for a partition that catches up. Otherwise it would lag for as long as instances are created. */

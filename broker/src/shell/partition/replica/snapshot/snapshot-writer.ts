@@ -76,6 +76,9 @@ export class SnapshotWriter {
   #running: Promise<void> = Promise.resolve();
   #phase: 'waiting' | 'due' | 'writing' | 'stopped' = 'waiting';
   #commits = 0;
+  /** Until then, the number of batches causes no flush. */
+  #unflushedUntilMs = 0;
+  #flushedAtMs: number;
   /** See {@link Log.appendedBytes}: its value when the last flush began, or became due. */
   #flushedAtBytes = 0;
   #isFlushDue = false;
@@ -98,6 +101,7 @@ export class SnapshotWriter {
     this.#parts = parts;
     this.#shrinker = new StoreShrinker(parts.machine.engine.state, parts.store, parts.health.disk);
     this.#periodStartedMs = parts.clock.monotonicMs();
+    this.#flushedAtMs = this.#periodStartedMs;
     this.#setTimer();
   }
 
@@ -199,6 +203,8 @@ export class SnapshotWriter {
     for (const table of this.#parts.machine.engine.state.tables.values()) table.takeDirty(rows);
     const { memory } = this.#parts.machine.pages;
     memory?.taken();
+    // Little memory makes many small batches. Each flush leaves a file that the store must merge with much larger ones.
+    if (memory?.budget.isShort === true) this.#unflushedUntilMs = this.#flushedAtMs + COMMITS_PER_FLUSH * COMMIT_INTERVAL_MS;
     this.#payloadBytes.taken = memory?.payloadBytes ?? 0;
     this.#rowsPerCommit = rowsBeforeNextCommit(rows);
     const { partition, erasures } = this.#parts.machine.engine.state;
@@ -230,7 +236,8 @@ export class SnapshotWriter {
       await this.#parts.machine.pages.stored(pages);
     }
     if (this.#parts.machine.pages.memory !== undefined) await this.#parts.machine.pages.evict();
-    if (this.#commits >= COMMITS_PER_FLUSH || this.#isFlushDue || isUrgent) await this.#flush();
+    const hasEnough = this.#commits >= COMMITS_PER_FLUSH && this.#parts.clock.monotonicMs() >= this.#unflushedUntilMs;
+    if (hasEnough || this.#isFlushDue || isUrgent) await this.#flush();
   }
 
   async #flush(): Promise<void> {
@@ -241,6 +248,7 @@ export class SnapshotWriter {
     const problem = await store.flush();
     if (problem !== undefined) return this.#report(problem);
     this.#commits = 0;
+    this.#flushedAtMs = this.#parts.clock.monotonicMs();
     this.#payloadBytes.flushed = this.#payloadBytes.taken;
     this.#notePayload();
     if (this.#isDelayed) health.storeResumed();

@@ -2,6 +2,7 @@
 import { expect, test, vi } from 'vitest';
 import { runningAmong, withinLimits } from '../../../../core/engine/fleet/business-ids.ts';
 import { searchTextsOfOthers } from '../../../../core/engine/fleet/held-texts.ts';
+import { unconfirmedPartitions } from '../../../../core/engine/lifecycle/subscription-copies.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -23,6 +24,10 @@ async function start() {
   for (let key = 1; key <= 20; key++) {
     state.messages.table.put(key, { value: { ...message, messageId: `m${key}` }, processIds: [] });
     state.creations.add(key, valueTypes.PROCESS_INSTANCE_CREATION.codec.complete({ businessId: `b${key}` }));
+    const waiting = valueTypes.MESSAGE_SUBSCRIPTION.codec.complete({ elementInstanceKey: BigInt(key) });
+    state.messageSubscriptions.table.put(key, { value: waiting, state: 'CREATED', offer: undefined });
+    const value = valueTypes.PROCESS_MESSAGE_SUBSCRIPTION.codec.initial;
+    state.processMessageSubscriptions.table.put(key, { value, state: 'CREATED', request: undefined });
     state.enqueueRequests.table.put(`t\nr${key}`, { atMs: key, keys: [key] });
   }
   const items = Array.from({ length: 250 }, (_, place) => ({ place, itemKey: 1n, processInstanceKey: 1n, error: '', jobKey: -1n }));
@@ -124,6 +129,34 @@ test('the messages that a process has had do not pile up while the next one is s
   await rows.whenLoaded(() => messages.uncorrelate(40, 'order'));
   await pageOut();
   expect(await rows.whenLoaded(() => messages.oldestFor('order', message, 0))).toBe(40);
+});
+
+test('few subscriptions with one correlation key leave the memory, and a message waits for those', async () => {
+  const { messageSubscriptions: subscriptions, residency } = (await start()).state;
+  for (let key = 1; key <= 100; key++) {
+    const value = valueTypes.MESSAGE_SUBSCRIPTION.codec.complete({ messageName: 'paid', elementInstanceKey: BigInt(key) });
+    subscriptions.table.load(key, { value, state: 'CREATED', offer: undefined });
+    subscriptions.paged.pageOut(key);
+  }
+  expect(() => subscriptions.firstFreeOfEach(message.tenantId, 'paid', '')).toThrow('in the store');
+  expect(residency.takeMissing()?.rows[0]?.keys).toHaveLength(64);
+});
+
+test('the leader can watch a subscription between steps while the others of its element are paged out', async () => {
+  const { machine, state } = await start();
+  const { processMessageSubscriptions: subscriptions } = state;
+  vi.spyOn(state.linkedClusters, 'all', 'get').mockReturnValue([valueTypes.LINKED_CLUSTER.codec.complete({ phase: 'LINKED' })]);
+  subscriptions.pinned = new Set([1]);
+  for (const [key, originalKey] of [-1, -1, 1].entries()) {
+    const value = valueTypes.PROCESS_MESSAGE_SUBSCRIPTION.codec.complete({
+      elementInstanceKey: 9,
+      originalKey,
+      subscriptionPartitionId: 7,
+    });
+    subscriptions.table.load(key, { value, state: originalKey < 0 ? 'CREATED' : 'CREATING', request: undefined });
+    subscriptions.paged.pageOut(key);
+  }
+  expect([subscriptions.paged.size, unconfirmedPartitions(machine.engine, 1, true)]).toEqual([1, [7]]);
 });
 
 test('a sweep learns of the object that a paged-out message needs', async () => {
