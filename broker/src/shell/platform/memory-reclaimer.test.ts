@@ -8,7 +8,7 @@ const MIB = 1024 * 1024;
 function start(parts: Partial<ProcessMemory> = {}) {
   const sizes = { used: 0, free: 0, deadBuffers: 0 };
   const calls: string[] = [];
-  const log = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const log = { info: () => {}, warn: vi.fn<() => void>(), error: () => {} };
   let look = (): void => {};
   const schedule = (_delayMs: number, next: () => void) => {
     look = next;
