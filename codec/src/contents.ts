@@ -35,6 +35,7 @@ export class Contents {
     if (content.length > CONTENT_BYTES_MAX)
       throw new CodecError('too-large', `Expected at most ${CONTENT_BYTES_MAX} bytes, but the value has ${content.length}. Split it`);
     if (!isStored) return { ...fields, data: content.toString('base64') };
+    await this.#settings.markStore?.();
     const object = await askStoreWithRetries('object', async () => {
       // A store never gets an id twice, and a failed attempt may still be writing.
       const id = randomBytes(16).toString('hex');

@@ -4,26 +4,33 @@ import { escaped, type Fields, isEnvelopeFields, MEMBER, type Members, unescaped
 import { CodecError } from './errors.ts';
 import { isMembers } from './pack.ts';
 import type { Subjects } from './subjects.ts';
+import { warnOnce } from './warning.ts';
 
 const PACKED_MEMBER = escaped(MEMBER);
 
-/** Returns packed variables as the broker would have them, if they have a sealed or stored envelope. Throws for a misplaced one. */
-export function asEncoded(packed: Members, subjects: Subjects): object | undefined {
-  let isEncoded = false;
+/** Returns packed variables as the broker would have them, if they have an envelope that is no data. Throws for a misplaced one. */
+export function asEncoded(packed: Members, subjects: Subjects): Members | undefined {
+  let [hasEnvelope, isEncoded] = [false, false];
   const visit = (part: unknown, name: string, around: string | undefined): void => {
     if (Array.isArray(part)) for (const item of part) visit(item, name, around);
     if (!isMembers(part)) return;
     const fields = part[PACKED_MEMBER];
     if (fields !== undefined && isEnvelopeFields(fields)) {
       checkPlace(fields, name, around, subjects);
-      isEncoded ||= (fields.subject ?? fields.object) !== undefined;
+      hasEnvelope = true;
+      isEncoded ||= (fields.subject ?? fields.object) !== undefined || 'encoded' in fields;
       return;
     }
     const nearest = subjects.namedBy(part) ?? around;
     for (const [member, value] of Object.entries(part)) visit(value, member, nearest);
   };
   visit(packed, '', undefined);
-  return isEncoded ? (parseJson(stringifyJson(withGivenNames(packed)) ?? '{}') as object) : undefined;
+  if (hasEnvelope && !isEncoded)
+    warnOnce(
+      'MILLRACE_CODEC_ENVELOPE_AS_DATA',
+      'The envelope of a binary value is sent as data. To send its bytes, use codec.decode first',
+    );
+  return isEncoded ? (parseJson(stringifyJson(withGivenNames(packed)) ?? '{}') as Members) : undefined;
 }
 
 /** Whoever can enter data must not get the value of another subject opened as their own. */

@@ -49,6 +49,8 @@ export function pack(value: unknown, name = '', depth = 0): unknown {
   if (typeof value !== 'object' || value === null) return value;
   const reference = referenceOf(value);
   if (reference !== undefined) return new Written(reference.fields, reference);
+  // A copy of what `encode` has returned has these.
+  if (value instanceof Binary) return value;
   if (isUint8Array(value)) return new Binary(value);
   if (depth > DEPTH_MAX)
     throw new MillraceError('INVALID_ARGUMENT', `Expected variables that can be written as JSON, but '${name}' contains itself`);

@@ -7,6 +7,8 @@ const LENGTH_MIN = 4;
 const RESULT_LENGTH_MIN = 8;
 /** So many characters at its beginning give a value away that was cut. */
 const HEAD_LENGTH = 16;
+/** Bytes of a value that is recognized in Base64. */
+const BASE64_BYTES = { min: 5, max: 256 };
 /** What a message may have escaped. */
 const ESCAPED = /["'\\\p{Cc}]/u;
 
@@ -29,9 +31,21 @@ export class Secrets {
       for (const text of [`${value}`, ...`${value}`.split(ESCAPED)])
         if (text.length >= (name === '' ? RESULT_LENGTH_MIN : LENGTH_MIN)) this.#texts.add(text);
       const isPersonal = (name !== '' || this.#includesResults) && this.#texts.has(`${value}`);
-      if (isPersonal && !this.#fragments.add(`${value}`)) this.#whole.add(`${value}`);
+      if (isPersonal) this.#addPersonal(`${value}`);
     } else if (typeof value === 'object' && value !== null && !Object.hasOwn(value, MEMBER))
       for (const part of Object.values(value)) this.add(part, name);
+  }
+
+  get isEmpty(): boolean {
+    return this.#texts.size === 0;
+  }
+
+  #addPersonal(value: string): void {
+    if (!this.#fragments.add(value)) this.#whole.add(value);
+    for (const form of base64FormsOf(value)) {
+      this.#texts.add(form);
+      this.#whole.add(form);
+    }
   }
 
   redact(given: string): string {
@@ -44,6 +58,17 @@ export class Secrets {
   areIn(name: string): boolean {
     return this.#fragments.redact(name) !== name || [...this.#whole].some((value) => name.includes(value));
   }
+}
+
+/** The characters that only the value decides, in both alphabets, and for each of its three places in a group of bytes. */
+function base64FormsOf(value: string): readonly string[] {
+  const length = Buffer.byteLength(value);
+  if (length < BASE64_BYTES.min || length > BASE64_BYTES.max) return [];
+  return [0, 1, 2].flatMap((shift) => {
+    const bytes = Buffer.from(' '.repeat(shift) + value);
+    const [from, to] = [Math.ceil((shift * 4) / 3), Math.floor((bytes.length * 4) / 3)];
+    return [bytes.toString('base64').slice(from, to), bytes.toString('base64url').slice(from, to)];
+  });
 }
 
 function withoutBeginnings(text: string, secret: string): string {

@@ -8,8 +8,9 @@ import { isMembers, pack } from './pack.ts';
 import { Reader } from './reader.ts';
 import { load } from './reference.ts';
 import type { Settings } from './settings.ts';
+import { askStoreWithRetries } from './store-retries.ts';
 import { Subjects } from './subjects.ts';
-import { openTexts, type SealText, textSealer } from './texts.ts';
+import { openTexts, type SealText, textSealer, warnOfPlainTexts } from './texts.ts';
 import { Writer } from './writer.ts';
 
 /** What has been written already, as by a worker that passes it to a client with a codec. Shared by all copies of the package. */
@@ -64,6 +65,7 @@ export class Session implements JobCodec {
 
   /** Seals a redacted text, if the codec seals texts and the job has a subject. */
   sealText(text: string, bytesMax?: number): string {
+    if (text && this.#settings.warnsOfTexts && !this.#subjects.secrets.isEmpty) warnOfPlainTexts();
     return text && (this.#sealText?.(text, bytesMax) ?? text);
   }
 
@@ -86,11 +88,23 @@ export class Session implements JobCodec {
     return async () => {
       // A handler has only opened values, so what looks like an envelope there is data.
       const again = this.#hasJob ? undefined : asEncoded(packed, this.#subjects);
-      const plain = again ? (pack(await this.open(again)) as Members) : packed;
+      const plain = again ? await this.#reopened(again) : packed;
       const written = await new Writer(this.#settings, this.#subjects).variables(plain);
       encoded.add(written);
       return written;
     };
+  }
+
+  /** Packs the values of encoded variables. Their objects are checked and passed on, not uploaded a second time. */
+  async #reopened(variables: Members): Promise<Members> {
+    const opened = await this.#reader().variables(variables, 'stand-in');
+    if ((await load(opened)) !== opened) {
+      const { keys, markStore } = this.#settings;
+      await markStore?.();
+      // That notes the use of each key.
+      for (const subject of this.#subjects.all()) await askStoreWithRetries('key', async () => keys?.current(subject));
+    }
+    return { ...(pack(opened) as Members), ...(INHERITED in variables && { [INHERITED]: variables[INHERITED] }) };
   }
 
   /** Gives a value a form that JSON can hold, without sealing it. */

@@ -18,8 +18,8 @@ export interface EncryptOptions {
   /** Name of the variable that says whose data it is, such as `customerId`. Its value, a text or a whole number, stays readable. */
   readonly subject: string;
   /**
-   * Seals the error messages, stack traces, log lines and progress of each job that has a subject; `decodeText` opens them. Default:
-   * false, which leaves them readable and replaces the sealed values that are recognized in them.
+   * Seals the error messages, stack traces, log lines and progress of each job that has a subject; `decodeText` opens them. False leaves
+   * them readable, and replaces the sealed values that are recognized in them. Default: as false, with a warning at the first such text.
    */
   readonly texts?: boolean | undefined;
 }
@@ -32,10 +32,14 @@ export interface CodecOptions {
 
 export interface Settings {
   readonly store: ObjectStore | undefined;
+  /** Notes in the store that the writer's cluster uses it. It never rejects. */
+  readonly markStore?: (() => Promise<void>) | undefined;
   /** Infinite without a store. */
   readonly inlineBytesMax: number;
   readonly keys: KeyStore | undefined;
   readonly sealsTexts: boolean;
+  /** The program has not chosen whether texts are sealed. */
+  readonly warnsOfTexts: boolean;
   /** In lower case. */
   readonly sealedNames: ReadonlySet<string>;
   readonly subjectName: string | undefined;
@@ -53,6 +57,7 @@ export function settingsOf(options: CodecOptions): Settings {
     inlineBytesMax: offload === undefined ? Number.POSITIVE_INFINITY : (offload.above ?? INLINE_BYTES_DEFAULT),
     keys: encrypt?.keys,
     sealsTexts: encrypt?.texts === true,
+    warnsOfTexts: encrypt?.texts === undefined,
     sealedNames: new Set(encrypt?.variables.map((name) => name.toLowerCase())),
     subjectName: encrypt?.subject,
   };

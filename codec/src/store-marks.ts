@@ -5,7 +5,7 @@ import type { KeyStore, ObjectStore } from './stores.ts';
 
 /** Longest wait of a write for the identity of the cluster, in milliseconds. */
 const IDENTITY_MS_MAX = 3_000;
-/** A write after this time asks again: a restore changes the identity, and the last request may have failed. In milliseconds. */
+/** A write after this time asks and marks again: a restore changes the identity, and an adoption removes the mark. In milliseconds. */
 const IDENTITY_KEPT_MS = 30_000;
 
 /** An identity becomes a part of a path. */
@@ -30,7 +30,7 @@ class Cluster {
     this.#client = client;
   }
 
-  /** Undefined with Zeebe, with an earlier release, and without a way to the REST API. Only the first answer is awaited. */
+  /** Undefined with Zeebe and with an earlier release. Only the first answer is awaited. */
   identity(): Promise<string | undefined> {
     if (this.#identity === undefined) this.#identity = this.#ask();
     else if (performance.now() - this.#askedMs > IDENTITY_KEPT_MS)
@@ -49,6 +49,7 @@ class Cluster {
 
   async #ask(): Promise<string | undefined> {
     this.#askedMs = performance.now();
+    this.#marked = undefined;
     const quick = this.#client.with?.({ deadline: IDENTITY_MS_MAX, retry: false });
     return quick?.clusterIdentity?.().catch(() => undefined);
   }
@@ -69,7 +70,8 @@ export class StoreMarks {
     const cluster = client && this.#clusterOf(client);
     return {
       ...this.#settings,
-      store: store?.clusterMarks && cluster ? markingStore(store, cluster) : store,
+      // A store whose policy allows only objects still works, and the next write tries again.
+      markStore: store?.clusterMarks && cluster && (() => cluster.mark(store).catch(() => undefined)),
       keys: keys?.noteKeyUse ? this.#notingKeys(keys, (tenantId ?? client?.tenantId) || undefined, cluster) : keys,
     };
   }
@@ -92,15 +94,4 @@ export class StoreMarks {
       delete: (subject) => keys.delete(subject),
     };
   }
-}
-
-function markingStore(store: ObjectStore, cluster: Cluster): ObjectStore {
-  return {
-    async put(id, content) {
-      // A store whose policy allows only objects still works, and the next write tries again.
-      await cluster.mark(store).catch(() => undefined);
-      await store.put(id, content);
-    },
-    get: (id) => store.get(id),
-  };
 }

@@ -57,13 +57,13 @@ export class Subjects {
 
   /** The subject of the job, unless it has none or several. */
   only(): string | undefined {
-    return this.#textOf(this.ofJob) ?? onlyOf(this.#all());
+    return this.#textOf(this.ofJob) ?? onlyOf(this.all());
   }
 
   /** The subject of the result of a step, or of a text: its own, or else the job's. Of several, any is better than none. */
   ofStep(result?: unknown): string | undefined {
     const [only, own] = [this.only(), this.namedBy(result)];
-    const ofJob = only ?? [...this.#all()][0];
+    const ofJob = only ?? [...this.all()][0];
     if (ofJob !== only && own === undefined && result !== undefined) {
       const cure = `Return an object with its '${this.#settings.subjectName}'`;
       warnOnce('MILLRACE_CODEC_UNCLEAR_SUBJECT', `The result of a step in a job for several subjects is sealed for the first. ${cure}`);
@@ -83,7 +83,8 @@ export class Subjects {
     return isSubject(own) ? own : undefined;
   }
 
-  #all(): ReadonlySet<string> {
+  /** The subjects of all sealed values that have arrived. */
+  all(): ReadonlySet<string> {
     return new Set([...this.#arrived.values()].flatMap((subjects) => [...subjects]));
   }
 

@@ -27,8 +27,13 @@ export interface SweepOptions {
   readonly olderThan: Duration;
   /** Only count. Default: false. */
   readonly dryRun?: boolean | undefined;
-  /** Declares that only this cluster uses the store: it replaces the marks of others, whose objects count as unused. Default: false. */
+  /**
+   * Declares that the other clusters which have used the store are gone for good. A sweep that removes their marks warns and deletes
+   * nothing. Later ones take their objects for unused, unless such a cluster has written or swept since. Default: false.
+   */
   readonly adopt?: boolean | undefined;
+  /** Texts with envelopes outside of the cluster, such as the JSON of outbox rows and dead letters. Their objects are kept. Default: none. */
+  readonly keep?: readonly string[] | AsyncIterable<string> | undefined;
 }
 
 /** Numbers of objects. */
@@ -40,39 +45,48 @@ export interface SweepResult {
   readonly referenced: number;
   /** Kept, because they were written or referred to within `olderThan`. */
   readonly young: number;
-  /** Kept, because the cluster's record of references does not go back for all of `olderThan`, as after a restore. Absent if none. */
+  /** Kept, because the cluster's record of references does not go back for all of `olderThan`, as after an upgrade. Absent if none. */
   readonly unproven?: number;
 }
 
 type Fate = 'referenced' | 'young' | 'unproven' | 'deleted';
 
-const ADOPT = 'If only this cluster uses it, sweep once with --adopt (the option adopt)';
+/** What is known of a cluster that records no references. */
+const NO_RECORD: ReferencedObjects = { has: () => false, had: () => false, recordedMs: 0, clusterIdentities: [] };
+
+const ADOPT = 'If only this cluster uses it, and is no rehearsal of a restore, sweep once with --adopt (the option adopt)';
 
 /**
  * Deletes the objects that no running work has referred to for `olderThan` and that the history does not show, so every backup of that
  * time keeps its objects. Rejects before it deletes anything if the client may not read everything, if a partition or cluster is missing,
- * if the history is off or behind, or if the store may be another cluster's.
+ * if the history is off or behind, or if the store may be another cluster's. Below feature level 4 it warns, and keeps all objects.
  */
 export async function sweep(client: Client, store: SweepableStore, options: SweepOptions): Promise<SweepResult> {
-  checkNames('options of sweep', options, { olderThan: true, dryRun: true, adopt: true });
+  checkNames('options of sweep', options, { olderThan: true, dryRun: true, adopt: true, keep: true });
   const ageMs = parseDuration(options.olderThan);
   if (!(ageMs >= AGE_MS_MIN)) throw new RangeError(`Expected an age of at least 1h, but got ${options.olderThan}`);
   const untilMs = Date.now() - ageMs;
+  // These come first: a row that is sent meanwhile is then found in the cluster.
+  const kept = await idsInTexts(options.keep ?? []);
   const needed = await neededObjects(client, ageMs);
-  const shown = await idsInHistory(client);
+  const shown = await idsInTexts(textsInHistory(client));
+  const own = needed.clusterIdentities;
+  const canJudge = needed !== NO_RECORD && !(options.adopt === true && (await adopt(store, own, options.dryRun === true)));
   const fateOf = ({ id, writtenAtMs }: ListedObject): Fate => {
-    if (needed.has(id) || shown.has(id)) return 'referenced';
+    if (needed.has(id) || shown.has(id) || kept.has(id)) return 'referenced';
     if (writtenAtMs > untilMs || needed.had(id)) return 'young';
-    return needed.recordedMs < ageMs ? 'unproven' : 'deleted';
+    return canJudge && needed.recordedMs >= ageMs ? 'deleted' : 'unproven';
   };
   const signs: Signs = {
     isKnown: ({ id }) => needed.has(id) || needed.had(id) || shown.has(id),
     isDoomed: (object) => fateOf(object) === 'deleted',
   };
-  const isOwn = options.adopt === true || (await provesOwner(client, store, needed.clusterIdentities, signs));
+  if (canJudge && options.adopt !== true) {
+    if (options.dryRun !== true) await markIfUsed(store, own, signs);
+    await expectOwner(client, store, own, signs);
+  }
   const counts = { deleted: 0, deletedBytes: 0, referenced: 0, young: 0, unproven: 0 };
   await askStore('object', async () => {
-    if (isOwn && options.dryRun !== true) await mark(store, needed.clusterIdentities, options.adopt === true);
     for await (const object of store.list()) {
       const fate = fateOf(object);
       counts[fate] += 1;
@@ -87,22 +101,21 @@ export async function sweep(client: Client, store: SweepableStore, options: Swee
 
 type Signs = Readonly<Record<'isKnown' | 'isDoomed', (object: ListedObject) => boolean>>;
 
-/** Whether the store is that of the clusters `own`. It rejects unless it is, or the doubt is harmless because nothing would be deleted. */
-async function provesOwner(client: Client, store: SweepableStore, own: readonly string[], { isKnown, isDoomed }: Signs): Promise<boolean> {
-  const marks = await askStore('object', async () => (await store.clusterMarks?.list()) ?? []);
+/** Rejects unless the store is that of the clusters `own`, or the doubt is harmless because nothing would be deleted. */
+async function expectOwner(client: Client, store: SweepableStore, own: readonly string[], { isKnown, isDoomed }: Signs): Promise<void> {
+  const marks = await marksOf(store);
   const others = marks.filter((identity) => !own.includes(identity));
   const foreign = others.filter((identity) => !own.map(founderOf).includes(founderOf(identity)));
   if (foreign.length > 0) throw refusal(`the store has another cluster's mark: ${foreign.join(', ')}. ${ADOPT}`);
   if (others.length > 0) {
-    if (!(await hasAny(store, isDoomed))) return false;
+    if (!(await hasAny(store, isDoomed))) return;
     throw refusal(`a restore has split this cluster from ${others.join(', ')}, which has used the store and may still run. ${ADOPT}`);
   }
   // Ids are random, so one known id shows that this cluster uses the store.
-  if (marks.length > 0 || (await hasAny(store, isKnown))) return true;
+  if (marks.length > 0 || (await hasAny(store, isKnown))) return;
   const { value: instances } = await client.instances.search({ pageSize: 1 }).pages().next();
   if (!instances?.items.length) throw refusal('it has no instance, so this may be another cluster');
   if (await hasAny(store, isDoomed)) throw refusal(`it knows no object of this store, which may be another cluster's. ${ADOPT}`);
-  return false;
 }
 
 function hasAny(store: SweepableStore, fits: (object: ListedObject) => boolean): Promise<boolean> {
@@ -112,39 +125,65 @@ function hasAny(store: SweepableStore, fits: (object: ListedObject) => boolean):
   });
 }
 
-async function mark({ clusterMarks }: SweepableStore, own: readonly string[], isAdopted: boolean): Promise<void> {
-  if (clusterMarks === undefined) return;
-  const marks = await clusterMarks.list();
-  for (const identity of own.filter((one) => !marks.includes(one)))
-    await clusterMarks.add(identity).catch((error: unknown) => {
-      // A role that may only list and delete can sweep, too.
-      if (isAdopted) throw error;
+function marksOf({ clusterMarks }: SweepableStore): Promise<readonly string[]> {
+  return askStore('object', async () => (await clusterMarks?.list()) ?? []);
+}
+
+/** It precedes a refusal, too: a cluster whose store another one has adopted shows so that it still runs. */
+async function markIfUsed(store: SweepableStore, own: readonly string[], { isKnown }: Signs): Promise<void> {
+  const marks = await marksOf(store);
+  const missing = own.filter((identity) => !marks.includes(identity));
+  if (missing.length === 0 || !(await hasAny(store, isKnown))) return;
+  // A role that may only list and delete can sweep, too.
+  for (const identity of missing) await store.clusterMarks?.add(identity).catch(() => undefined);
+}
+
+/** Replaces the marks of others by `own`. Resolves with whether there were any. */
+async function adopt(store: SweepableStore, own: readonly string[], isDryRun: boolean): Promise<boolean> {
+  const others = (await marksOf(store)).filter((identity) => !own.includes(identity));
+  if (!isDryRun)
+    await askStore('object', async () => {
+      for (const identity of own) await store.clusterMarks?.add(identity);
+      for (const identity of others) await store.clusterMarks?.remove(identity);
     });
-  if (isAdopted) for (const identity of marks.filter((one) => !own.includes(one))) await clusterMarks.remove(identity);
+  if (others.length === 0) return false;
+  const effect = `Adopting takes the store from ${others.join(', ')}. This sweep deletes nothing, but later ones delete their objects`;
+  process.emitWarning(`${effect}. If one of them still runs, as beside the rehearsal of a restore, sweep from it now to renew its mark`, {
+    code: 'MILLRACE_CODEC_ADOPTED',
+  });
+  return true;
 }
 
 async function neededObjects(client: Client, withinMs: number): Promise<ReferencedObjects> {
   try {
     return await client.referencedObjects(withinMs);
   } catch (error) {
-    if (MillraceError.is(error) && (error.code === 'NOT_FOUND' || error.code === 'UNIMPLEMENTED'))
-      throw refusal(`it does not say which objects it needs: upgrade its brokers, and keep their history on (${error.message})`);
-    throw error;
+    if (!MillraceError.is(error) || !['NOT_FOUND', 'UNIMPLEMENTED', 'FAILED_PRECONDITION'].includes(error.code)) throw error;
+    // A regular sweep goes on through an upgrade.
+    const problem = 'Nothing is deleted, because only a cluster at feature level 4 with a history says which objects it needs';
+    process.emitWarning(`${problem} (${error.message})`, { code: 'MILLRACE_CODEC_NO_RECORD' });
+    return NO_RECORD;
   }
 }
 
-async function idsInHistory(client: Client): Promise<ReadonlySet<string>> {
+async function idsInTexts(texts: readonly string[] | AsyncIterable<string>): Promise<ReadonlySet<string>> {
+  const misfit = new TypeError('Expected a list of texts in the option keep, such as the JSON of each row');
+  if (typeof texts !== 'object') throw misfit;
   const ids = new Set<string>();
-  const scan = (text: string | null | undefined): void => {
+  for await (const text of texts) {
+    if (typeof text !== 'string') throw misfit;
     // A part of a string would keep the whole text in memory.
-    for (const [, id = ''] of text?.matchAll(/"([0-9a-f]{32})"/g) ?? []) ids.add(Buffer.from(id, 'hex').toString('hex'));
-  };
-  for await (const { variables } of all(client.messages.search({ filter: { variables: WITH_ENVELOPE }, pageSize: MESSAGES_PER_PAGE })))
-    scan(variables);
-  for await (const { value } of all(client.journalEntries.search({ filter: { value: WITH_ENVELOPE } }))) scan(value);
-  for await (const { value, isTruncated, variableKey } of all(client.variables.search({ filter: { value: WITH_ENVELOPE } })))
-    scan(isTruncated === true ? (await client.variables.get(variableKey)).value : value);
+    for (const [id] of text.matchAll(/\b[0-9a-f]{32}\b/g)) ids.add(Buffer.from(id, 'hex').toString('hex'));
+  }
   return ids;
+}
+
+async function* textsInHistory(client: Client): AsyncGenerator<string> {
+  for await (const { variables } of all(client.messages.search({ filter: { variables: WITH_ENVELOPE }, pageSize: MESSAGES_PER_PAGE })))
+    yield variables ?? '';
+  for await (const { value } of all(client.journalEntries.search({ filter: { value: WITH_ENVELOPE } }))) yield value ?? '';
+  for await (const { value, isTruncated, variableKey } of all(client.variables.search({ filter: { value: WITH_ENVELOPE } })))
+    yield isTruncated === true ? (await client.variables.get(variableKey)).value : value;
 }
 
 async function* all<T>(search: SearchResult<T>): AsyncGenerator<T> {

@@ -2,6 +2,7 @@
 import { Contents } from './contents.ts';
 import { fieldsOf, MEMBER, type Members } from './envelope.ts';
 import type { Settings } from './settings.ts';
+import { warnOnce } from './warning.ts';
 
 /** Cuts a text after so many bytes, and seals it. */
 export type SealText = (text: string, bytesMax?: number) => string;
@@ -25,4 +26,10 @@ export async function openTexts(settings: Settings, text: string): Promise<strin
   const opened: string[] = [];
   for (const found of text.match(SEALED_TEXT) ?? []) opened.push((await contents.read(fieldsOf(JSON.parse(found) as Members))).toString());
   return text.replace(SEALED_TEXT, () => opened.shift() ?? '');
+}
+
+/** Texts cannot be sealed by default, because programs read them. */
+export function warnOfPlainTexts(): void {
+  const problem = 'A job with sealed values has sent an error or a log line in plain, with only the recognized values replaced';
+  warnOnce('MILLRACE_CODEC_PLAIN_TEXT', `${problem}. Set encrypt.texts to true to seal such texts, or to false to keep them readable`);
 }

@@ -1,6 +1,7 @@
 /** Encodes the variables of a row once for several tries, each of which would upload its large values anew. */
 import { createHash } from 'node:crypto';
 import { type Client, parseJson, stringifyJson } from '@millrace/client';
+import { withBinaryValues } from './binary-values.ts';
 import type { Row } from './table.ts';
 
 const ROWS_MAX = 1_000;
@@ -27,7 +28,7 @@ export class RowVariables {
     const key = createHash('sha256').update(row.id).update(row.variables).digest('base64');
     const known = this.#kept.get(key);
     if (known !== undefined) return known.variables;
-    const variables = await codec.openJob([], tenantId, this.#client).encode(parseJson(row.variables) as object);
+    const variables = await codec.openJob([], tenantId, this.#client).encode(withBinaryValues(parseJson(row.variables) as object));
     const text = stringifyJson(variables) ?? '';
     if (text.length <= LENGTH_MAX && text.includes('"sha256":')) this.#kept.set(key, { variables, untilMs: Date.now() + KEEP_MS_MAX });
     return variables;

@@ -7,7 +7,7 @@ let hasWarned = false;
 export function warnOfStoredValues(variables: string): void {
   if (hasWarned || !variables.includes('"millrace:codec":') || !REFERENCE.test(variables)) return;
   hasWarned = true;
-  const cure = "Encode it with a codec that only seals, and let the relay's codec store large values.";
+  const cure = 'Give each sweep the rows with --keep, or encode them with a codec that only seals.';
   process.emitWarning(`An outbox row refers to a stored value, which a sweep deletes if the row waits beyond --older-than. ${cure}`, {
     code: 'MILLRACE_OUTBOX_STORED_VALUE',
   });

@@ -2,6 +2,7 @@
 // Compiling the broker takes long on a busy machine, and must not count as the test's time.
 import '@millrace/broker/in-process';
 import { defineProcess } from '@millrace/bpmn';
+import { createCodec } from '@millrace/codec';
 import { deadLetter } from '@millrace/worker';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -115,4 +116,31 @@ test('what the codec has written can be decoded and enqueued again, but not for 
   await expect(run('fail', given)).rejects.toThrow('down');
   expect([await run('echo', letter), await run('echo', { ...(await codec.encode(given)) })]).toEqual([given, given]);
   await expect(run('echo', { ...letter, customerId: 18 })).rejects.toThrow('codec.decode first');
+});
+
+test('a dead letter with only a small binary value is enqueued again, and another such envelope causes a warning', async () => {
+  const { broker, codec, drained, run } = await begin();
+  const given = { marks: [Buffer.from([1])] };
+  let letter = {};
+  const running = broker
+    .worker({ use: [deadLetter({ sink: ({ job }) => void (letter = sent(job.variables)) })] })
+    .task('fail', () => Promise.reject(new Error('down')))
+    .task('echo', ({ variables }) => ({ ...variables }));
+  drained(running.run());
+  await expect(run('fail', given)).rejects.toThrow('down');
+  expect([await run('echo', letter), await run('echo', { ...(await codec.encode(given)) })]).toEqual([given, given]);
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  await codec.encode(sent(await codec.encode(given)));
+  expect(warn).toHaveBeenCalledWith(expect.anything(), { code: 'MILLRACE_CODEC_ENVELOPE_AS_DATA' });
+});
+
+test('a plain text of a job with sealed values causes a warning, unless the program has chosen it', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  const undecided = createCodec({ encrypt: { keys: temporaryCodec().keys, variables: ['iban'], subject: 'customerId' } });
+  for (const job of [await jobWith(secret), await jobWith({ customerId: 17 }, undecided)]) job.sealText?.('down');
+  expect(warn).not.toHaveBeenCalled();
+  (await jobWith(secret, undecided)).sealText?.('down');
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('encrypt.texts'), { code: 'MILLRACE_CODEC_PLAIN_TEXT' });
 });

@@ -38,7 +38,7 @@ export const PLANTED_BUGS: readonly (readonly [string, number, Tools, RegExp])[]
   [
     'sweep trusts another cluster',
     111,
-    { ...REAL, sweep: (client, store, options) => sweep(client, store, { ...options, adopt: true }) },
+    { ...REAL, sweep: (client, store, options) => sweep(client, { ...store, clusterMarks: undefined }, { ...options, adopt: true }) },
     /end right: .*is missing/,
   ],
   [

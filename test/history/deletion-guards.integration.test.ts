@@ -5,13 +5,15 @@ import { join } from 'node:path';
 import { type Client, defineJob } from '@millrace/client';
 import { type Codec, sweep } from '@millrace/codec';
 import { silentLogger, worker } from '@millrace/worker';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type CommandRequest, runCommand } from '../../broker/src/cli/run-command.ts';
+import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
+import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { inProcess } from '../cluster/in-process.ts';
-import { clientOf, keysOf, PATIENT, SLOW, started } from './customers.ts';
+import { clientOf, keysOf, PATIENT, SLOW, started, temporaryFolder } from './customers.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-guards-'));
 const [access, hash] = [join(folder, 'access.json'), await hashPassword('secret')];
@@ -257,4 +259,74 @@ test('sealed values that stay in a list of customers fail an erasure, and a dry 
   expect.soft(await erase('digest', 'customerId=ada')).toMatch(/^failed: Erased 1 instance.*customers\.customerId/s);
   await store.delete('ada');
   expect(await dryRun()).toContain('has no key of this customer');
+});
+
+function watchWarnings(): () => string {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  return () => JSON.stringify(warn.mock.calls);
+}
+
+test('an adoption deletes nothing, and a cluster that still runs undoes it', SLOW, async () => {
+  const [{ codec, store, objectFolder }, warnings] = [temporaryCodec(), watchWarnings()];
+  const [live, other] = [clientIn('live'), clientOf((await started({})).broker(0), { deadline: '1m' })];
+  await live.enqueue('render', await codec.encode({ scan }));
+  await other.enqueue('render', {});
+  await vi.waitFor(() => other.referencedObjects('1d'), PATIENT);
+  await sweep(live, store, old);
+  age(objectFolder);
+  expect(await sweep(other, store, { ...old, adopt: true })).toMatchObject({ deleted: 0, unproven: 1 });
+  expect(warnings()).toContain(`takes the store from ${await live.clusterIdentity()}`);
+  for (const client of [live, other]) await expect(sweep(client, store, old)).rejects.toThrow("another cluster's mark");
+});
+
+test('sweep keeps the objects of rows outside of the cluster', SLOW, async () => {
+  const { codec, store, objectFolder, folder: place } = temporaryCodec();
+  const [row, file] = [JSON.stringify(await codec.encode({ scan })), join(place, 'rows')];
+  await codec.encode({ scan });
+  age(objectFolder);
+  await clientIn('rows').enqueue('render', {});
+  for (const keep of [row, [JSON.parse(row)]])
+    await expect(sweep(clientIn('rows'), store, { ...old, adopt: true, keep: keep as never })).rejects.toThrow('list of texts');
+  const connection = { addresses: [cluster.broker(0).gatewayAddress], env: {}, auth: authOf('root'), deadline: '1m' } as const;
+  const run = () => runCommand({ name: 'sweep', arguments: [objectFolder], options: { ...old, adopt: true, keep: [file] } }, connection);
+  expect(await run()).toMatchObject({ succeeded: false, text: expect.stringContaining('--keep') });
+  writeFileSync(file, `{}\n${JSON.stringify(row)}\n`);
+  expect((await run()).text).toContain('Deleted 1 object ');
+  expect(await codec.decode(JSON.parse(row))).toEqual({ scan });
+});
+
+test('sweep goes on through an upgrade, and keeps what a backup from before it needs', SLOW, async () => {
+  const [{ codec, store, objectFolder }, warnings] = [temporaryCodec(), watchWarnings()];
+  const flags = { dataDir: temporaryFolder() };
+  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 3 }) } };
+  const earlier = await started({ flags }, { platform });
+  const client = clientOf(earlier.broker(0), { codec, deadline: '1m' });
+  const { key } = await client.enqueue('render', { scan });
+  await client.setVariables({ elementInstanceKey: key, variables: { scan: null } });
+  age(objectFolder);
+  expect(await sweep(client, store, old)).toMatchObject({ deleted: 0 });
+  expect(warnings()).toContain('admin finalize');
+  await earlier.stopBroker(0);
+  const upgraded = clientOf((await started({ flags })).broker(0), { deadline: '1m' });
+  await upgraded.finalizeUpgrade({});
+  await vi.waitFor(() => upgraded.referencedObjects('1d'), PATIENT);
+  expect(await sweep(upgraded, store, old)).toMatchObject({ deleted: 0, unproven: 1 });
+});
+
+test('a worker marks the stores that only it writes', SLOW, async () => {
+  const { codec, store, keys } = temporaryCodec();
+  const client = clientIn('workers');
+  const clusterIdentity = await client.clusterIdentity();
+  stopLater(
+    workerOf(clientIn('workers', 'root', codec))
+      .task('render', () => ({ scan, iban: IBAN }))
+      .run(),
+  );
+  // A writer does not wait long for the identity, and asks again later.
+  await vi.waitFor(async () => {
+    await client.result((await client.enqueue('render', { customerId: 1 })).key);
+    expect(await store.clusterMarks?.list()).toEqual([clusterIdentity]);
+    expect(await keys.keyUses?.('1')).toContainEqual({ subjectName: 'customerId', tenantId: 'workers', clusterIdentity });
+  }, PATIENT);
 });

@@ -1,4 +1,5 @@
 /** What needs neither a database nor a broker. */
+import { readdirSync } from 'node:fs';
 import { outbox } from '@millrace/outbox';
 import { expect, test } from 'vitest';
 import { temporaryCodec } from '../../codec/src/stores.suite.ts';
@@ -21,4 +22,21 @@ test('the tries of a row store its large value once', async () => {
   const objects: unknown[] = [];
   for await (const object of store.list()) objects.push(object);
   expect(objects).toHaveLength(1);
+});
+
+test.each([
+  ['small', 5, false, 0],
+  ['large', 500, false, 1],
+  ['small, encoded', 5, true, 0],
+  ['large, encoded', 500, true, 1],
+])('a %s Buffer arrives as a Buffer, and is stored at most once', async (_name, bytes, isEncoded, objects) => {
+  const { codec, objectFolder } = temporaryCodec();
+  const given = { scan: Buffer.alloc(bytes, 255), others: [{ type: 'Buffer', data: [256] }, null] };
+  const [inserted, sent] = [[] as unknown[], [] as string[]];
+  const query = async (_sql: string, values: unknown[]) => ({ rows: [inserted.push(...values)] });
+  await outbox({ query }, { requireTransaction: false }).enqueue('scan', isEncoded ? await codec.encode(given) : given);
+  const enqueue = async (_job: string, variables: object) => sent.push(JSON.stringify(await codec.encode(variables)));
+  const row = { id: 'a', kind: 'job', name: 'scan', variables: String(inserted[3]), options: '{}', age_ms: 0, unsure_ms: null, tries: 1 };
+  expect(await deliver({ codec, enqueue } as never, row, Date.now() + 60_000)).toBeUndefined();
+  expect([await codec.decode(JSON.parse(sent.join())), readdirSync(objectFolder).length]).toEqual([given, objects]);
 });

@@ -33,6 +33,8 @@ export interface AttemptScope {
   latestRun: HandlerRun | undefined;
   /** Set before any interceptor of the user runs. */
   codec?: JobCodec | undefined;
+  /** The gateway that the job has come from. */
+  readonly gateway?: object;
   /** With a codec: the variables of the job as the broker has sent them. */
   sealedVariables?: Job['variables'];
   /** Runs each try of the code of a step. Set by `tracing`. */

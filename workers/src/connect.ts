@@ -16,6 +16,7 @@ import {
   type Status,
   type Subscription,
 } from './gateway.ts';
+import { clients } from './job-codec.ts';
 import type { ClusterOptions } from './options.ts';
 
 /** A gateway, and how to close what belongs to it. */
@@ -42,6 +43,12 @@ export function connect(options: ClusterOptions): Connection {
 
 /** A client as a gateway of jobs. */
 export function gatewayOf(client: Client): JobGateway {
+  const gateway = callsOf(client);
+  clients.set(gateway, client);
+  return gateway;
+}
+
+function callsOf(client: Client): JobGateway {
   return {
     poll: async ({ jobsMax, waitMs, ...subscription }, { deadlineMs, signal }, onJobs) => {
       const request = { ...requestOf(subscription), max: jobsMax, requestTimeout: waitMs };

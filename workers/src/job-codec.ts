@@ -1,11 +1,14 @@
 /** What the worker does with the codec of a job, apart from the order of things in its interceptor. */
-import type { JobCodec } from '@millrace/client';
+import type { Client, JobCodec } from '@millrace/client';
 import { isError } from './errors.ts';
 import type { Outcome } from './outcome.ts';
 import { stackTraceOf } from './stack-trace.ts';
 
 /** By job, for handlers of batches and pipelines, which have no scope. */
 export const codecs = new WeakMap<object, JobCodec>();
+
+/** By gateway. A codec asks the client of a job with which cluster it marks its stores. */
+export const clients = new WeakMap<object, Client>();
 
 const REFERENCE = Symbol.for('millrace.codec.reference');
 

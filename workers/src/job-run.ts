@@ -76,6 +76,10 @@ export class JobRun implements AttemptScope {
     return this.#worker.draining.aborted;
   }
 
+  get gateway(): object {
+    return this.#held.cluster.gateway;
+  }
+
   openJournal(): Journal {
     const { timing, log, stop } = this.#worker;
     const { cluster, lease, headersJson } = this.#held;

@@ -1,12 +1,13 @@
 /** `millrace sweep`: deletes the objects of the codec to which nothing refers. */
+import { open } from 'node:fs/promises';
 import type { Client } from '@millrace/client';
-import { isProblem } from '../core/protocol/problem.ts';
-import { isUrl, parseS3Address } from '../shell/downstream/archive/stores/s3-address.ts';
+import { isUrl } from '../shell/downstream/archive/stores/s3-address.ts';
 import { loadAddOn } from './add-on.ts';
 import type { ClientCommand } from './client-command.ts';
 import { UsageError } from './exit.ts';
 import { print, printResult } from './output.ts';
 import { count } from './questions/text.ts';
+import { openS3Store, type S3Package } from './sweep-s3.ts';
 
 interface CodecPackage {
   folderStore(folder: string): object;
@@ -15,29 +16,14 @@ interface CodecPackage {
 
 type Counts = Readonly<Record<'deleted' | 'deletedBytes' | 'referenced' | 'young', number>> & { readonly unproven?: number };
 
-interface Store {
-  list(): AsyncIterable<unknown>;
-}
-
-async function openS3(url: string): Promise<object> {
-  const address = parseS3Address(url);
-  if (isProblem(address)) throw new UsageError(`the store: ${address.problem}`);
-  const { bucket, prefix, endpoint, region, isPathStyle } = address;
-  const config = {
-    ...(endpoint && { endpoint }),
-    ...(region && { region }),
-    ...(isPathStyle !== undefined && { forcePathStyle: isPathStyle }),
-  };
-  const addOn = await loadAddOn<{ s3Store(options: object): Store }>('@millrace/codec/s3');
-  const inFolder = addOn.s3Store({ bucket, prefix, config });
-  if (prefix === '' || new URL(url).pathname.endsWith('/')) return inFolder;
-  // The codec adds no slash to its prefix, so `s3://bucket/docs` can mean `docs/ID` or `docsID`.
-  const bare = addOn.s3Store({ bucket, prefix: prefix.slice(0, -1), config });
-  return !(await hasObjects(inFolder)) && (await hasObjects(bare).catch(() => false)) ? bare : inFolder;
-}
-
-async function hasObjects(store: Store): Promise<boolean> {
-  return (await store.list()[Symbol.asyncIterator]().next()).done !== true;
+/** A missing file fails the sweep before it deletes anything. */
+async function* linesOf(files: readonly string[]): AsyncGenerator<string> {
+  for (const file of files) {
+    const opened = await open(file).catch((error: Error) => {
+      throw new UsageError(`--keep: ${error.message}`);
+    });
+    yield* opened.readLines();
+  }
 }
 
 export const sweepCommand: ClientCommand = {
@@ -47,16 +33,22 @@ export const sweepCommand: ClientCommand = {
   options: [
     ['--older-than <duration>', 'keep objects for this time after their write and their last reference; required, at least 1h'],
     ['--dry-run', 'only count'],
-    ['--adopt', 'declare that only this cluster uses the store, as after a restore; objects of others count as unused'],
+    ['--keep <file...>', 'also keep the objects that these text files refer to, such as exported outbox rows and dead letters'],
+    ['--prefix <text>', 'with s3://bucket: the prefix of the store, exactly as the codec has it'],
+    ['--adopt', 'declare that the other clusters which have used the store are gone for good, as after a restore'],
   ],
   async run({ client, positional: [location = ''], options, json }) {
     const [olderThan, dryRun] = [options.text('olderThan'), options.isSet('dryRun')];
     if (olderThan === undefined) throw new UsageError('missing: --older-than <duration>, such as 30d');
+    const [prefix, files] = [options.text('prefix'), options.list('keep')];
+    if (prefix !== undefined && !isUrl(location)) throw new UsageError('--prefix is only for a store in S3');
     const codec = await loadAddOn<CodecPackage>('@millrace/codec');
-    const store = isUrl(location) ? await openS3(location) : codec.folderStore(location);
+    const store = isUrl(location)
+      ? await openS3Store(await loadAddOn<S3Package>('@millrace/codec/s3'), location, prefix)
+      : codec.folderStore(location);
     // The package is installed on its own, and an earlier one refuses an unknown option.
-    const adopted = options.isSet('adopt') && { adopt: true };
-    const result = await codec.sweep(client, store, { olderThan, dryRun, ...adopted }).catch((error: unknown) => {
+    const more = { ...(options.isSet('adopt') && { adopt: true }), ...(files.length > 0 && { keep: linesOf(files) }) };
+    const result = await codec.sweep(client, store, { olderThan, dryRun, ...more }).catch((error: unknown) => {
       throw error instanceof RangeError ? new UsageError(`--older-than: ${error.message}`) : error;
     });
     if (json) printResult(result, true);
@@ -67,8 +59,8 @@ export const sweepCommand: ClientCommand = {
       );
       if (result.unproven !== undefined)
         print(
-          `Kept ${result.unproven} that a backup may need, because the record of references does not cover ${olderThan}. ` +
-            'It begins anew after a restore, a removed partition or a lost history, and covers at most 400 days.',
+          `Kept ${result.unproven} that are not proven to have been unused for ${olderThan}. ` +
+            'The record of references begins with feature level 4, anew after a restore, a removed partition or a lost history, and covers at most 400 days.',
         );
     }
     return true;

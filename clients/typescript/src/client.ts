@@ -4,6 +4,7 @@
  */
 
 import type { ChannelOptions } from '@grpc/grpc-js';
+import { AdminService } from '@millrace/proto/v1/admin';
 import { parseAddress } from './address.ts';
 import { createAuthenticator } from './auth.ts';
 import { type BackupCommands, createBackupCommands } from './backup-commands.ts';
@@ -38,7 +39,7 @@ import type { CallOptions, ClientOptions, CloseOptions } from './options.ts';
 import { createPartitionCommands, type PartitionCommands } from './partition-commands.ts';
 import { type Erasure, type ErasureRequest, erase } from './questions/erasure.ts';
 import { createQuestions, type Questions } from './questions/questions.ts';
-import { clusterIdentity, type ReferencedObjects, referencedObjects } from './questions/referenced-objects.ts';
+import { type ReferencedObjects, referencedObjects } from './questions/referenced-objects.ts';
 import { RestAddress } from './questions/rest-address.ts';
 import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.ts';
 import { CALL_OPTION_NAMES, withCheckedRequests } from './request-fields.ts';
@@ -245,7 +246,7 @@ function clientOver(
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
     openJobStream: (options) => openJobStream(transport, options ?? {}),
     referencedObjects: (within) => referencedObjects(within, rest),
-    clusterIdentity: () => clusterIdentity(rest),
+    clusterIdentity: async () => (await transport.unary(AdminService.getClusterIdentity, {}, { idempotent: true })).identity || undefined,
     with(defaults) {
       checkNames('options of a call', defaults, CALL_OPTION_NAMES);
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);

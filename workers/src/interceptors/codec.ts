@@ -2,7 +2,7 @@
 import type { JobCodec, VariableCodec } from '@millrace/client';
 import { codecFailure } from '../errors.ts';
 import { builtIn, type Conversion, type Interceptor } from '../interceptor.ts';
-import { codecs, concealed, withTexts, withVariables } from '../job-codec.ts';
+import { clients, codecs, concealed, withTexts, withVariables } from '../job-codec.ts';
 import { type Outcome, outcomeOfError } from '../outcome.ts';
 
 /** `declared`: see `openJob`. */
@@ -25,7 +25,7 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
   return builtIn(
     'crash-barrier',
     async (job, ctx, next, scope) => {
-      const own = codec.openJob(declared, job.tenantId);
+      const own = codec.openJob(declared, job.tenantId, scope?.gateway && clients.get(scope.gateway));
       Object.assign(scope ?? {}, { codec: own, sealedVariables: job.variables });
       // The variables come first, since the journal is sealed for their subject.
       const refusal = (await convert(job, scope)) ?? (await scope?.readJournal?.());

@@ -64,10 +64,18 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
 /** A sink keeps what it gets, so it gets no opened value. */
 function asSent(job: Job, scope: AttemptScope | undefined): Job {
   try {
-    const variables = scope?.sealedVariables ?? passedOn(job.variables);
+    const variables = scope?.sealedVariables ? (withBinaryFlagged(scope.sealedVariables) as Job['variables']) : passedOn(job.variables);
     return variables === job.variables ? job : { ...job, variables };
   } catch {
     // Its variables are no JSON.
     return job;
   }
+}
+
+/** A client would take an inline binary value for data. See "Variables that are encoded already" in docs/reference/codec-format.md. */
+function withBinaryFlagged(part: unknown, name = ''): unknown {
+  if (typeof part !== 'object' || part === null) return part;
+  if (Array.isArray(part)) return part.map((item) => withBinaryFlagged(item));
+  if (name === 'millrace:codec') return 'subject' in part || 'object' in part ? part : { ...part, encoded: true };
+  return Object.fromEntries(Object.entries(part).map(([member, value]) => [member, withBinaryFlagged(value, member)]));
 }

@@ -1,4 +1,4 @@
-/** Asks which objects of the codec a cluster needs, and by which name their store knows it. */
+/** Asks which objects of the codec a cluster needs. */
 import { type Duration, parseDuration } from '../duration.ts';
 import { askRest, type RestSettings } from './rest-calls.ts';
 
@@ -47,8 +47,4 @@ async function readPages(releasedWithinMs: number, into: Set<string>, settings: 
     if (!page.hasMore) return first;
     after = page.ids.at(-1);
   }
-}
-
-export async function clusterIdentity(settings: RestSettings): Promise<string | undefined> {
-  return ((await askRest({ method: 'GET', path: '/millrace/v1/identity' }, settings)).body as { readonly identity?: string }).identity;
 }

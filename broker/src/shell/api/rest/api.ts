@@ -17,7 +17,7 @@ import { jobLimitOperations } from './operations/job-limits.ts';
 import { messageCommands } from './operations/message-commands.ts';
 import { pageSettings } from './operations/page-settings.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
-import { getClusterIdentity, listReferencedObjects } from './operations/referenced-objects.ts';
+import { listReferencedObjects } from './operations/referenced-objects.ts';
 import { scheduleOperations } from './operations/schedules.ts';
 import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
 import { workerOperations } from './operations/workers.ts';
@@ -54,7 +54,6 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
     ...ownBatchOperations,
     ...erasureOperations,
     listReferencedObjects,
-    getClusterIdentity,
     ...fleetOperations,
     pageSettings,
     openApiOperation(() => apis['/millrace/v1'] ?? [], OWN_API),

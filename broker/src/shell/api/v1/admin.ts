@@ -55,6 +55,7 @@ export const adminService = service(AdminService, {
   addPartitions: unary(addPartitions),
   balanceReplicas: (context) => (call) => streamBalance(call, context),
   finalizeUpgrade: unary(finalizeUpgrade),
+  getClusterIdentity: unary(async (_request, { cluster }) => ({ identity: cluster.storeOwner ?? '' })),
 });
 
 async function topologyOfFleet(cluster: TopologyView, restAddress: string): Promise<GetTopologyResponse> {

@@ -19,9 +19,9 @@ export const objectReleaseSource = {
   columns: { prefix: '(x.key)', releaseTime: 'x.at' },
 };
 
-/** `prefixes` has none twice. */
-export function noteReleases({ items }: Dialect, prefixes: readonly number[], atMs: number): Statement {
-  const text = `INSERT INTO object_release SELECT CAST(m.value AS BIGINT), CAST(? AS BIGINT) FROM ${items('?')} WHERE TRUE
+/** `prefixes` has none twice. `condition` is SQL. */
+export function noteReleases({ items }: Dialect, prefixes: readonly number[], atMs: number, condition = 'TRUE'): Statement {
+  const text = `INSERT INTO object_release SELECT CAST(m.value AS BIGINT), CAST(? AS BIGINT) FROM ${items('?')} WHERE ${condition}
     ON CONFLICT (key) DO UPDATE SET at = excluded.at WHERE excluded.at > object_release.at`;
   return change(text, [atMs, JSON.stringify(prefixes)]);
 }

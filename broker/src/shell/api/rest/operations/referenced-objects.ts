@@ -1,4 +1,4 @@
-/** Tells `millrace sweep` which objects of the codec are needed, and the codec which cluster it works for. */
+/** Tells `millrace sweep` which objects of the codec are needed. */
 import { status } from '../../../../core/protocol/status.ts';
 import { partialViewDenial } from '../../../gateway/service/referenced-objects.ts';
 import { refuse } from '../../../gateway/service/refusal.ts';
@@ -27,13 +27,4 @@ export const listReferencedObjects: Operation = {
     const page = accepted(partialViewDenial(requester) ?? (await gateway.repairs.referencedObjects(search, requester)));
     return { body: writeJson({ ...page, recordedMs: Number(page.recordedMs) }) };
   },
-};
-
-export const getClusterIdentity: Operation = {
-  id: 'getClusterIdentity',
-  method: 'GET',
-  path: '/identity',
-  summary: "Returns the random text that tells this cluster, or a proxy's fleet, from all others.",
-  answer: object({ identity: optional(text) }).schema,
-  run: async (_request, _bytes, { gateway }) => ({ body: writeJson({ identity: gateway.cluster.storeOwner }) }),
 };

@@ -5,7 +5,7 @@ import { eventNumber, eventNumberOf, hasCaller } from '../../../../core/protocol
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { OBJECT_REFERENCE_LEVEL } from '../../../../core/protocol/values/object-reference.ts';
 import type { PackedRecords } from '../../../partition/replica/records/packed-records.ts';
-import { HAS_JOB_PHASES, HAS_REFERENCES } from '../meta.ts';
+import { HAS_JOB_PHASES } from '../meta.ts';
 import { batchOperations } from './batch-operations.ts';
 import { noteConditions, noteStackTrace } from './causes.ts';
 import { projectDeed } from './deeds.ts';
@@ -18,7 +18,7 @@ import { jobBatches, jobFailed, jobs, timers, userTaskBegan, userTasks } from '.
 import { foundEntries, journalEntries } from './journal.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import { instanceMoves } from './moves.ts';
-import { objectReferences, partitionRemovals, timelines } from './object-references.ts';
+import { beginReleases, objectReferences, partitionRemovals, timelines } from './object-references.ts';
 import type { Project, Projection } from './projection.ts';
 import { heldCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
@@ -63,10 +63,10 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   TIMELINE: timelines,
   PARTITION_REMOVAL: partitionRemovals,
   PARTITION: {
-    CONFIGURED(tables, { value }) {
+    CONFIGURED(tables, { value, timestampMs }) {
       tables.level = value.level;
       if (value.level >= JOB_PHASES_LEVEL) tables.marks.add(HAS_JOB_PHASES);
-      if (value.level >= OBJECT_REFERENCE_LEVEL) tables.marks.add(HAS_REFERENCES);
+      if (value.level >= OBJECT_REFERENCE_LEVEL) beginReleases(tables, timestampMs);
     },
   },
 };
