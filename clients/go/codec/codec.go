@@ -20,6 +20,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"millrace.dev/clients/go/internal/variables"
 )
@@ -50,7 +51,7 @@ type Encrypt struct {
 	Subject string
 }
 
-// An ObjectStore keeps large values. Many goroutines use it at a time.
+// An ObjectStore keeps large values. Many goroutines use it at a time. See also [ClusterMarker].
 type ObjectStore interface {
 	// Put returns when the object is durable. An id has 32 hexadecimal digits, and is used once.
 	Put(ctx context.Context, id string, content []byte) error
@@ -81,11 +82,12 @@ type Codec struct {
 	inlineBytesMax int
 	encrypt        Encrypt
 	sealsTexts     bool
+	warned         *sync.Map
 }
 
 // New makes a codec. It fails for options that cannot be used, and does not ask the stores.
 func New(options Options) (*Codec, error) {
-	c := &Codec{inlineBytesMax: math.MaxInt}
+	c := &Codec{inlineBytesMax: math.MaxInt, warned: &sync.Map{}}
 	if offload := options.Offload; offload != nil {
 		if offload.Store == nil || offload.Above < 0 {
 			return nil, errors.New("expected Offload to have a Store, and no negative Above")

@@ -77,6 +77,7 @@ func (p *pass) wrap(kind string, content []byte, subject string, isStored bool) 
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // It never fails.
 	e.object, e.size, e.sha256 = hex.EncodeToString(id[:]), int64(len(content)), digestOf(content)
+	p.markStore(ctx)
 	if err := p.codec.store.Put(ctx, e.object, content); err != nil {
 		return e, ofStore("object", err)
 	}
@@ -138,6 +139,9 @@ func (p *pass) currentKey(ctx context.Context, subject string) (Key, error) {
 	}
 	if p.codec.encrypt.Keys == nil {
 		return Key{}, errNoKeyStore
+	}
+	if err := p.noteKeyUse(ctx, subject); err != nil {
+		return Key{}, ofStore("key", err)
 	}
 	key, err := p.codec.encrypt.Keys.Current(ctx, subject)
 	if err != nil {

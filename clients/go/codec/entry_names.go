@@ -41,6 +41,7 @@ func (s *session) HideStep(ctx context.Context, step variables.Entry) (variables
 	if err != nil {
 		return step, err
 	}
+	s.warnOnce(sealedNameWarning)
 	shown := s.Redact(step.Name)
 	if len(shown) > shownBytesMax {
 		shown = secretMark

@@ -3,6 +3,7 @@
 package codec
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -20,6 +21,8 @@ const (
 	resultLengthMin = 8
 	// headLength characters at its beginning give a value away that was cut.
 	headLength = 16
+	// A value with so many bytes is recognized in Base64.
+	base64BytesMin, base64BytesMax = 5, 256
 )
 
 func mayBeEscaped(r rune) bool { return strings.ContainsRune(`"'\`, r) || unicode.IsControl(r) }
@@ -41,8 +44,8 @@ func (s *session) noteSecrets(name string, tree any) {
 				s.opened[text] = true
 			}
 		}
-		if (name != "" || s.codec.sealsTexts) && s.opened[value] && !s.fragments.add(value) {
-			s.whole = append(s.whole, value)
+		if (name != "" || s.codec.sealsTexts) && s.opened[value] {
+			s.notePersonal(value)
 		}
 	case []any:
 		for _, item := range value {
@@ -51,6 +54,25 @@ func (s *session) noteSecrets(name string, tree any) {
 	case map[string]any:
 		if value[member] == nil {
 			s.noteSecrets(name, slices.Collect(maps.Values(value)))
+		}
+	}
+}
+
+// notePersonal notes the other forms of a value. The session is locked.
+func (s *session) notePersonal(value string) {
+	if !s.fragments.add(value) {
+		s.whole = append(s.whole, value)
+	}
+	if len(value) < base64BytesMin || len(value) > base64BytesMax {
+		return
+	}
+	// For each place in a group of bytes, these are the characters that only the value decides.
+	for shift := range 3 {
+		shifted := append(make([]byte, shift), value...)
+		for _, alphabet := range []*base64.Encoding{base64.StdEncoding, base64.URLEncoding} {
+			if form := alphabet.EncodeToString(shifted)[(shift*4+2)/3 : len(shifted)*4/3]; !s.opened[form] {
+				s.opened[form], s.whole = true, append(s.whole, form)
+			}
 		}
 	}
 }

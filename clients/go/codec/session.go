@@ -15,6 +15,7 @@ import (
 // A session remembers what its job came with.
 type session struct {
 	codec *Codec
+	owner variables.Owner
 
 	mu sync.Mutex
 	// ofJob is the value of the job's subject variable.
@@ -91,6 +92,9 @@ func (s *session) Encode(ctx context.Context, value any) (string, error) {
 	text, err := variables.Encode(value)
 	if err != nil || text == "" {
 		return "", err
+	}
+	if s.owner.JobLog == nil && strings.Contains(text, `"`+member+`":{`) {
+		s.warnOnce(envelopeAsDataWarning)
 	}
 	p := s.begin(ctx)
 	return convert(text, func(tree any) (any, error) {

@@ -103,6 +103,9 @@ func (s *session) subjectOfStep(result any) (string, error) {
 	if s.ofJob != nil {
 		return s.subjectText(s.ofJob)
 	}
+	if result != nil && s.hasMoreSubjects {
+		s.warnOnce(unclearSubjectWarning)
+	}
 	return s.firstSubject, nil
 }
 

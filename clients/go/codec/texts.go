@@ -50,6 +50,9 @@ func (s *session) prepareTexts(ctx context.Context) error {
 func (s *session) SealText(text string, bytesMax int) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if !s.codec.sealsTexts && text != "" && len(s.opened) > 0 {
+		s.warnOnce(plainTextWarning)
+	}
 	if s.texts == nil || text == "" {
 		return text
 	}

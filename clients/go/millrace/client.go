@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/cluster"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -42,6 +43,7 @@ type Client struct {
 	connection *connection
 	gateway    gatewaypb.GatewayClient
 	commands   millracepb.CommandsClient
+	cluster    *cluster.Cluster
 }
 
 // New makes a client. It fails when an option or an environment variable is wrong, and does not wait
@@ -59,6 +61,7 @@ func New(options Options) (*Client, error) {
 		connection: connection,
 		gateway:    gatewaypb.NewGatewayClient(connection),
 		commands:   millracepb.NewCommandsClient(connection),
+		cluster:    cluster.Of(connection, WithoutRetry()),
 	}, nil
 }
 

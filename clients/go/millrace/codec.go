@@ -14,11 +14,19 @@ type Codec interface{ variables.Codec }
 // Codec returns that of the options, or nil.
 func (c *Client) Codec() Codec { return c.connection.options.Codec }
 
-func (c *Client) encode(ctx context.Context, values any) (text string, err error) {
+func (c *Client) encode(ctx context.Context, values any) (string, error) {
+	return c.encodeFor(ctx, "", values)
+}
+
+func (c *Client) encodeFor(ctx context.Context, tenantID string, values any) (text string, err error) {
 	if c.Codec() == nil {
 		text, err = variables.Encode(values)
 	} else {
-		text, err = c.Codec().Open().Encode(ctx, values)
+		session := c.Codec().Open()
+		if own, hasMarks := session.(variables.JobSession); hasMarks {
+			own.WriteFor(variables.Owner{Cluster: c.cluster, TenantID: c.tenant(tenantID)})
+		}
+		text, err = session.Encode(ctx, values)
 	}
 	if err != nil {
 		return "", valueError(InvalidArgument, err)

@@ -40,7 +40,7 @@ type Instance struct {
 }
 
 func (c *Client) createRequest(ctx context.Context, request *CreateInstanceRequest) (*gatewaypb.CreateProcessInstanceRequest, error) {
-	text, err := c.encode(ctx, request.Variables)
+	text, err := c.encodeFor(ctx, request.TenantID, request.Variables)
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ type PublishMessageRequest struct {
 
 // PublishMessage publishes a message and returns its key.
 func (c *Client) PublishMessage(ctx context.Context, request PublishMessageRequest) (key int64, err error) {
-	text, err := c.encode(ctx, request.Variables)
+	text, err := c.encodeFor(ctx, request.TenantID, request.Variables)
 	if err != nil {
 		return 0, err
 	}

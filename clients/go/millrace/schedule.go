@@ -98,8 +98,8 @@ const (
 	missedPrefix  = "SCHEDULE_MISSED_"
 )
 
-func (s *ScheduleSettings) wire(ctx context.Context, c *Client) (*millracepb.ScheduleSettings, error) {
-	text, err := c.encode(ctx, s.Variables)
+func (s *ScheduleSettings) wire(ctx context.Context, c *Client, tenantID string) (*millracepb.ScheduleSettings, error) {
+	text, err := c.encodeFor(ctx, tenantID, s.Variables)
 	if err != nil {
 		return nil, err
 	}

@@ -2137,6 +2137,89 @@ func (x *GetStateHashResponse) GetNodeId() int32 {
 	return 0
 }
 
+// Asks for the identity of the cluster.
+type GetClusterIdentityRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetClusterIdentityRequest) Reset() {
+	*x = GetClusterIdentityRequest{}
+	mi := &file_millrace_v1_admin_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetClusterIdentityRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetClusterIdentityRequest) ProtoMessage() {}
+
+func (x *GetClusterIdentityRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_admin_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetClusterIdentityRequest.ProtoReflect.Descriptor instead.
+func (*GetClusterIdentityRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{29}
+}
+
+// The identity of a cluster or a fleet.
+type GetClusterIdentityResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to 64 letters, digits, hyphens and underscores. A restore keeps the part before the first hyphen. Empty until there is one.
+	Identity      string `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetClusterIdentityResponse) Reset() {
+	*x = GetClusterIdentityResponse{}
+	mi := &file_millrace_v1_admin_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetClusterIdentityResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetClusterIdentityResponse) ProtoMessage() {}
+
+func (x *GetClusterIdentityResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_admin_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetClusterIdentityResponse.ProtoReflect.Descriptor instead.
+func (*GetClusterIdentityResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_admin_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *GetClusterIdentityResponse) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
 var File_millrace_v1_admin_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_admin_proto_rawDesc = "" +
@@ -2282,7 +2365,10 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\x14GetStateHashResponse\x126\n" +
 	"\bposition\x18\x01 \x01(\v2\x1a.millrace.v1.PositionTokenR\bposition\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x17\n" +
-	"\anode_id\x18\x03 \x01(\x05R\x06nodeId*\x9f\x01\n" +
+	"\anode_id\x18\x03 \x01(\x05R\x06nodeId\"\x1b\n" +
+	"\x19GetClusterIdentityRequest\"8\n" +
+	"\x1aGetClusterIdentityResponse\x12\x1a\n" +
+	"\bidentity\x18\x01 \x01(\tR\bidentity*\x9f\x01\n" +
 	"\rExporterState\x12\x1e\n" +
 	"\x1aEXPORTER_STATE_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17EXPORTER_STATE_STARTING\x10\x01\x12\x1a\n" +
@@ -2300,7 +2386,7 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\x1aREPLICA_HEALTH_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REPLICA_HEALTH_HEALTHY\x10\x01\x12\x1c\n" +
 	"\x18REPLICA_HEALTH_UNHEALTHY\x10\x02\x12\x17\n" +
-	"\x13REPLICA_HEALTH_DEAD\x10\x032\x92\x06\n" +
+	"\x13REPLICA_HEALTH_DEAD\x10\x032\xf9\x06\n" +
 	"\x05Admin\x12P\n" +
 	"\vGetTopology\x12\x1f.millrace.v1.GetTopologyRequest\x1a .millrace.v1.GetTopologyResponse\x12S\n" +
 	"\fGetStateHash\x12 .millrace.v1.GetStateHashRequest\x1a!.millrace.v1.GetStateHashResponse\x12V\n" +
@@ -2312,7 +2398,8 @@ const file_millrace_v1_admin_proto_rawDesc = "" +
 	"\rRemoveReplica\x12!.millrace.v1.RemoveReplicaRequest\x1a\".millrace.v1.RemoveReplicaResponse\x12V\n" +
 	"\rAddPartitions\x12!.millrace.v1.AddPartitionsRequest\x1a\".millrace.v1.AddPartitionsResponse\x12^\n" +
 	"\x0fBalanceReplicas\x12#.millrace.v1.BalanceReplicasRequest\x1a$.millrace.v1.BalanceReplicasResponse0\x01\x12\\\n" +
-	"\x0fFinalizeUpgrade\x12#.millrace.v1.FinalizeUpgradeRequest\x1a$.millrace.v1.FinalizeUpgradeResponseB\x8e\x01\n" +
+	"\x0fFinalizeUpgrade\x12#.millrace.v1.FinalizeUpgradeRequest\x1a$.millrace.v1.FinalizeUpgradeResponse\x12e\n" +
+	"\x12GetClusterIdentity\x12&.millrace.v1.GetClusterIdentityRequest\x1a'.millrace.v1.GetClusterIdentityResponseB\x8e\x01\n" +
 	"\x0fcom.millrace.v1B\n" +
 	"AdminProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"
 
@@ -2329,44 +2416,46 @@ func file_millrace_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_millrace_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_millrace_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_millrace_v1_admin_proto_goTypes = []any{
-	(ExporterState)(0),              // 0: millrace.v1.ExporterState
-	(ReplicaRole)(0),                // 1: millrace.v1.ReplicaRole
-	(ReplicaHealth)(0),              // 2: millrace.v1.ReplicaHealth
-	(*GetTopologyRequest)(nil),      // 3: millrace.v1.GetTopologyRequest
-	(*GetTopologyResponse)(nil),     // 4: millrace.v1.GetTopologyResponse
-	(*MemberBuild)(nil),             // 5: millrace.v1.MemberBuild
-	(*FinalizeUpgradeRequest)(nil),  // 6: millrace.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil), // 7: millrace.v1.FinalizeUpgradeResponse
-	(*MessageMove)(nil),             // 8: millrace.v1.MessageMove
-	(*ZoneRisk)(nil),                // 9: millrace.v1.ZoneRisk
-	(*Broker)(nil),                  // 10: millrace.v1.Broker
-	(*ExporterHealth)(nil),          // 11: millrace.v1.ExporterHealth
-	(*PartitionReplica)(nil),        // 12: millrace.v1.PartitionReplica
-	(*ExporterPosition)(nil),        // 13: millrace.v1.ExporterPosition
-	(*ArchiveHealth)(nil),           // 14: millrace.v1.ArchiveHealth
-	(*TakeBackupRequest)(nil),       // 15: millrace.v1.TakeBackupRequest
-	(*TakeBackupResponse)(nil),      // 16: millrace.v1.TakeBackupResponse
-	(*BackupBase)(nil),              // 17: millrace.v1.BackupBase
-	(*AddReplicaRequest)(nil),       // 18: millrace.v1.AddReplicaRequest
-	(*AddReplicaResponse)(nil),      // 19: millrace.v1.AddReplicaResponse
-	(*RemoveReplicaRequest)(nil),    // 20: millrace.v1.RemoveReplicaRequest
-	(*RemoveReplicaResponse)(nil),   // 21: millrace.v1.RemoveReplicaResponse
-	(*AddPartitionsRequest)(nil),    // 22: millrace.v1.AddPartitionsRequest
-	(*AddPartitionsResponse)(nil),   // 23: millrace.v1.AddPartitionsResponse
-	(*AddedPartition)(nil),          // 24: millrace.v1.AddedPartition
-	(*BalanceReplicasRequest)(nil),  // 25: millrace.v1.BalanceReplicasRequest
-	(*BalanceReplicasResponse)(nil), // 26: millrace.v1.BalanceReplicasResponse
-	(*ReplicaStep)(nil),             // 27: millrace.v1.ReplicaStep
-	(*ResumeClusterRequest)(nil),    // 28: millrace.v1.ResumeClusterRequest
-	(*ResumeClusterResponse)(nil),   // 29: millrace.v1.ResumeClusterResponse
-	(*GetStateHashRequest)(nil),     // 30: millrace.v1.GetStateHashRequest
-	(*GetStateHashResponse)(nil),    // 31: millrace.v1.GetStateHashResponse
-	(*PositionToken)(nil),           // 32: millrace.v1.PositionToken
+	(ExporterState)(0),                 // 0: millrace.v1.ExporterState
+	(ReplicaRole)(0),                   // 1: millrace.v1.ReplicaRole
+	(ReplicaHealth)(0),                 // 2: millrace.v1.ReplicaHealth
+	(*GetTopologyRequest)(nil),         // 3: millrace.v1.GetTopologyRequest
+	(*GetTopologyResponse)(nil),        // 4: millrace.v1.GetTopologyResponse
+	(*MemberBuild)(nil),                // 5: millrace.v1.MemberBuild
+	(*FinalizeUpgradeRequest)(nil),     // 6: millrace.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil),    // 7: millrace.v1.FinalizeUpgradeResponse
+	(*MessageMove)(nil),                // 8: millrace.v1.MessageMove
+	(*ZoneRisk)(nil),                   // 9: millrace.v1.ZoneRisk
+	(*Broker)(nil),                     // 10: millrace.v1.Broker
+	(*ExporterHealth)(nil),             // 11: millrace.v1.ExporterHealth
+	(*PartitionReplica)(nil),           // 12: millrace.v1.PartitionReplica
+	(*ExporterPosition)(nil),           // 13: millrace.v1.ExporterPosition
+	(*ArchiveHealth)(nil),              // 14: millrace.v1.ArchiveHealth
+	(*TakeBackupRequest)(nil),          // 15: millrace.v1.TakeBackupRequest
+	(*TakeBackupResponse)(nil),         // 16: millrace.v1.TakeBackupResponse
+	(*BackupBase)(nil),                 // 17: millrace.v1.BackupBase
+	(*AddReplicaRequest)(nil),          // 18: millrace.v1.AddReplicaRequest
+	(*AddReplicaResponse)(nil),         // 19: millrace.v1.AddReplicaResponse
+	(*RemoveReplicaRequest)(nil),       // 20: millrace.v1.RemoveReplicaRequest
+	(*RemoveReplicaResponse)(nil),      // 21: millrace.v1.RemoveReplicaResponse
+	(*AddPartitionsRequest)(nil),       // 22: millrace.v1.AddPartitionsRequest
+	(*AddPartitionsResponse)(nil),      // 23: millrace.v1.AddPartitionsResponse
+	(*AddedPartition)(nil),             // 24: millrace.v1.AddedPartition
+	(*BalanceReplicasRequest)(nil),     // 25: millrace.v1.BalanceReplicasRequest
+	(*BalanceReplicasResponse)(nil),    // 26: millrace.v1.BalanceReplicasResponse
+	(*ReplicaStep)(nil),                // 27: millrace.v1.ReplicaStep
+	(*ResumeClusterRequest)(nil),       // 28: millrace.v1.ResumeClusterRequest
+	(*ResumeClusterResponse)(nil),      // 29: millrace.v1.ResumeClusterResponse
+	(*GetStateHashRequest)(nil),        // 30: millrace.v1.GetStateHashRequest
+	(*GetStateHashResponse)(nil),       // 31: millrace.v1.GetStateHashResponse
+	(*GetClusterIdentityRequest)(nil),  // 32: millrace.v1.GetClusterIdentityRequest
+	(*GetClusterIdentityResponse)(nil), // 33: millrace.v1.GetClusterIdentityResponse
+	(*PositionToken)(nil),              // 34: millrace.v1.PositionToken
 }
 var file_millrace_v1_admin_proto_depIdxs = []int32{
-	32, // 0: millrace.v1.GetTopologyRequest.after:type_name -> millrace.v1.PositionToken
+	34, // 0: millrace.v1.GetTopologyRequest.after:type_name -> millrace.v1.PositionToken
 	10, // 1: millrace.v1.GetTopologyResponse.brokers:type_name -> millrace.v1.Broker
 	8,  // 2: millrace.v1.GetTopologyResponse.message_move:type_name -> millrace.v1.MessageMove
 	9,  // 3: millrace.v1.GetTopologyResponse.zone_risks:type_name -> millrace.v1.ZoneRisk
@@ -2381,7 +2470,7 @@ var file_millrace_v1_admin_proto_depIdxs = []int32{
 	17, // 12: millrace.v1.TakeBackupResponse.bases:type_name -> millrace.v1.BackupBase
 	24, // 13: millrace.v1.AddPartitionsResponse.added:type_name -> millrace.v1.AddedPartition
 	27, // 14: millrace.v1.BalanceReplicasResponse.step:type_name -> millrace.v1.ReplicaStep
-	32, // 15: millrace.v1.GetStateHashResponse.position:type_name -> millrace.v1.PositionToken
+	34, // 15: millrace.v1.GetStateHashResponse.position:type_name -> millrace.v1.PositionToken
 	3,  // 16: millrace.v1.Admin.GetTopology:input_type -> millrace.v1.GetTopologyRequest
 	30, // 17: millrace.v1.Admin.GetStateHash:input_type -> millrace.v1.GetStateHashRequest
 	28, // 18: millrace.v1.Admin.ResumeCluster:input_type -> millrace.v1.ResumeClusterRequest
@@ -2391,17 +2480,19 @@ var file_millrace_v1_admin_proto_depIdxs = []int32{
 	22, // 22: millrace.v1.Admin.AddPartitions:input_type -> millrace.v1.AddPartitionsRequest
 	25, // 23: millrace.v1.Admin.BalanceReplicas:input_type -> millrace.v1.BalanceReplicasRequest
 	6,  // 24: millrace.v1.Admin.FinalizeUpgrade:input_type -> millrace.v1.FinalizeUpgradeRequest
-	4,  // 25: millrace.v1.Admin.GetTopology:output_type -> millrace.v1.GetTopologyResponse
-	31, // 26: millrace.v1.Admin.GetStateHash:output_type -> millrace.v1.GetStateHashResponse
-	29, // 27: millrace.v1.Admin.ResumeCluster:output_type -> millrace.v1.ResumeClusterResponse
-	16, // 28: millrace.v1.Admin.TakeBackup:output_type -> millrace.v1.TakeBackupResponse
-	19, // 29: millrace.v1.Admin.AddReplica:output_type -> millrace.v1.AddReplicaResponse
-	21, // 30: millrace.v1.Admin.RemoveReplica:output_type -> millrace.v1.RemoveReplicaResponse
-	23, // 31: millrace.v1.Admin.AddPartitions:output_type -> millrace.v1.AddPartitionsResponse
-	26, // 32: millrace.v1.Admin.BalanceReplicas:output_type -> millrace.v1.BalanceReplicasResponse
-	7,  // 33: millrace.v1.Admin.FinalizeUpgrade:output_type -> millrace.v1.FinalizeUpgradeResponse
-	25, // [25:34] is the sub-list for method output_type
-	16, // [16:25] is the sub-list for method input_type
+	32, // 25: millrace.v1.Admin.GetClusterIdentity:input_type -> millrace.v1.GetClusterIdentityRequest
+	4,  // 26: millrace.v1.Admin.GetTopology:output_type -> millrace.v1.GetTopologyResponse
+	31, // 27: millrace.v1.Admin.GetStateHash:output_type -> millrace.v1.GetStateHashResponse
+	29, // 28: millrace.v1.Admin.ResumeCluster:output_type -> millrace.v1.ResumeClusterResponse
+	16, // 29: millrace.v1.Admin.TakeBackup:output_type -> millrace.v1.TakeBackupResponse
+	19, // 30: millrace.v1.Admin.AddReplica:output_type -> millrace.v1.AddReplicaResponse
+	21, // 31: millrace.v1.Admin.RemoveReplica:output_type -> millrace.v1.RemoveReplicaResponse
+	23, // 32: millrace.v1.Admin.AddPartitions:output_type -> millrace.v1.AddPartitionsResponse
+	26, // 33: millrace.v1.Admin.BalanceReplicas:output_type -> millrace.v1.BalanceReplicasResponse
+	7,  // 34: millrace.v1.Admin.FinalizeUpgrade:output_type -> millrace.v1.FinalizeUpgradeResponse
+	33, // 35: millrace.v1.Admin.GetClusterIdentity:output_type -> millrace.v1.GetClusterIdentityResponse
+	26, // [26:36] is the sub-list for method output_type
+	16, // [16:26] is the sub-list for method input_type
 	16, // [16:16] is the sub-list for extension type_name
 	16, // [16:16] is the sub-list for extension extendee
 	0,  // [0:16] is the sub-list for field type_name
@@ -2424,7 +2515,7 @@ func file_millrace_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_admin_proto_rawDesc), len(file_millrace_v1_admin_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,15 +21,16 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Admin_GetTopology_FullMethodName     = "/millrace.v1.Admin/GetTopology"
-	Admin_GetStateHash_FullMethodName    = "/millrace.v1.Admin/GetStateHash"
-	Admin_ResumeCluster_FullMethodName   = "/millrace.v1.Admin/ResumeCluster"
-	Admin_TakeBackup_FullMethodName      = "/millrace.v1.Admin/TakeBackup"
-	Admin_AddReplica_FullMethodName      = "/millrace.v1.Admin/AddReplica"
-	Admin_RemoveReplica_FullMethodName   = "/millrace.v1.Admin/RemoveReplica"
-	Admin_AddPartitions_FullMethodName   = "/millrace.v1.Admin/AddPartitions"
-	Admin_BalanceReplicas_FullMethodName = "/millrace.v1.Admin/BalanceReplicas"
-	Admin_FinalizeUpgrade_FullMethodName = "/millrace.v1.Admin/FinalizeUpgrade"
+	Admin_GetTopology_FullMethodName        = "/millrace.v1.Admin/GetTopology"
+	Admin_GetStateHash_FullMethodName       = "/millrace.v1.Admin/GetStateHash"
+	Admin_ResumeCluster_FullMethodName      = "/millrace.v1.Admin/ResumeCluster"
+	Admin_TakeBackup_FullMethodName         = "/millrace.v1.Admin/TakeBackup"
+	Admin_AddReplica_FullMethodName         = "/millrace.v1.Admin/AddReplica"
+	Admin_RemoveReplica_FullMethodName      = "/millrace.v1.Admin/RemoveReplica"
+	Admin_AddPartitions_FullMethodName      = "/millrace.v1.Admin/AddPartitions"
+	Admin_BalanceReplicas_FullMethodName    = "/millrace.v1.Admin/BalanceReplicas"
+	Admin_FinalizeUpgrade_FullMethodName    = "/millrace.v1.Admin/FinalizeUpgrade"
+	Admin_GetClusterIdentity_FullMethodName = "/millrace.v1.Admin/GetClusterIdentity"
 )
 
 // AdminClient is the client API for Admin service.
@@ -90,6 +91,8 @@ type AdminClient interface {
 	// Errors: FAILED_PRECONDITION when a broker does not answer, or a member does not support the level; INVALID_ARGUMENT
 	// for a level below the one in force.
 	FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRequest, opts ...grpc.CallOption) (*FinalizeUpgradeResponse, error)
+	// Returns the text that tells this cluster, or a proxy's fleet, from all others. Codecs mark their stores with it.
+	GetClusterIdentity(ctx context.Context, in *GetClusterIdentityRequest, opts ...grpc.CallOption) (*GetClusterIdentityResponse, error)
 }
 
 type adminClient struct {
@@ -199,6 +202,16 @@ func (c *adminClient) FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRe
 	return out, nil
 }
 
+func (c *adminClient) GetClusterIdentity(ctx context.Context, in *GetClusterIdentityRequest, opts ...grpc.CallOption) (*GetClusterIdentityResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetClusterIdentityResponse)
+	err := c.cc.Invoke(ctx, Admin_GetClusterIdentity_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServer is the server API for Admin service.
 // All implementations must embed UnimplementedAdminServer
 // for forward compatibility.
@@ -257,6 +270,8 @@ type AdminServer interface {
 	// Errors: FAILED_PRECONDITION when a broker does not answer, or a member does not support the level; INVALID_ARGUMENT
 	// for a level below the one in force.
 	FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error)
+	// Returns the text that tells this cluster, or a proxy's fleet, from all others. Codecs mark their stores with it.
+	GetClusterIdentity(context.Context, *GetClusterIdentityRequest) (*GetClusterIdentityResponse, error)
 	mustEmbedUnimplementedAdminServer()
 }
 
@@ -293,6 +308,9 @@ func (UnimplementedAdminServer) BalanceReplicas(*BalanceReplicasRequest, grpc.Se
 }
 func (UnimplementedAdminServer) FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method FinalizeUpgrade not implemented")
+}
+func (UnimplementedAdminServer) GetClusterIdentity(context.Context, *GetClusterIdentityRequest) (*GetClusterIdentityResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetClusterIdentity not implemented")
 }
 func (UnimplementedAdminServer) mustEmbedUnimplementedAdminServer() {}
 func (UnimplementedAdminServer) testEmbeddedByValue()               {}
@@ -470,6 +488,24 @@ func _Admin_FinalizeUpgrade_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Admin_GetClusterIdentity_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetClusterIdentityRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServer).GetClusterIdentity(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Admin_GetClusterIdentity_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServer).GetClusterIdentity(ctx, req.(*GetClusterIdentityRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Admin_ServiceDesc is the grpc.ServiceDesc for Admin service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -508,6 +544,10 @@ var Admin_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FinalizeUpgrade",
 			Handler:    _Admin_FinalizeUpgrade_Handler,
+		},
+		{
+			MethodName: "GetClusterIdentity",
+			Handler:    _Admin_GetClusterIdentity_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

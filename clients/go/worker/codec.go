@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 
+	"millrace.dev/clients/go/internal/cluster"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 )
@@ -27,10 +28,12 @@ func valueFailure(err error) error {
 }
 
 // withCodec goes around all interceptors: they see plain values, and no outcome leaves in the clear.
-func withCodec(codec millrace.Codec, declared []string, next Handler) Handler {
+func withCodec(client *millrace.Client, declared []string, next Handler) Handler {
+	codec, own := client.Codec(), cluster.Of(client.Conn(), millrace.WithoutRetry())
 	return func(ctx context.Context, job *Job) (result any, err error) {
 		h := job.held
 		h.codec = &jobCodec{JobSession: codec.Open().(variables.JobSession), ctx: ctx}
+		h.codec.WriteFor(variables.Owner{Cluster: own, TenantID: job.TenantID, JobLog: h.session.log})
 		if job.Variables, err = h.codec.DecodeJob(ctx, job.Variables, declared); err != nil {
 			return nil, valueFailure(err)
 		}

@@ -192,7 +192,7 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 		t.handler, t.hasInterceptors = interceptor(afresh(t.handler)), true
 	}
 	if w.client != nil && w.client.Codec() != nil {
-		t.handler, t.fetch = withCodec(w.client.Codec(), t.fetch, t.handler), w.client.Codec().Fetched(t.fetch)
+		t.handler, t.fetch = withCodec(w.client, t.fetch, t.handler), w.client.Codec().Fetched(t.fetch)
 	}
 	t.handler = guarded(t.handler)
 	w.tasks = append(w.tasks, t)

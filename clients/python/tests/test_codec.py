@@ -32,6 +32,7 @@ from millrace.codec import (
     load,
     load_sync,
 )
+from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
     from millrace.testing import TestBroker
@@ -318,3 +319,43 @@ async def test_names_calls_and_texts_stay_sealed(broker: TestBroker, tmp_path: P
     written = files_of(broker._folder)
     assert (b"Lovelace" in written, IBAN.encode() in written) == (False, False)
     assert (paid, keys.delete("18")) == ([1], 1)
+
+
+def marks_of(folder: Path) -> tuple[list[str], list[Any]]:
+    clusters = [one.name.removeprefix(".cluster-") for one in folder.glob(".cluster-*")]
+    return clusters, [json.loads(one.read_bytes()) for one in folder.glob("*/*.use")]
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_clients_and_workers_mark_the_stores(
+    broker: TestBroker, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("millrace.codec._marks._WAIT_SECONDS_MAX", 60)
+    keys = FolderKeys(tmp_path)
+    keys.current("17")
+    offload = Offload(FolderStore(tmp_path), above=100)
+    codec = Codec(offload=offload, encrypt=Encrypt(keys, ["iban"], "customerId"))
+    client = Client(broker.address, tls=False, codec=codec)
+    worker = Worker(client)
+
+    @worker.task("marked")
+    async def run(_job: Job[Any]) -> dict[str, Any]:
+        return {"iban": IBAN, "scan": SCAN}
+
+    async with client, worker:
+        await client.result(await client.enqueue("marked", {"customerId": 17, "iban": IBAN}))
+    (identity,), uses = marks_of(tmp_path)
+    use = {"subjectName": "customerId", "clusterIdentity": identity}
+    assert sorted(uses, key=len) == [{}, use, {**use, "tenantId": "<default>"}]
+
+
+@pytest.mark.parametrize("texts", [None, False])
+async def test_a_plain_text_warns_unless_it_was_chosen(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, texts: bool | None
+) -> None:
+    warn_once.cache_clear()
+    codec = Codec(encrypt=Encrypt(FolderKeys(tmp_path), ["iban"], "customerId", texts))
+    session = codec._open()
+    await session.decode_job(codec.encode({"customerId": 17, "iban": IBAN}), is_lazy=True)
+    session.conceal("down")
+    assert ("Encrypt.texts" in caplog.text) == (texts is None)

@@ -1,11 +1,15 @@
 """What the relay makes of a row that the codec cannot write."""
 
+import json
 from pathlib import Path
+
+import pytest
 
 from millrace._outbox.deliver import _failure_of
 from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import Row
 from millrace.codec import Codec, CodecError, FolderStore, Offload
+from millrace.outbox import Outbox
 
 
 def test_the_tries_end_for_an_erased_subject_and_not_for_a_missing_store() -> None:
@@ -22,3 +26,23 @@ async def test_the_tries_of_a_row_store_its_large_value_once(tmp_path: Path) -> 
     first = await encoded_variables(row, codec)
     assert await encoded_variables(row._replace(tries=2), codec) == first
     assert await encoded_variables(row._replace(variables='{"scan":"other"}'), codec) != first
+
+
+async def test_binary_values_arrive_as_bytes_and_are_stored_once(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    codec = Codec(offload=Offload(FolderStore(tmp_path), above=10))
+    for given, scan in [
+        ({"scan": {"type": "Buffer", "data": [0]}}, bytes(1)),
+        (codec.encode({"scan": bytes(2)}), bytes(2)),
+        (codec.encode({"scan": bytes(20)}), bytes(20)),
+    ]:
+        assert "--keep" not in caplog.text
+        text = Outbox(lambda values: values[3]).enqueue("pay", given)
+        sent = await encoded_variables(Row("a", "job", "pay", text, "{}", 1, 0, None), codec)
+        assert codec.decode(json.loads(sent)) == {"scan": scan}
+    assert ("--keep" in caplog.text, count_files(tmp_path)) == (True, 1)
+
+
+def count_files(folder: Path) -> int:
+    return len(list(folder.iterdir()))

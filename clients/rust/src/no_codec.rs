@@ -1,7 +1,7 @@
 //! Takes the place of the codec's hooks without the feature `codec`. All values pass as they are.
 
-use crate::Error;
 use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
+use crate::{Client, Error};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Coding(());
@@ -13,6 +13,18 @@ impl Coding {
 
     pub(crate) fn fresh(&self) -> Self {
         Self(())
+    }
+
+    pub(crate) fn unmarked(self) -> Self {
+        self
+    }
+
+    pub(crate) fn writing_for(&self, _client: &Client, _tenant_id: &str) -> Self {
+        Self(())
+    }
+
+    pub(crate) async fn encode_given(&self, variables: String) -> Result<String, Error> {
+        Ok(variables)
     }
 
     pub(crate) fn subject_name(&self) -> Option<&str> {

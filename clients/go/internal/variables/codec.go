@@ -7,6 +7,7 @@ import (
 	"encoding"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"reflect"
 	"slices"
 	"strconv"
@@ -40,6 +41,8 @@ type Session interface {
 // A JobSession also protects the names and texts of its job.
 type JobSession interface {
 	Session
+	// WriteFor names the owner of what the session writes. It precedes all other calls.
+	WriteFor(owner Owner)
 	// EncodeCall writes the variables of a call, with the subject that it inherits.
 	EncodeCall(ctx context.Context, value any) (string, error)
 	// SealText cuts and seals a text, if the codec seals texts.
@@ -52,6 +55,17 @@ type JobSession interface {
 	Reveal(ctx context.Context, entry Entry) (Entry, error)
 	// Alias returns the name under which the journal has a step.
 	Alias(name string) string
+}
+
+// An Owner is what the stores are marked with.
+type Owner struct {
+	Cluster interface {
+		Identity(ctx context.Context) string
+		Mark(ctx context.Context, mark func(ctx context.Context, identity string) error)
+	}
+	TenantID string
+	// JobLog gets the warnings of a job. It is nil outside of one.
+	JobLog *slog.Logger
 }
 
 // An Entry has the texts of a journal entry. Message is that of its failure.

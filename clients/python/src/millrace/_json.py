@@ -14,6 +14,7 @@ from millrace._values import is_record, to_plain
 from millrace.errors import MillraceError, invalid_argument
 
 if TYPE_CHECKING:
+    from millrace._connection import Connection
     from millrace._numbers import ReadNumber
     from millrace.codec import Codec
 
@@ -62,12 +63,17 @@ def dump_variables(variables: object) -> str:
     return text if text.isascii() else text.encode(errors="backslashreplace").decode()
 
 
-async def encoded(variables: Any, codec: Codec | None) -> Any:
+async def encoded(
+    variables: Any, codec: Codec | None, connection: Connection | None, tenant_id: str | None
+) -> Any:
     """Return variables as a command sends them. Call it once: each call seals and stores anew."""
     if codec is None or variables is None:
         return variables
+    session = codec._open()
+    if connection is not None:
+        session.write_for(connection, tenant_id)
     try:
-        return await codec._open().encode(variables)
+        return await session.encode(variables)
     except MillraceError as error:
         error.not_written = True
         raise

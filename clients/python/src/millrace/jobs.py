@@ -199,7 +199,9 @@ class JobCommands:
     async def _encoded(self, new: NewJob) -> NewJob:
         if self._codec is None or not isinstance(new, NewJob):
             return new
-        return replace(new, variables=await encoded(new.variables, self._codec))
+        tenant_id = definition_of(new.job, new).tenant_id
+        variables = await encoded(new.variables, self._codec, self._connection, tenant_id)
+        return replace(new, variables=variables)
 
     def _request_of(self, new: NewJob) -> pb.EnqueueJobRequest:
         if not isinstance(new, NewJob):

@@ -171,7 +171,9 @@ class Schedules:
             "cron": cron,
             "time_zone": time_zone,
             "every_ms": checked_ms("every", every or 0),
-            "variables": dump_variables(await encoded(variables, self._codec)),
+            "variables": dump_variables(
+                await encoded(variables, self._codec, self._connection, definition.tenant_id)
+            ),
             "overlap": _number_of("overlap", Overlap, overlap),
             "missed": _number_of("missed", Missed, missed),
             "jitter_ms": checked_ms("jitter", jitter),

@@ -23,8 +23,28 @@ impl Client {
         self.coding.fresh()
     }
 
+    /// The same for one that writes.
+    pub(crate) fn coding_for(&self, tenant_id: &str) -> Coding {
+        self.coding.writing_for(self, tenant_id)
+    }
+
     pub(super) async fn encode(&self, variables: String) -> Result<String, Error> {
-        self.coding().encode(variables).await
+        self.encode_for(&self.tenant_id, variables).await
+    }
+
+    pub(super) async fn encode_for(&self, tenant_id: &str, variables: String) -> Result<String, Error> {
+        self.coding_for(tenant_id).encode_given(variables).await
+    }
+
+    /// Makes one short attempt, because a write waits for it.
+    #[cfg(feature = "codec")]
+    pub(crate) async fn cluster_identity(&self) -> Option<String> {
+        use crate::contract::millrace::v1::latest::{GetClusterIdentityRequest, admin_client::AdminClient};
+        const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
+        let send = |request| async move { AdminClient::new(self.commands.clone()).get_cluster_identity(request).await };
+        let asking = self.attempt("GetClusterIdentity", GetClusterIdentityRequest {}, &send);
+        Some(tokio::time::timeout(TIMEOUT, asking).await.ok()?.ok()?.identity)
     }
 
     /// `what` begins the error for a text that `read` refuses.

@@ -77,7 +77,7 @@ impl NewInstance {
             bpmn_process_id: self.process_id.clone(),
             process_definition_key: self.process_definition_key,
             version: self.version.unwrap_or(-1),
-            variables: client.encode(self.variables.text()?).await?,
+            variables: client.encode_for(self.tenant_id.as_ref().unwrap_or(&client.tenant_id), self.variables.text()?).await?,
             business_id: self.business_id.clone(),
             tags: self.tags.clone(),
             tenant_id: self.tenant_id.clone().unwrap_or_else(|| client.tenant_id.clone()),

@@ -135,7 +135,7 @@ impl ClientBuilder {
             commands: connect(&endpoints),
             streams: connect(&endpoints),
             auth,
-            coding: self.coding,
+            coding: self.coding.unmarked(),
             tenant_id: self.tenant_id.or_else(environment::tenant_id).unwrap_or_default(),
             worker_tenant_ids: environment::worker_tenant_ids(),
             addresses: addresses.iter().map(|address| address.target.as_str()).collect::<Vec<_>>().join(","),

@@ -49,6 +49,7 @@ impl<'a> Contents<'a> {
         if is_stored {
             let id = random_id()?;
             (fields.size, fields.sha256) = (Some(content.len()), Some(digest_of(&content)));
+            self.codec.owner.mark(self.objects()?);
             self.objects()?.store(&id, content)?;
             fields.object = Some(id);
         } else {
@@ -92,7 +93,7 @@ impl<'a> Contents<'a> {
         }
         let key = match id {
             Some(id) => self.key_store()?.load(subject, id)?.ok_or_else(|| CodecError::key_missing(subject, id))?,
-            None => self.key_store()?.newest(subject)?,
+            None => self.key_store()?.newest(subject, self.codec)?,
         };
         if !is_key_id(&key.id) {
             return Err(CodecError::new(CodecFailure::Damaged, format!("expected a valid id from the key store, but got '{}'", key.id)));

@@ -1,7 +1,6 @@
 //! Writes and reads the entries of a journal. See "Names of steps" in the format of the codec.
 
 use std::collections::HashMap;
-use std::sync::Once;
 
 use super::contents::{Contents, random_id};
 use super::envelope::{BYTES, Fields};
@@ -44,8 +43,7 @@ pub(super) fn write(subjects: &Subjects, mut entry: NewEntry) -> Coded<NewEntry>
         }
     }
     if is_plain {
-        static WARNING: Once = Once::new();
-        WARNING.call_once(|| tracing::warn!("the broker stores the name or key of a sleep, wait or call with its sealed value: use an id"));
+        warn_once!("the broker stores the name or key of a sleep, wait or call with its sealed value: use an id");
     }
     Ok(entry)
 }

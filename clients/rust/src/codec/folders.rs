@@ -14,6 +14,8 @@ use super::stores::{Key, KeyStore, ObjectStore, StoreError};
 
 const DELETED: &str = "deleted";
 const KEY_DIGITS_MAX: usize = 15;
+/// Further uses of a key are noted as unknown.
+const USES_MAX: usize = 64;
 
 type Stored<T> = Result<T, StoreError>;
 
@@ -43,6 +45,11 @@ impl ObjectStore for FolderStore {
         let file = self.file_of(id)?;
         within(&self.0, move |_| Ok(unless_missing(fs::read(file))?)).await
     }
+
+    async fn mark_cluster(&self, identity: &str) -> Stored<()> {
+        let mark = self.0.join(format!(".cluster-{identity}"));
+        within(&self.0, move |folder| Ok(fs::create_dir_all(mark).and_then(|()| sync(folder))?)).await
+    }
 }
 
 /// Keeps keys as unencrypted files of a folder, which must exist and be shared by all clients and workers. Its file system needs hard
@@ -64,6 +71,11 @@ impl FolderKeys {
     pub fn rotate_after(mut self, age: Duration) -> Self {
         self.age_max = Some(age);
         self
+    }
+
+    /// Keeps each distinct use, which is JSON.
+    pub(super) async fn note_use(&self, subject: &str, text: String) -> Stored<()> {
+        self.of(subject, move |subject| subject.note_use(&text)).await
     }
 
     async fn of<T: Send + 'static>(&self, subject: &str, work: impl FnOnce(Subject) -> Stored<T> + Send + 'static) -> Stored<T> {
@@ -142,6 +154,31 @@ impl Subject {
         }
         sync(&self.folder)?;
         Ok(numbers_of(&names).count())
+    }
+
+    fn note_use(&self, text: &str) -> Stored<()> {
+        self.expect_undeleted()?;
+        let names = self.names()?;
+        let count = names.iter().filter(|name| name.ends_with(".use")).count();
+        if count == 0 && numbers_of(&names).next().is_some() {
+            self.write_use("{}")?;
+        }
+        self.write_use(if count < USES_MAX { text } else { "{}" })
+    }
+
+    fn write_use(&self, text: &str) -> Stored<()> {
+        let file = self.folder.join(format!("{}.use", digest_of(text.as_bytes())));
+        if file.try_exists()? {
+            return Ok(());
+        }
+        let draft = self.folder.join(format!("{}.tmp", random_id()?));
+        match self.make_folder().and_then(|()| write(&draft, text.as_bytes(), 0o600)).and_then(|()| fs::rename(&draft, file)) {
+            // A program that may only read keys can still seal, and a deletion removes drafts.
+            Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem | ErrorKind::NotFound) => {
+                Ok(())
+            }
+            written => Ok(written.and_then(|()| sync(&self.folder))?),
+        }
     }
 
     /// 0 if there is no key.

@@ -8,12 +8,13 @@ use super::Codec;
 use super::entries::{self, MESSAGE_BYTES_MAX};
 use super::envelope::MEMBER;
 use super::error::{CodecError, CodecFailure, Coded};
+use super::marks::Owner;
 use super::reader::Reader;
 use super::subjects::Subjects;
 use super::writer::Writer;
-use crate::Error;
 use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry};
 use crate::unopened::{INHERITED, Names};
+use crate::{Client, Error};
 
 /// The broker does not cut the envelope of a log line with so many bytes.
 const LINE_BYTES_MAX: usize = 400;
@@ -34,6 +35,28 @@ impl Coding {
     /// For another job or call.
     pub(crate) fn fresh(&self) -> Self {
         self.0.as_ref().map_or_else(Self::default, |subjects| Self::of(subjects.codec.clone()))
+    }
+
+    /// For a new client, whose cluster is not known yet.
+    pub(crate) fn unmarked(self) -> Self {
+        self.0.map_or_else(Self::default, |subjects| Self::of(Codec { owner: Arc::default(), ..subjects.codec.clone() }))
+    }
+
+    /// For another job or call that writes. It marks the stores for the cluster of this client.
+    pub(crate) fn writing_for(&self, client: &Client, tenant_id: &str) -> Self {
+        let Some(subjects) = &self.0 else { return Self::default() };
+        let owner = Owner { cluster: subjects.codec.owner.cluster.clone(), client: Some(client.clone()), tenant_id: tenant_id.to_owned() };
+        Self::of(Codec { owner: Arc::new(owner), ..subjects.codec.clone() })
+    }
+
+    /// Encodes the variables of a client's command.
+    pub(crate) async fn encode_given(&self, variables: String) -> Result<String, Error> {
+        let is_sealed_or_stored =
+            |rest: &str| rest.split('}').next().is_some_and(|own| own.contains("\"key\":") || own.contains("\"object\":"));
+        if self.is_on() && variables.split(MEMBER).skip(1).any(is_sealed_or_stored) {
+            warn_once!("variables that are encoded already are sent as data: open them with the codec first");
+        }
+        self.encode(variables).await
     }
 
     pub(crate) fn subject_name(&self) -> Option<&str> {

@@ -8,6 +8,14 @@
 //! let settings = millrace::Client::builder().codec(codec);
 //! ```
 
+/// Tells once in a process of what the codec cannot protect, and must not refuse because released programs do it.
+macro_rules! warn_once {
+    ($message:literal) => {{
+        static WARNING: std::sync::Once = std::sync::Once::new();
+        WARNING.call_once(|| tracing::warn!($message));
+    }};
+}
+
 mod contents;
 mod entries;
 mod envelope;
@@ -15,6 +23,7 @@ mod error;
 mod folders;
 mod fragments;
 pub(crate) mod hooks;
+mod marks;
 mod reader;
 mod secrets;
 mod stores;
@@ -58,6 +67,7 @@ pub struct Codec {
     sealed_names: Arc<[String]>,
     seals_texts: bool,
     threads: Arc<Semaphore>,
+    owner: Arc<marks::Owner>,
 }
 
 // It has no state that a panic could leave half changed.
@@ -88,6 +98,7 @@ impl Codec {
             sealed_names: Arc::default(),
             seals_texts: false,
             threads,
+            owner: Arc::default(),
         }
     }
 

@@ -2,6 +2,9 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE, Engine};
 
 use super::envelope::MEMBER;
 use super::fragments::{Fragments, MARK};
@@ -13,6 +16,8 @@ const LENGTH_MIN: usize = 4;
 const RESULT_LENGTH_MIN: usize = 8;
 /// So many characters at its beginning give a value away that was cut.
 const HEAD_LENGTH: usize = 16;
+/// Of a value that is recognized in Base64.
+const BASE64_BYTES: RangeInclusive<usize> = 5..=256;
 
 #[derive(Default)]
 pub(super) struct Secrets {
@@ -45,12 +50,31 @@ impl Secrets {
                 let parts = text.split(|one: char| "\"'\\".contains(one) || one.is_control()).chain([text.as_str()]);
                 self.longest_first
                     .extend(parts.filter(|part| part.chars().count() >= least).map(|part| (Reverse(part.len()), part.to_owned())));
-                if (!name.is_empty() || self.includes_results) && text.chars().count() >= least && !self.fragments.add(&text) {
-                    self.whole.insert(text);
+                if (!name.is_empty() || self.includes_results) && text.chars().count() >= least {
+                    self.add_personal(text);
                 }
             }
             _ => {}
         }
+    }
+
+    fn add_personal(&mut self, text: String) {
+        // For each place in a group of bytes, these are the characters that only the value decides.
+        for shift in (0..3_usize).filter(|_| BASE64_BYTES.contains(&text.len())) {
+            let shifted = " ".repeat(shift) + &text;
+            for alphabet in [BASE64_STANDARD, BASE64_URL_SAFE] {
+                let form = alphabet.encode(&shifted)[(shift * 4).div_ceil(3)..shifted.len() * 4 / 3].to_owned();
+                self.longest_first.insert((Reverse(form.len()), form.clone()));
+                self.whole.insert(form);
+            }
+        }
+        if !self.fragments.add(&text) {
+            self.whole.insert(text);
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.longest_first.is_empty()
     }
 
     pub(super) fn redact(&self, text: &str) -> String {

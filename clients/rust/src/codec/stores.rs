@@ -1,10 +1,12 @@
 //! Where a codec keeps objects and keys.
 
+use std::any::Any;
 use std::fmt;
 
 use tokio::runtime::Handle;
 
 use super::error::{CodecError, CodecFailure, Coded};
+use super::{Codec, FolderKeys};
 
 /// Any error but a [`CodecError`] counts as a failure that may pass.
 pub type StoreError = Box<dyn std::error::Error + Send + Sync>;
@@ -16,6 +18,12 @@ pub trait ObjectStore: Send + Sync + 'static {
 
     /// `None` if there is no such object.
     fn get(&self, id: &str) -> impl Future<Output = Result<Option<Vec<u8>>, StoreError>> + Send;
+
+    /// Creates the empty object `.cluster-<identity>`, so that `millrace sweep` refuses other clusters. It is called repeatedly, and its
+    /// failure fails no write. Default: no mark.
+    fn mark_cluster(&self, _identity: &str) -> impl Future<Output = Result<(), StoreError>> + Send {
+        async { Ok(()) }
+    }
 }
 
 /// A key of a subject.
@@ -52,10 +60,11 @@ pub trait KeyStore: Send + Sync + 'static {
 pub(super) trait BlockingObjects: Send + Sync {
     fn store(&self, id: &str, content: Vec<u8>) -> Coded<()>;
     fn load(&self, id: &str) -> Coded<Option<Vec<u8>>>;
+    fn mark(&self, identity: &str) -> Coded<()>;
 }
 
 pub(super) trait BlockingKeys: Send + Sync {
-    fn newest(&self, subject: &str) -> Coded<Key>;
+    fn newest(&self, subject: &str, user: &Codec) -> Coded<Key>;
     fn load(&self, subject: &str, id: &str) -> Coded<Option<Key>>;
 }
 
@@ -67,10 +76,17 @@ impl<S: ObjectStore> BlockingObjects for S {
     fn load(&self, id: &str) -> Coded<Option<Vec<u8>>> {
         ask("object", self.get(id))
     }
+
+    fn mark(&self, identity: &str) -> Coded<()> {
+        ask("object", self.mark_cluster(identity))
+    }
 }
 
 impl<S: KeyStore> BlockingKeys for S {
-    fn newest(&self, subject: &str) -> Coded<Key> {
+    fn newest(&self, subject: &str, user: &Codec) -> Coded<Key> {
+        if let Some((folder, name)) = (self as &dyn Any).downcast_ref::<FolderKeys>().zip(user.subject_name.as_deref()) {
+            ask("key", folder.note_use(subject, user.owner.key_use(name)?))?;
+        }
         ask("key", self.current(subject))
     }
 

@@ -77,6 +77,9 @@ impl Subjects {
     /// Redacts a text. If the codec seals texts, it also cuts and seals it. It asks no store.
     pub(super) fn conceal(&self, text: &str, bytes_max: usize) -> String {
         let mut rest = self.secrets().redact(text);
+        if !self.codec.seals_texts && !rest.is_empty() && !self.secrets().is_empty() {
+            warn_once!("a job has sent an error or a log line in plain, with only its recognized sealed values replaced: use `seal_texts`");
+        }
         let Some((subject, key)) = self.of_texts.get().filter(|_| !rest.is_empty()) else { return rest };
         rest.truncate((0..=bytes_max.min(rest.len())).rfind(|&end| rest.is_char_boundary(end)).unwrap_or_default());
         let mut contents = Contents::with_key(&self.codec, subject, key.clone());

@@ -53,7 +53,11 @@ impl<'a> Writer<'a> {
         if text.is_empty() || text == "null" {
             return Ok(text.to_owned());
         }
-        self.value(text, self.subjects.of_step(text)?, Place { share: 1, ..Place::default() })
+        let subject = self.subjects.of_step(text)?;
+        if subject.is_some() && self.subjects.of_calls().is_none() && self.subjects.named_by(text).is_none() {
+            warn_once!("the result of a step in a job for several subjects is sealed for the first: return its subject variable with it");
+        }
+        self.value(text, subject, Place { share: 1, ..Place::default() })
     }
 
     fn members<'t>(&mut self, members: &Members<'t>, around: Place<'t>, are_variables: bool) -> Coded<String> {

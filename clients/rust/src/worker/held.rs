@@ -114,7 +114,7 @@ impl Held {
             retries: job.retries,
             element_instance_key: job.element_instance_key,
             checkpoints: Checkpoints::default(),
-            coding: session.client.coding(),
+            coding: session.client.coding_for(&job.tenant_id),
             has_backoff: has_header(&job.custom_headers, BACKOFF_HEADER),
             has_journal: has_header(&job.custom_headers, JOURNAL_HEADER),
             journal: OnceLock::new(),

@@ -1,5 +1,6 @@
 //! Sealed and stored values on their way through a broker.
 
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use millrace::Task;
@@ -28,6 +29,20 @@ impl ObjectStore for FailingOnce {
     async fn get(&self, id: &str) -> Result<Option<Vec<u8>>, StoreError> {
         self.0.get(id).await
     }
+
+    async fn mark_cluster(&self, identity: &str) -> Result<(), StoreError> {
+        self.0.mark_cluster(identity).await
+    }
+}
+
+/// Whether the folder has the mark of a cluster, and the uses of a key by its client and its worker.
+fn is_marked(folder: &Path) -> bool {
+    let within = |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path());
+    let uses: String = within(folder).flat_map(|one| within(&one)).filter_map(|file| std::fs::read_to_string(file).ok()).collect();
+    within(folder).filter_map(|one| Some(one.file_name()?.to_str()?.strip_prefix(".cluster-")?.to_owned())).any(|identity| {
+        let starts = [r#"{"subjectName":"customerId""#, r#""tenantId":"<default>""#];
+        starts.iter().all(|start| uses.contains(&format!(r#"{start},"clusterIdentity":"{identity}"}}"#)))
+    })
 }
 
 /// Passes connections on to the broker, and notes what it is sent.
@@ -112,6 +127,13 @@ pub async fn no_plain_value_reaches_the_broker(broker: &str) {
         let key = client.enqueue(NewJob::of(job_type).variables(&variables)).await.unwrap().key;
         let end = format!("{:?}", client.result::<Value>(key, WAIT_MAX).await.map_err(|error| error.to_string()));
         assert!(end.contains(text), "{end}");
+    }
+    // A writer does not wait long for the identity, and asks again later.
+    let began_at = std::time::Instant::now();
+    while !is_marked(&folder) {
+        assert!(began_at.elapsed() < 2 * WAIT_MAX, "the marks are missing");
+        let key = client.enqueue(job(17).backoff(MOMENT, MOMENT)).await.unwrap().key;
+        client.result::<Value>(key, WAIT_MAX).await.unwrap();
     }
     let sent = sent.all().concat();
     assert!(sent.contains("paying <sealed>") && !sent.contains(&IBAN[..16]));

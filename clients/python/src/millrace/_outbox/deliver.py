@@ -52,7 +52,7 @@ async def deliver(
     """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`."""
     try:
         if codec is not None:
-            row = row._replace(variables=await encoded_variables(row, codec))
+            row = row._replace(variables=await encoded_variables(row, codec, connection))
         method, request = await _command_of(connection, row, until)
         if request is not None:
             # The relay repeats by itself, so that an error tells about one attempt.

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import time
 from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
 
 from millrace._json import dump_variables, encoded, load_variables
+from millrace._outbox.binary_values import with_binary_values
+from millrace._outbox.table import checked_options
 
 if TYPE_CHECKING:
+    from millrace._connection import Connection
     from millrace._outbox.table import Row
     from millrace.codec import Codec
 
@@ -22,14 +26,16 @@ _LENGTH_MAX = 65_536
 _kept: WeakKeyDictionary[Codec, dict[bytes, tuple[str, float]]] = WeakKeyDictionary()
 
 
-async def encoded_variables(row: Row, codec: Codec) -> str:
+async def encoded_variables(row: Row, codec: Codec, connection: Connection | None = None) -> str:
     """Return the JSON for the broker."""
     kept = _kept.setdefault(codec, {})
     # A failed row may be corrected in the table.
     key = hashlib.sha256((row.id + row.variables).encode()).digest()
     if (known := kept.get(key)) and time.time() < known[1]:
         return known[0]
-    text = dump_variables(await encoded(load_variables(row.variables), codec))
+    tenant_id = checked_options(row.kind, json.loads(row.options)).get("tenantId")
+    variables = with_binary_values(load_variables(row.variables))
+    text = dump_variables(await encoded(variables, codec, connection, tenant_id))
     if len(text) <= _LENGTH_MAX and '"sha256":' in text:
         kept[key] = text, time.time() + _KEEP_SECONDS_MAX
         if len(kept) > _ROWS_MAX:

@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING
 
 from millrace.codec._envelope import CONTENT_BYTES_MAX, KEY_BYTES, KEY_ID, MEMBER, Fields, matches
 from millrace.codec._errors import CodecError, asking
+from millrace.codec._folders import FolderKeys
 
 if TYPE_CHECKING:
+    from millrace.codec._marks import Owner
     from millrace.codec._options import Encrypt, KeyStore, ObjectStore, Offload, SubjectKey
 
 _NONCE_BYTES = 12
@@ -19,8 +21,10 @@ _NONCE_BYTES = 12
 class Contents:
     """Serves one set of variables. Keys are not kept for longer, so a deletion works at once."""
 
-    def __init__(self, offload: Offload | None, encrypt: Encrypt | None) -> None:
-        self._offload, self._encrypt = offload, encrypt
+    def __init__(
+        self, offload: Offload | None, encrypt: Encrypt | None, owner: Owner | None
+    ) -> None:
+        self._offload, self._encrypt, self._owner = offload, encrypt, owner
         self._current: dict[str, SubjectKey] = {}
         self._keys: dict[tuple[str, str], bytes] = {}
 
@@ -39,6 +43,7 @@ class Contents:
         if not is_stored:
             return {**fields, "data": base64.b64encode(content).decode()}
         object_id = os.urandom(16).hex()
+        self._mark_store()
         with asking("object"):
             self._object_store().put(object_id, content)
         digest = hashlib.sha256(content).hexdigest()
@@ -50,6 +55,24 @@ class Contents:
         key = self._key(fields["subject"], fields["key"]) if "subject" in fields else None
         content = self._load(fields) if "object" in fields else base64.b64decode(fields["data"])
         return content if key is None else _open(content, key, fields)
+
+    def note_uses(self, subjects: set[str]) -> None:
+        """Mark the stores for envelopes that are passed on."""
+        self._mark_store()
+        for subject in subjects:
+            self._current_key(subject)
+
+    def _mark_store(self) -> None:
+        if self._owner is not None and self._offload is not None:
+            self._owner.mark(self._offload.store)
+
+    def _note_key_use(self, subject: str) -> None:
+        if self._encrypt is None or not isinstance(self._encrypt.keys, FolderKeys):
+            return
+        use = {"subjectName": self._encrypt.subject}
+        if self._owner is not None:
+            use.update(tenantId=self._owner.tenant_id, clusterIdentity=self._owner.identity())
+        self._encrypt.keys._note_use(subject, {name: one for name, one in use.items() if one})
 
     def _load(self, fields: Fields) -> bytes:
         object_id = fields["object"]
@@ -72,6 +95,8 @@ class Contents:
 
     def _current_key(self, subject: str) -> SubjectKey:
         with asking("key"):
+            if subject not in self._current:
+                self._note_key_use(subject)
             current = self._current.get(subject) or self._key_store().current(subject)
             if len(current.key) != KEY_BYTES or not matches(KEY_ID, current.id):
                 expected = f"{KEY_BYTES} bytes and an id like {KEY_ID.pattern} for {subject!r}"

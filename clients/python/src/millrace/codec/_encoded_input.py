@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from millrace.codec._envelope import MEMBER, escaped, fields_of, unescaped
+from millrace.codec._envelope import MEMBER, Fields, escaped, fields_of, unescaped
 from millrace.codec._errors import CodecError
+from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
     from millrace.codec._subjects import Subjects
@@ -13,18 +14,25 @@ if TYPE_CHECKING:
 _PACKED_MEMBER = escaped(MEMBER)
 
 
-def count_envelopes(
-    part: Any, subjects: Subjects, name: str = "", around: str | None = None
-) -> int:
-    """Count the sealed or stored envelopes that were packed as data. Raise for a misplaced one."""
+def is_encoded(packed: dict[str, Any], subjects: Subjects) -> bool:
+    """Return whether variables have an envelope that is no data. Raise for a misplaced one."""
+    found = _envelopes(packed, subjects, "", None)
+    if any(fields.keys() & {"subject", "object", "encoded"} for fields in found):
+        return True
+    if found:
+        warn_once("The envelope of a binary value is sent as data. For its bytes, use codec.decode")
+    return False
+
+
+def _envelopes(part: Any, subjects: Subjects, name: str, around: str | None) -> list[Fields]:
     if isinstance(part, list):
-        return sum(count_envelopes(item, subjects, name, around) for item in part)
+        return [one for item in part for one in _envelopes(item, subjects, name, around)]
     if not isinstance(part, dict):
-        return 0
+        return []
     fields = _fields_in(part)
     if fields is None:
         nearest = subjects.named_by(part) or around
-        return sum(count_envelopes(value, subjects, own, nearest) for own, value in part.items())
+        return [one for own in part for one in _envelopes(part[own], subjects, own, nearest)]
     subject = fields.get("subject")
     # Whoever can enter data must not get the value of another subject opened as their own.
     if subject and not (subjects.is_sealed(name) if around is None else around == subject):
@@ -33,7 +41,7 @@ def count_envelopes(
             f"Expected a plain value in {name!r}, but got one that is sealed for a subject that "
             "the variables do not name. If you trust it, open it with codec.decode first",
         )
-    return int("subject" in fields or "object" in fields)
+    return [fields]
 
 
 def with_given_names(part: Any) -> Any:

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import functools
 import json
-import logging
 import os
 from typing import TYPE_CHECKING
 
 from millrace.codec._envelope import fields_of
 from millrace.codec._fragments import MARK
 from millrace.codec._texts import seal_text
+from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
     from millrace._contract.millrace.v1 import journal_pb2 as pb
@@ -46,7 +45,10 @@ class EntryNames:
         if entry.HasField("sleep") and entry.name in self._aliases:
             entry.name = self._aliases[entry.name]
         elif any(map(self._secrets.are_in, (entry.name, entry.wait.correlation_key))):
-            _warn_once(entry.WhichOneof("kind"))
+            warn_once(
+                f"The name or key of a {entry.WhichOneof('kind')} has a sealed value, which the "
+                "broker stores in plain. Use an id"
+            )
 
     def reveal(self, entry: pb.JournalEntry, contents: Contents) -> None:
         """Give an entry the name that its handler knows. They come in the order of the journal."""
@@ -59,11 +61,3 @@ class EntryNames:
         first = self._firsts.setdefault((entry.kind, entry.occurrence, name), entry.name)
         # Two workers can write one step under two aliases. The second must still count as an entry.
         entry.name = name if first == entry.name else MARK + entry.name
-
-
-@functools.cache
-def _warn_once(kind: str) -> None:
-    logging.getLogger("millrace.codec").warning(
-        "The name or key of a %s has a sealed value, which the broker stores in plain. Use an id",
-        kind,
-    )

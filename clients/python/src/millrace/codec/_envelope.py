@@ -93,3 +93,10 @@ def escaped(name: str) -> str:
 def unescaped(name: str) -> str:
     """Undo `escaped`."""
     return name.removesuffix("~") if _RESERVED.fullmatch(name) else name
+
+
+def mark_name(identity: str) -> str:
+    """Return the name of a cluster's mark in an object store. It becomes a part of a path."""
+    if not re.fullmatch(r"[A-Za-z0-9_-]{1,64}", identity):
+        raise ValueError(f"Expected the identity of a cluster, but got {identity!r}")
+    return f".cluster-{identity}"

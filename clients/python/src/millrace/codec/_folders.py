@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import errno
 import hashlib
+import json
 import os
 import re
 import sys
@@ -11,11 +13,13 @@ import uuid
 from pathlib import Path
 
 from millrace._time import Duration, seconds
-from millrace.codec._envelope import KEY_BYTES, checked_object_id
+from millrace.codec._envelope import KEY_BYTES, checked_object_id, mark_name
 from millrace.codec._errors import CodecError
 from millrace.codec._options import SubjectKey
 
 _DELETED = "deleted"
+_USES_MAX = 64
+"""Further uses of a key are noted as unknown."""
 _KEY_FILE = re.compile(r"[1-9][0-9]{0,14}\.key")
 
 
@@ -34,6 +38,11 @@ class FolderStore:
     def get(self, object_id: str) -> bytes | None:
         """Read an object. Return None if there is none."""
         return _read(_existing(self._folder) / checked_object_id(object_id))
+
+    def mark_cluster(self, identity: str) -> None:
+        """Note that a cluster uses this store, so that `millrace sweep` refuses others."""
+        (_existing(self._folder) / mark_name(identity)).mkdir(exist_ok=True)
+        _sync(self._folder)
 
 
 class FolderKeys:
@@ -84,6 +93,23 @@ class FolderKeys:
         _sync(folder)
         return sum(1 for file in files if _KEY_FILE.fullmatch(file.name))
 
+    def _note_use(self, subject: str, use: dict[str, str]) -> None:
+        folder = self._folder(subject)
+        text = json.dumps(use, ensure_ascii=False, separators=(",", ":")).encode()
+        if _use_file(folder, text).exists() or (folder / _DELETED).exists():
+            return
+        kinds = [file.suffix for file in folder.glob("*")]
+        count = kinds.count(".use")
+        try:
+            if count >= _USES_MAX or (count == 0 and ".key" in kinds):
+                _write_use(folder, b"{}")
+            if count < _USES_MAX:
+                _write_use(folder, text)
+        except OSError as error:
+            # A program that may only read keys can still seal, and a deletion removes drafts.
+            if error.errno not in {errno.EROFS, errno.EACCES, errno.EPERM, errno.ENOENT}:
+                raise
+
     def _folder(self, subject: str) -> Path:
         return _existing(self._root) / hashlib.sha256(subject.encode()).hexdigest()
 
@@ -120,6 +146,19 @@ class FolderKeys:
             file.unlink(missing_ok=True)
         _sync(folder, self._root)
         return self._key(subject, number)
+
+
+def _use_file(folder: Path, text: bytes) -> Path:
+    return folder / f"{hashlib.sha256(text).hexdigest()}.use"
+
+
+def _write_use(folder: Path, text: bytes) -> None:
+    draft, file = folder / f"{uuid.uuid4()}.tmp", _use_file(folder, text)
+    if not file.exists():
+        folder.mkdir(0o700, exist_ok=True)
+        _write(draft, text, 0o600)
+        draft.replace(file)
+        _sync(folder)
 
 
 def _deleted(subject: str) -> CodecError:

@@ -30,6 +30,7 @@ def around(
     async def run(job: Job[Any]) -> Any:
         held: HeldJob = job._lease  # type: ignore[assignment]
         held.codec = session = open_session(held.job_type.read_number)
+        session.write_for(held.runner._connection, held.wire.tenantId)
         try:
             job.variables = await session.decode_job(job.variables, is_lazy=not fetch)
             name = session.subjects.name

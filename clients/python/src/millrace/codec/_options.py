@@ -13,7 +13,10 @@ if TYPE_CHECKING:
 
 
 class ObjectStore(Protocol):
-    """Keeps large values. Its methods may block, and are called from several threads."""
+    """Keeps large values. Its methods may block, and are called from several threads.
+
+    Without a method like `S3Store.mark_cluster`, a sweep cannot tell which clusters use it.
+    """
 
     def put(self, object_id: str, content: bytes, /) -> None:
         """Return when the object is durable. An id has 32 hexadecimal digits, and is used once."""
@@ -71,9 +74,10 @@ class Encrypt:
     subject: str
     """Name of the variable that says whose data it is, such as `customerId`. Its value, a text or
     a whole number, stays readable."""
-    texts: bool = False
+    texts: bool | None = None
     """Seals the error messages, stack traces, log lines and progress of each job with a subject;
-    `Codec.decode_text` opens them. By default only recognized values are replaced in them."""
+    `Codec.decode_text` opens them. With False only recognized values are replaced in them. The
+    default is the same, with a warning at the first such text."""
 
     def __post_init__(self) -> None:
         if importlib.util.find_spec("cryptography") is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from millrace.codec._envelope import checked_object_id
+from millrace.codec._envelope import checked_object_id, mark_name
 
 
 class S3Store:
@@ -32,6 +32,11 @@ class S3Store:
             return None
         with contextlib.closing(answer["Body"]) as body:
             return bytes(body.read())
+
+    def mark_cluster(self, identity: str) -> None:
+        """Note that a cluster uses this store, so that `millrace sweep` refuses others."""
+        key = self._prefix + mark_name(identity)
+        self._client.put_object(Bucket=self._bucket, Key=key, Body=b"")
 
     def _place(self, object_id: str) -> dict[str, str]:
         return {"Bucket": self._bucket, "Key": self._prefix + checked_object_id(object_id)}

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import base64
+import math
 import re
 from itertools import takewhile
 
@@ -14,6 +16,8 @@ _RESULT_LENGTH_MIN = 8
 """The result of a step has no name that says it is secret, and often has common words."""
 _HEAD_LENGTH = 16
 """So many characters at its beginning give a value away that was cut."""
+_BASE64_BYTES = range(5, 257)
+"""Of a value that is recognized in Base64."""
 _ESCAPED = re.compile(r"""["'\\\x00-\x1f\x7f-\x9f]""")
 
 
@@ -38,8 +42,20 @@ class Secrets:
             texts = (str(value), *_ESCAPED.split(str(value)))
             self._texts.update([text for text in texts if len(text) >= least])
             is_personal = (name or self._includes_results) and len(str(value)) >= least
-            if is_personal and not self._fragments.add(str(value)):
-                self._whole.add(str(value))
+            if is_personal:
+                self._add_personal(str(value))
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether the job has opened nothing that a text could give away."""
+        return not self._texts
+
+    def _add_personal(self, value: str) -> None:
+        if not self._fragments.add(value):
+            self._whole.add(value)
+        forms = _base64_forms(value.encode(errors="replace"))
+        self._texts.update(forms)
+        self._whole.update(forms)
 
     def are_in(self, name: str) -> bool:
         """Return whether a name or a key has a sealed value."""
@@ -54,6 +70,16 @@ class Secrets:
             first, *others = text.split(secret[:_HEAD_LENGTH])
             text = MARK.join([first, *(_behind(part, secret[_HEAD_LENGTH:]) for part in others)])
         return self._fragments.redact(text)
+
+
+def _base64_forms(value: bytes) -> list[str]:
+    """Return the characters that only the value decides, for each place in a group of bytes."""
+    forms = []
+    for shift in range(3) if len(value) in _BASE64_BYTES else ():
+        shifted = bytes(shift) + value
+        own = slice(math.ceil(shift * 4 / 3), len(shifted) * 4 // 3)
+        forms += [base64.b64encode(shifted, last).decode()[own] for last in (b"+/", b"-_")]
+    return forms
 
 
 def _behind(text: str, beginning: str) -> str:

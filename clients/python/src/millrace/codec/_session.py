@@ -10,20 +10,24 @@ from typing import TYPE_CHECKING, Any
 from millrace._json import dump_variables, load_variables
 from millrace._steps.entries import value_of, value_text
 from millrace.codec._contents import Contents
-from millrace.codec._encoded_input import count_envelopes, with_given_names
+from millrace.codec._encoded_input import is_encoded, with_given_names
 from millrace.codec._entry_names import EntryNames
 from millrace.codec._envelope import INHERITED, MEMBER, binary_envelope
 from millrace.codec._errors import of_variable
+from millrace.codec._marks import Owner
 from millrace.codec._pack import pack
 from millrace.codec._reader import Reader
 from millrace.codec._secrets import Secrets
+from millrace.codec._stored import load_sync
 from millrace.codec._subjects import Subjects
 from millrace.codec._texts import MESSAGE_BYTES_MAX, open_texts, seal_text
+from millrace.codec._warning import warn_once
 from millrace.codec._writer import Writer
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
+    from millrace._connection import Connection
     from millrace._contract.millrace.v1 import journal_pb2 as pb
     from millrace._numbers import ReadNumber
     from millrace.codec._options import Encrypt, Offload
@@ -40,15 +44,21 @@ class Session:
         self, offload: Offload | None, encrypt: Encrypt | None, read_number: ReadNumber
     ) -> None:
         self.offload, self._encrypt, self.read_number = offload, encrypt, read_number
-        self._seals_texts = encrypt is not None and encrypt.texts
+        self._seals_texts = encrypt is not None and bool(encrypt.texts)
+        self._warns_of_texts = encrypt is not None and encrypt.texts is None
         self.subjects, self.secrets = Subjects(encrypt), Secrets(includes_results=self._seals_texts)
         self._names = EntryNames(self.secrets)
         self._has_job = False
+        self._owner: Owner | None = None
         self._seal_text: Callable[[str, int], str] | None = None
+
+    def write_for(self, connection: Connection, tenant_id: str | None) -> None:
+        """Name the cluster and the tenant for the marks. None is the connection's tenant."""
+        self._owner = Owner(connection, tenant_id)
 
     def contents(self) -> Contents:
         """Return the stores for one set of values."""
-        return Contents(self.offload, self._encrypt)
+        return Contents(self.offload, self._encrypt, self._owner)
 
     async def encode(self, variables: object) -> dict[str, Any]:
         """Seal and store variables."""
@@ -61,17 +71,27 @@ class Session:
     def write(self, packed: object) -> dict[str, Any]:
         """Do the same, and block."""
         # A handler has only opened values, so what looks like an envelope there is data.
-        if (
-            not self._has_job
-            and isinstance(packed, dict)
-            and count_envelopes(packed, self.subjects)
-        ):
-            packed = pack(Reader(self).variables(with_given_names(packed), "load"))
+        if not self._has_job and isinstance(packed, dict) and is_encoded(packed, self.subjects):
+            packed = self._reopened(with_given_names(packed))
         return Writer(self).variables(packed)
+
+    def _reopened(self, variables: dict[str, Any]) -> dict[str, Any]:
+        """Pack encoded variables. Their objects are checked and passed on, not uploaded again."""
+        opened = Reader(self).variables(variables, "stand-in")
+        load_sync(opened)
+        self.contents().note_uses(self.subjects.all())
+        inherited = {INHERITED: variables[INHERITED]} if INHERITED in variables else {}
+        return {**pack(opened), **inherited}
 
     def conceal(self, text: str, bytes_max: int = MESSAGE_BYTES_MAX) -> str:
         """Redact a text for the broker. If the codec seals texts, cut and seal it, too."""
         rest = self.secrets.redact(text)
+        if rest and self._warns_of_texts and not self.secrets.is_empty:
+            warn_once(
+                "A job with sealed values has sent an error or a log line in plain, with only the "
+                "recognized values replaced. Set Encrypt.texts to True to seal such texts, or to "
+                "False to keep them readable"
+            )
         return self._seal_text(rest, bytes_max) if rest and self._seal_text else rest
 
     async def decode(self, variables: dict[str, Any], *, is_lazy: bool = False) -> dict[str, Any]:

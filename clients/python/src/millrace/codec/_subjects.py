@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import functools
-import logging
 from typing import TYPE_CHECKING, Any
 
 from millrace.codec._envelope import INHERITED, MEMBER, is_envelope, is_subject
 from millrace.codec._errors import CodecError
+from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
     from millrace.codec._options import Encrypt
@@ -31,6 +30,10 @@ class Subjects:
         self._arrived[name.lower(), subject] = None
         if name and name != self.name:
             self._sealed.add(name.lower())
+
+    def all(self) -> set[str]:
+        """Return the subjects of the sealed values that have arrived."""
+        return {subject for _, subject in list(self._arrived)}
 
     def of_pass(self, variables: dict[str, Any]) -> str | None:
         """Return the subject of a pass of a multi-instance activity, which also sees all others.
@@ -72,13 +75,16 @@ class Subjects:
         of_job = self._text_of(self.of_job) or first
         own = self.named_by(result)
         if of_job and result is not None and not (own or self.of_calls()):
-            _warn_once(self.name)
+            warn_once(
+                "The result of a step in a job for several subjects is sealed for the first. "
+                f"Return its {self.name!r}"
+            )
         return of_job and (own or of_job)
 
     def of_calls(self) -> str | None:
         """Return the subject that a call passes on: the job's, unless it has several."""
         if self.of_job is None:
-            return _only({subject for _, subject in list(self._arrived)})
+            return _only(self.all())
         return self.named_by({self.name: self.of_job})
 
     def named_by(self, value: object) -> str | None:
@@ -102,11 +108,3 @@ class Subjects:
 
 def _only(subjects: set[str]) -> str | None:
     return subjects.pop() if len(subjects) == 1 else None
-
-
-@functools.cache
-def _warn_once(name: str | None) -> None:
-    logging.getLogger("millrace.codec").warning(
-        "The result of a step in a job for several subjects is sealed for the first. Return its %r",
-        name,
-    )

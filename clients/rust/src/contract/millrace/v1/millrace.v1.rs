@@ -414,6 +414,17 @@ pub struct GetStateHashResponse {
     #[prost(int32, tag="3")]
     pub node_id: i32,
 }
+/// Asks for the identity of the cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetClusterIdentityRequest {
+}
+/// The identity of a cluster or a fleet.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetClusterIdentityResponse {
+    /// Up to 64 letters, digits, hyphens and underscores. A restore keeps the part before the first hyphen. Empty until there is one.
+    #[prost(string, tag="1")]
+    pub identity: ::prost::alloc::string::String,
+}
 /// States of an exporter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]

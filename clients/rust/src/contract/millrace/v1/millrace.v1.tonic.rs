@@ -306,6 +306,30 @@ pub mod admin_client {
                 .insert(GrpcMethod::new("millrace.v1.Admin", "FinalizeUpgrade"));
             self.inner.unary(req, path, codec).await
         }
+        pub async fn get_cluster_identity(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetClusterIdentityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetClusterIdentityResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/millrace.v1.Admin/GetClusterIdentity",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("millrace.v1.Admin", "GetClusterIdentity"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated client implementations.

@@ -351,3 +351,13 @@ class GetStateHashResponse(_message.Message):
     hash: str
     node_id: int
     def __init__(self, position: _Optional[_Union[_position_pb2.PositionToken, _Mapping]] = ..., hash: _Optional[str] = ..., node_id: _Optional[int] = ...) -> None: ...
+
+class GetClusterIdentityRequest(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class GetClusterIdentityResponse(_message.Message):
+    __slots__ = ("identity",)
+    IDENTITY_FIELD_NUMBER: _ClassVar[int]
+    identity: str
+    def __init__(self, identity: _Optional[str] = ...) -> None: ...

@@ -54,6 +54,9 @@ final class CodecWriter {
     }
     var ofJob = subjects.ofSteps();
     var own = ofJob == null ? null : subjects.namedBy(value);
+    if (ofJob != null && own == null && subjects.ofCalls() == null) {
+      CodecWarning.UNCLEAR_SUBJECT.logOnce();
+    }
     return write(value, own == null ? ofJob : own, null, thresholdBytes);
   }
 

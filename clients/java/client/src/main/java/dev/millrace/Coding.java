@@ -39,6 +39,11 @@ final class Coding {
     texts = new JobTexts(subjects());
   }
 
+  Coding forTenant(String tenantId) {
+    var owner = new StoreOwner(codec.owner.cluster(), tenantId);
+    return new Coding(new VariableCodec(codec, owner), mapper);
+  }
+
   /** It asks no store. */
   Coding forJob(String variables, List<String> declared) {
     var subjects = new Subjects(codec, (Map<?, ?>) treeOf(variables));
@@ -66,6 +71,9 @@ final class Coding {
   }
 
   String encode(String variables, Binaries binaries) {
+    if (ofJob == null && variables.contains(JobTexts.ENVELOPE_HEAD)) {
+      CodecWarning.ENVELOPE_AS_DATA.logOnce();
+    }
     return Tree.text(
         new CodecWriter(subjects()).variables((Map<?, ?>) Tree.of(variables, binaries)));
   }

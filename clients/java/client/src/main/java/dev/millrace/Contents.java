@@ -3,6 +3,7 @@ package dev.millrace;
 import dev.millrace.CodecException.Failure;
 import dev.millrace.Envelope.Reference;
 import dev.millrace.Envelope.Seal;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -55,6 +56,7 @@ final class Contents {
     ask(
         "object",
         () -> {
+          codec.owner.mark(objects());
           objects().put(id, content);
           return id;
         });
@@ -90,7 +92,7 @@ final class Contents {
   }
 
   private SubjectKeyStore.Key currentKey(String subject) {
-    var key = ask("key", () -> keys().current(subject));
+    var key = ask("key", () -> notedKey(subject));
     if (key.secret().length != KEY_BYTES || !Envelope.KEY_ID.matcher(key.id()).matches()) {
       throw new CodecException(
           Failure.DAMAGED,
@@ -101,6 +103,13 @@ final class Contents {
               + "'");
     }
     return key;
+  }
+
+  private SubjectKeyStore.Key notedKey(String subject) throws IOException {
+    if (keys() instanceof FolderKeys folder) {
+      folder.noteUse(subject, codec.owner.keyUse(codec.subjectName));
+    }
+    return keys().current(subject);
   }
 
   private byte[] secretOf(Seal seal) {

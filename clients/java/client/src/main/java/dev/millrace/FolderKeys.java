@@ -7,6 +7,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -24,6 +25,10 @@ record FolderKeys(Path root, Duration rotateAfter) implements SubjectKeyStore {
   private static final String DELETED = "deleted";
   private static final String SUFFIX = ".key";
   private static final Pattern KEY_FILE = Pattern.compile("[1-9][0-9]{0,14}\\.key");
+  private static final String USE = ".use";
+
+  /** Further uses of a key are noted as unknown. */
+  private static final int USES_MAX = 64;
 
   @Override
   public Key current(String subject) throws IOException {
@@ -63,6 +68,33 @@ record FolderKeys(Path root, Duration rotateAfter) implements SubjectKeyStore {
     }
     StoreFiles.syncFolder(folder);
     return (int) names.stream().filter(FolderKeys::isKey).count();
+  }
+
+  /** Keeps each distinct use, which is JSON. */
+  void noteUse(String subject, String use) throws IOException {
+    expectUndeleted(subject);
+    var folder = made(subject);
+    // A program that may only read keys can still seal.
+    if (!Files.isWritable(folder)) {
+      return;
+    }
+    var names = namesIn(folder);
+    var count = names.stream().filter(name -> name.endsWith(USE)).count();
+    if (count == 0 && names.stream().anyMatch(FolderKeys::isKey)) {
+      writeUse(folder, "{}");
+    }
+    writeUse(folder, count < USES_MAX ? use : "{}");
+  }
+
+  private void writeUse(Path folder, String use) throws IOException {
+    var content = use.getBytes(StandardCharsets.UTF_8);
+    var file = folder.resolve(Contents.digestOf(content) + USE);
+    if (!Files.exists(file)) {
+      var draft = folder.resolve(UUID.randomUUID() + ".tmp");
+      StoreFiles.write(Files.createFile(draft, StoreFiles.mode(root, "rw-------")), content);
+      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+      StoreFiles.syncFolder(folder);
+    }
   }
 
   private Path folderOf(String subject) throws IOException {

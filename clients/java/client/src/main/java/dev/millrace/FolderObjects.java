@@ -1,6 +1,7 @@
 package dev.millrace;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -16,6 +17,12 @@ record FolderObjects(Path folder) implements ObjectStore {
   @Override
   public Optional<byte[]> get(String id) throws IOException {
     return StoreFiles.read(fileOf(id));
+  }
+
+  @Override
+  public void markCluster(String identity) throws IOException {
+    Files.createDirectories(StoreFiles.existing(folder).resolve(".cluster-" + identity));
+    StoreFiles.syncFolder(folder);
   }
 
   private Path fileOf(String id) throws IOException {

@@ -6,15 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Seals the messages of one job and the names of its steps, where that is needed. */
 final class JobTexts {
-  private static final Logger LOG = LoggerFactory.getLogger(VariableCodec.class);
-  private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
-  private static final String ENVELOPE_HEAD = "{\"" + Envelope.MEMBER + "\":";
+  static final String ENVELOPE_HEAD = "{\"" + Envelope.MEMBER + "\":";
 
   /** An earlier codec refuses this version. */
   private static final String ALIAS_HEAD = "[" + ENVELOPE_HEAD + "{\"v\":2}},";
@@ -42,7 +37,14 @@ final class JobTexts {
   }
 
   String seal(String text, int bytesMax) {
+    warnIfPlain(text);
     return sealed == null || text.isEmpty() ? text : sealed.seal(text, bytesMax);
+  }
+
+  private void warnIfPlain(String text) {
+    if (!subjects.codec.sealsTexts && !text.isEmpty() && !subjects.secrets.isEmpty()) {
+      CodecWarning.PLAIN_TEXT.logOnce();
+    }
   }
 
   /** The entry as the broker gets it. */
@@ -51,14 +53,14 @@ final class JobTexts {
     if (entry.hasStep() && subjects.codec.sealsTexts) {
       return hideStep(entry.toBuilder()).build();
     }
+    warnIfPlain(entry.getStep().getFailure().getMessage());
     var name = entry.getName();
     if (entry.hasSleep() && aliases.containsKey(name)) {
       return entry.toBuilder().setName(aliases.get(name)).build();
     }
     var key = entry.getWait().getCorrelationKey();
-    var isPlain = subjects.secrets.areIn(name) || subjects.secrets.areIn(key);
-    if (isPlain && !HAS_WARNED.getAndSet(true)) {
-      LOG.warn("the broker stores a sealed value in the name or key of a step or wait: use an id");
+    if (subjects.secrets.areIn(name) || subjects.secrets.areIn(key)) {
+      CodecWarning.PLAIN_NAME.logOnce();
     }
     return entry;
   }
@@ -73,6 +75,7 @@ final class JobTexts {
     if (!subjects.secrets.areIn(name)) {
       return entry;
     }
+    CodecWarning.SEALED_NAME.logOnce();
     var value = step.getValue();
     var texts = new SealedTexts(subjects.codec, subjectOf(value));
     var envelope = texts.seal(name, SealedTexts.MESSAGE_BYTES_MAX);

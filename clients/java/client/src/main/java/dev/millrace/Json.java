@@ -41,6 +41,11 @@ final class Json {
     return coding != null;
   }
 
+  /** For values of another tenant than the client's. */
+  Json forTenant(String tenantId) {
+    return coding == null ? this : new Json(mapper, coding.forTenant(tenantId));
+  }
+
   /** For the values of a job that came with these variables, and whose task names those. */
   Json forJob(String variables, List<String> declared) {
     return coding == null ? this : new Json(mapper, coding.forJob(variables, declared));

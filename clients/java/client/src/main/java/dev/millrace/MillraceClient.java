@@ -65,10 +65,12 @@ public final class MillraceClient implements AutoCloseable {
     timeout = builder.timeout == null ? environment.timeout() : builder.timeout;
     tenantId = builder.tenantId == null ? environment.tenantId() : builder.tenantId;
     workerTenantIds = environment.workerTenantIds(tenantId);
-    json = new Json(builder.mapper == null ? Json.defaultMapper() : builder.mapper, builder.codec);
     commands =
         Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
     streams = Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
+    var owner = new StoreOwner(new StoreOwner.Cluster(commands), tenant(null));
+    var codec = builder.codec == null ? null : new VariableCodec(builder.codec, owner);
+    json = new Json(builder.mapper == null ? Json.defaultMapper() : builder.mapper, codec);
   }
 
   /** A client with the settings of the environment, such as {@code MILLRACE_ADDRESS}. */
@@ -265,7 +267,8 @@ public final class MillraceClient implements AutoCloseable {
             .setBpmnProcessId(instance.processId)
             .setProcessDefinitionKey(instance.processDefinitionKey)
             .setVersion(instance.version)
-            .setVariables(write(instance.variables))
+            .setVariables(
+                json.forTenant(tenant(instance.tenantId)).writeForCall(instance.variables, true))
             .addAllTags(instance.tags)
             .setTenantId(tenant(instance.tenantId));
     if (instance.businessId != null) {

@@ -16,6 +16,12 @@ public interface ObjectStore {
   Optional<byte[]> get(String id) throws IOException;
 
   /**
+   * Creates the empty object {@code ".cluster-" + identity}, so that {@code millrace sweep} refuses
+   * other clusters. It is called repeatedly, and its failure fails no write. Default: no mark.
+   */
+  default void markCluster(String identity) throws IOException {}
+
+  /**
    * Keeps objects as files of a folder, which must exist and be shared by all clients and workers.
    */
   static ObjectStore folder(Path folder) {

@@ -110,7 +110,8 @@ final class Run {
       if (!variables.isEmpty() && !variables.strip().startsWith("{")) {
         throw new IllegalArgumentException("expected variables that are a JSON object");
       }
-      json = session.client.json.forJob(variables, task.options().variables);
+      var ofTenant = session.client.json.forTenant(job.wire.getTenantId());
+      json = ofTenant.forJob(variables, task.options().variables);
       delivered = new Job(job.wire, json, this);
     } catch (IllegalArgumentException | CodecException e) {
       session.locked(

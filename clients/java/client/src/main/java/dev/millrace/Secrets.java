@@ -1,7 +1,9 @@
 package dev.millrace;
 
 import dev.millrace.Tree.Literal;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -22,6 +24,11 @@ final class Secrets {
 
   /** So many characters at its beginning give a value away that was cut. */
   private static final int HEAD_LENGTH = 16;
+
+  /** A value within these bounds is recognized in Base64. */
+  private static final int BASE64_BYTES_MIN = 5;
+
+  private static final int BASE64_BYTES_MAX = 256;
 
   private static final Pattern ESCAPED = Pattern.compile("[\"'\\\\\\p{Cc}]");
 
@@ -61,10 +68,34 @@ final class Secrets {
     if (text.length() >= least) {
       longestFirst.add(text);
       ESCAPED.splitAsStream(text).filter(one -> one.length() >= least).forEach(longestFirst::add);
-      if ((!isResult || includesResults) && !fragments.add(text)) {
-        whole.add(text);
+      if (!isResult || includesResults) {
+        addPersonal(text);
       }
     }
+  }
+
+  private void addPersonal(String text) {
+    if (!fragments.add(text)) {
+      whole.add(text);
+    }
+    var length = text.getBytes(StandardCharsets.UTF_8).length;
+    if (length < BASE64_BYTES_MIN || length > BASE64_BYTES_MAX) {
+      return;
+    }
+    // For each place in a group of bytes, these are the characters that only the value decides.
+    for (var shift = 0; shift < 3; shift++) {
+      var bytes = (" ".repeat(shift) + text).getBytes(StandardCharsets.UTF_8);
+      for (var alphabet : List.of(Base64.getEncoder(), Base64.getUrlEncoder())) {
+        var encoded = alphabet.encodeToString(bytes);
+        var form = encoded.substring((shift * 4 + 2) / 3, bytes.length * 4 / 3);
+        longestFirst.add(form);
+        whole.add(form);
+      }
+    }
+  }
+
+  synchronized boolean isEmpty() {
+    return longestFirst.isEmpty();
   }
 
   /** Whether a name or a key has a sealed value. */

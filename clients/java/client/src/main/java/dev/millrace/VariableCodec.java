@@ -31,6 +31,7 @@ public final class VariableCodec {
   final String subjectName;
   final Set<String> sealedNames;
   final boolean sealsTexts;
+  final StoreOwner owner;
 
   private VariableCodec(
       ObjectStore objects,
@@ -45,6 +46,18 @@ public final class VariableCodec {
     this.subjectName = subjectName;
     this.sealedNames = sealedNames;
     this.sealsTexts = sealsTexts;
+    owner = StoreOwner.UNKNOWN;
+  }
+
+  /** A copy that marks its stores for this owner. */
+  VariableCodec(VariableCodec codec, StoreOwner owner) {
+    objects = codec.objects;
+    thresholdBytes = codec.thresholdBytes;
+    keys = codec.keys;
+    subjectName = codec.subjectName;
+    sealedNames = codec.sealedNames;
+    sealsTexts = codec.sealsTexts;
+    this.owner = owner;
   }
 
   /** A codec that only carries binary values. */

@@ -24,6 +24,7 @@ import io.grpc.ForwardingClientCall;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -232,5 +233,43 @@ class CodecTest {
     assertEquals(List.of("pay"), steps);
     assertEquals(1, keys.delete("18"));
     assertFalse(sent.stream().anyMatch(one -> one.contains(IBAN) || one.contains("Lovelace")));
+  }
+
+  @Test
+  void clientsAndWorkersMarkTheStores(@TempDir Path folder) throws IOException {
+    var codec =
+        VariableCodec.create()
+            .offload(ObjectStore.folder(folder), 100)
+            .encrypt(SubjectKeyStore.folder(folder), "customerId", "iban");
+    var settings = MillraceClient.builder().address("grpc://" + BROKER.address()).codec(codec);
+    var claim = new Claim(IBAN, new byte[200]);
+    var endsAt = System.nanoTime() + Duration.ofMinutes(2).toNanos();
+    try (var client = settings.build();
+        var ignored = Worker.builder(client).handle("mark", job -> claim).start()) {
+      // A writer does not wait long for the identity, and asks again later.
+      while (!isMarked(folder)) {
+        assertTrue(System.nanoTime() < endsAt, "the marks are missing");
+        var run = client.enqueue(NewJob.of("mark", Map.of("customerId", 17, "iban", IBAN)));
+        client.result(run.key(), Claim.class, WAIT);
+      }
+    }
+  }
+
+  private static boolean isMarked(Path folder) throws IOException {
+    var uses = new StringBuilder();
+    var identity = "";
+    try (var files = Files.walk(folder)) {
+      for (var file : files.toList()) {
+        var name = file.getFileName().toString();
+        if (name.endsWith(".use")) {
+          uses.append(Files.readString(file).replace("\"", ""));
+        } else if (name.startsWith(".cluster-")) {
+          identity = name.replace(".cluster-", "");
+        }
+      }
+    }
+    var end = ",clusterIdentity:" + identity + "}";
+    return uses.indexOf("{subjectName:customerId" + end) >= 0
+        && uses.indexOf("tenantId:<default>" + end) >= 0;
   }
 }

@@ -1,0 +1,22 @@
+// Tells of what the codec cannot protect, and must not refuse because released programs do it.
+
+package codec
+
+import (
+	"cmp"
+	"log/slog"
+)
+
+const (
+	plainTextWarning      = "a job with sealed values has sent an error or a log line in plain, with only the recognized values replaced: use WithSealedTexts to seal such texts"
+	unclearSubjectWarning = "the result of a step in a job for several subjects is sealed for the first: return its subject variable with it"
+	sealedNameWarning     = "the name of a step is sealed: upgrade all workers of its job type, because one of release 323d9dbb would run the step again"
+	envelopeAsDataWarning = "variables that are encoded already are sent as data: open them with the codec first"
+)
+
+// warnOnce logs each message once for a codec.
+func (s *session) warnOnce(message string) {
+	if _, isKnown := s.codec.warned.LoadOrStore(message, true); !isKnown {
+		cmp.Or(s.owner.JobLog, slog.Default()).Warn(message)
+	}
+}

@@ -1,0 +1,33 @@
+package dev.millrace;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.LoggerFactory;
+
+/** What the codec cannot protect, and must not refuse because released programs do it. */
+enum CodecWarning {
+  PLAIN_NAME("the broker stores a sealed value in the name or key of a step or wait: use an id"),
+  PLAIN_TEXT(
+      "a job with sealed values has sent an error or a log line in plain, with only the"
+          + " recognized values replaced: use sealTexts to seal such texts"),
+  UNCLEAR_SUBJECT(
+      "the result of a step in a job for several subjects is sealed for the first: "
+          + "return its subject variable with it"),
+  SEALED_NAME(
+      "the name of a step is sealed: upgrade all workers of its job type, because one "
+          + "of release 323d9dbb would run the step again"),
+  ENVELOPE_AS_DATA(
+      "variables that are encoded already are sent as data: open them with the codec first");
+
+  private final String message;
+  private final AtomicBoolean isLogged = new AtomicBoolean();
+
+  CodecWarning(String message) {
+    this.message = message;
+  }
+
+  void logOnce() {
+    if (!isLogged.getAndSet(true)) {
+      LoggerFactory.getLogger(VariableCodec.class).warn(message);
+    }
+  }
+}

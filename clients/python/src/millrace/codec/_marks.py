@@ -1,0 +1,71 @@
+"""Tells the stores for whom they are written. See "Marks" in docs/reference/codec-format.md."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import math
+import threading
+import time
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+from weakref import WeakKeyDictionary
+
+from millrace._connection import Method
+from millrace._contract.millrace.v1 import admin_pb2 as pb
+
+if TYPE_CHECKING:
+    from millrace._connection import Connection
+
+_IDENTITY = Method(
+    pb, "Admin", "GetClusterIdentity", pb.GetClusterIdentityRequest, pb.GetClusterIdentityResponse
+)
+_WAIT_SECONDS_MAX = 3.0
+_KEPT_SECONDS = 30.0
+"""Then a write asks and marks again: a restore changes the identity, an adoption removes marks."""
+
+
+@dataclass
+class _Cluster:
+    identity: str = ""
+    asked_at: float = -math.inf
+    marked: list[object] = field(default_factory=list)
+    """The stores that have got the mark since then."""
+    lock: threading.Lock = field(default_factory=threading.Lock)
+
+
+_clusters: WeakKeyDictionary[Connection, _Cluster] = WeakKeyDictionary()
+
+
+class Owner:
+    """The cluster and tenant of a job or call. Make it in an event loop, and use it in a thread."""
+
+    def __init__(self, connection: Connection, tenant_id: str | None) -> None:
+        self.tenant_id = connection.settings.tenant_id if tenant_id is None else tenant_id
+        self._cluster = _clusters.setdefault(connection, _Cluster())
+        self._connection, self._loop = connection, asyncio.get_running_loop()
+
+    def identity(self) -> str:
+        """Return an empty text with Zeebe, with an earlier release, and without an answer."""
+        cluster = self._cluster
+        with cluster.lock:
+            if time.monotonic() - cluster.asked_at > _KEPT_SECONDS:
+                cluster.asked_at, cluster.marked = time.monotonic(), []
+                with contextlib.suppress(Exception):
+                    cluster.identity = self._ask() or cluster.identity
+            return cluster.identity
+
+    def mark(self, store: object) -> None:
+        """Note in an object store that the cluster uses it."""
+        mark = getattr(store, "mark_cluster", None)
+        if mark and (identity := self.identity()) and store not in self._cluster.marked:
+            # A store whose policy allows only objects still works, and the next write tries again.
+            with contextlib.suppress(Exception):
+                mark(identity)
+                self._cluster.marked.append(store)
+
+    def _ask(self) -> str:
+        call = self._connection.call(
+            _IDENTITY, pb.GetClusterIdentityRequest(), deadline=_WAIT_SECONDS_MAX, is_repeated=False
+        )
+        return asyncio.run_coroutine_threadsafe(call, self._loop).result(_WAIT_SECONDS_MAX).identity

@@ -1,0 +1,10 @@
+"""Tells of what the codec cannot protect, and must not refuse because released programs do it."""
+
+import functools
+import logging
+
+
+@functools.cache
+def warn_once(message: str) -> None:
+    """Log each message once in a process."""
+    logging.getLogger("millrace.codec").warning(message)
