@@ -1,6 +1,6 @@
 /**
  * Decides whether an erasure may destroy the keys of its value. The uses that writers have noted beside the key say whose it is. Earlier
- * releases and other languages note none, so the sealed values in the cluster can refute that, and prove it in their place.
+ * releases note none, so the sealed values in the cluster can refute that, and prove it in their place.
  */
 import type { Client, Erasure, ErasureRequest } from '@millrace/client';
 import type { Problem } from '../../core/protocol/problem.ts';

@@ -1,5 +1,5 @@
 /** Searches a cluster for the values that the codec has sealed, in all tenants that the caller may read. */
-import { type Client, type SearchResult, stringifyJson, type Variable } from '@millrace/client';
+import { type Client, MillraceError, type SearchResult, stringifyJson, type Variable } from '@millrace/client';
 import { ENVELOPE_MEMBER } from '../../core/feel/envelope.ts';
 import type { JsonId } from '../../shell/downstream/read-model/json-ids.ts';
 import { sealPattern } from '../../shell/gateway/service/erasure/find-sealed.ts';
@@ -35,16 +35,24 @@ async function* candidates(client: Client, subject: string | undefined): AsyncGe
   const like = { $like: sealPattern(subject) };
   for await (const one of whole(client.variables.search({ filter: { value: like }, sort: [{ field: 'variableKey', order: 'DESC' }] })))
     yield { kind: 'instance', id: one.processInstanceKey, tenantId: one.tenantId, isWaiting: false, json: await uncut(client, one) };
-  for await (const { processInstanceKey: id, value } of whole(client.journalEntries.search({ filter: { value: like } })))
-    yield { kind: 'instance', id, tenantId: (await client.instances.get(id)).tenantId, isWaiting: false, json: value ?? '' };
+  for await (const { processInstanceKey: id, value } of whole(client.journalEntries.search({ filter: { value: like } }))) {
+    const instance = await client.instances.get(id).catch(unlessGone);
+    if (instance !== undefined) yield { kind: 'instance', id, tenantId: instance.tenantId, isWaiting: false, json: value ?? '' };
+  }
   for await (const one of whole(client.messages.search({ filter: { variables: like }, pageSize: MESSAGES_PER_PAGE })))
     yield { kind: 'message', id: one.messageKey, tenantId: one.tenantId, isWaiting: one.state === 'BUFFERED', json: one.variables };
   const { schedules, gaps } = await client.schedules.list({ tenantId: '' });
   if (gaps.length > 0) throw new PartialView(gaps.join('; '));
   for (const { id, tenantId } of schedules) {
-    const { variables } = await client.schedules.get({ id, tenantId });
-    yield { kind: 'schedule', id, tenantId, isWaiting: true, json: stringifyJson(variables) ?? '' };
+    const schedule = await client.schedules.get({ id, tenantId }).catch(unlessGone);
+    yield { kind: 'schedule', id, tenantId, isWaiting: true, json: stringifyJson(schedule?.variables) ?? '' };
   }
+}
+
+/** What a search has listed may be removed or erased before it is read, and then needs no key. */
+function unlessGone(error: unknown): undefined {
+  if (MillraceError.is(error) && error.code === 'NOT_FOUND') return undefined;
+  throw error;
 }
 
 /** Says what a search could not cover. */
@@ -58,7 +66,7 @@ async function* whole<T>(search: SearchResult<T>): AsyncGenerator<T> {
 }
 
 async function uncut(client: Client, { value, isTruncated, variableKey }: Variable): Promise<string> {
-  return isTruncated === true ? (await client.variables.get(variableKey)).value : value;
+  return isTruncated === true ? ((await client.variables.get(variableKey).catch(unlessGone))?.value ?? value) : value;
 }
 
 async function idsOfInstance(client: Client, key: string): Promise<readonly JsonId[]> {
