@@ -32,7 +32,7 @@ export interface SweepOptions {
    * nothing. Later ones take their objects for unused, unless such a cluster has written or swept since. Default: false.
    */
   readonly adopt?: boolean | undefined;
-  /** Texts with envelopes outside of the cluster, such as the JSON of outbox rows and dead letters. Their objects are kept. Default: none. */
+  /** Texts with envelopes outside of the cluster, such as outbox rows and dead letters. Their objects are kept. Default: none. */
   readonly keep?: readonly string[] | AsyncIterable<string> | undefined;
 }
 
@@ -113,9 +113,13 @@ async function expectOwner(client: Client, store: SweepableStore, own: readonly 
   }
   // Ids are random, so one known id shows that this cluster uses the store.
   if (marks.length > 0 || (await hasAny(store, isKnown))) return;
+  await expectInstance(client);
+  if (await hasAny(store, isDoomed)) throw refusal(`it knows no object of this store, which may be another cluster's. ${ADOPT}`);
+}
+
+async function expectInstance(client: Client): Promise<void> {
   const { value: instances } = await client.instances.search({ pageSize: 1 }).pages().next();
   if (!instances?.items.length) throw refusal('it has no instance, so this may be another cluster');
-  if (await hasAny(store, isDoomed)) throw refusal(`it knows no object of this store, which may be another cluster's. ${ADOPT}`);
 }
 
 function hasAny(store: SweepableStore, fits: (object: ListedObject) => boolean): Promise<boolean> {
@@ -159,6 +163,7 @@ async function neededObjects(client: Client, withinMs: number): Promise<Referenc
     return await client.referencedObjects(withinMs);
   } catch (error) {
     if (!MillraceError.is(error) || !['NOT_FOUND', 'UNIMPLEMENTED', 'FAILED_PRECONDITION'].includes(error.code)) throw error;
+    await expectInstance(client);
     // A regular sweep goes on through an upgrade.
     const problem = 'Nothing is deleted, because only a cluster at feature level 4 with a history says which objects it needs';
     process.emitWarning(`${problem} (${error.message})`, { code: 'MILLRACE_CODEC_NO_RECORD' });

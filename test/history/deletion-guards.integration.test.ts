@@ -304,6 +304,7 @@ test('sweep goes on through an upgrade, and keeps what a backup from before it n
   const client = clientOf(earlier.broker(0), { codec, deadline: '1m' });
   const { key } = await client.enqueue('render', { scan });
   await client.setVariables({ elementInstanceKey: key, variables: { scan: null } });
+  await expect.poll(() => keysOf(client), PATIENT).not.toEqual([]);
   age(objectFolder);
   expect(await sweep(client, store, old)).toMatchObject({ deleted: 0 });
   expect(warnings()).toContain('admin finalize');

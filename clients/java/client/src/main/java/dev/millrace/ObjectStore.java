@@ -19,7 +19,9 @@ public interface ObjectStore {
    * Creates the empty object {@code ".cluster-" + identity}, so that {@code millrace sweep} refuses
    * other clusters. It is called repeatedly, and its failure fails no write. Default: no mark.
    */
-  default void markCluster(String identity) throws IOException {}
+  default void markCluster(String identity) throws IOException {
+    // Marks are optional.
+  }
 
   /**
    * Keeps objects as files of a folder, which must exist and be shared by all clients and workers.
