@@ -19,8 +19,9 @@ def _restored(value: Any) -> Any:
         return [_restored(item) for item in value]
     if not isinstance(value, dict):
         return value
-    match value.get(MEMBER):
-        case {"v": 1, "type": "bytes", "data": str()} as fields if "subject" not in fields:
+    fields: Any = value.get(MEMBER)
+    match fields:
+        case {"v": 1, "type": "bytes", "data": str()} if "subject" not in fields:
             return {**value, MEMBER: {**fields, "encoded": True}}
     match value:
         case {"type": "Buffer", "data": list(items), **others} if not others:
