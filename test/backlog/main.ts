@@ -134,7 +134,8 @@ function enqueueForRepair(kind: Kind): Promise<PhaseCost> {
 }
 
 async function repair(type: BatchRequest['type'], { name, count }: Kind, enqueued: PhaseCost): Promise<void> {
-  const { batchOperations } = broker.client;
+  // The start answers when it has found and written all items.
+  const { batchOperations } = broker.client.with({ deadline: '10m' });
   const cost = await broker.phase(type, async () => {
     const filter = { processDefinitionId: `job.${name}` };
     const { batchOperationKey } = await batchOperations.start({ type, [type === 'RESOLVE_INCIDENT' ? 'incidents' : 'instances']: filter });

@@ -87,7 +87,8 @@ export interface BatchOperationItem {
 export interface BatchOperations {
   /**
    * Lets the broker act on everything that matches now. It goes on when this program ends, and after a
-   * restart of the broker.
+   * restart of the broker. The answer comes when all items are found and written. For 100,000 or more, that can exceed the
+   * default deadline of 10 s: call it through `client.with({ deadline: '10m' })`.
    *
    * @example
    * const { batchOperationKey, total } = await client.batchOperations.start({

@@ -146,8 +146,9 @@ test('the leader can watch a subscription between steps while the others of its 
   const { machine, state } = await start();
   const { processMessageSubscriptions: subscriptions } = state;
   vi.spyOn(state.linkedClusters, 'all', 'get').mockReturnValue([valueTypes.LINKED_CLUSTER.codec.complete({ phase: 'LINKED' })]);
-  subscriptions.pinned = new Set([1]);
-  for (const [key, originalKey] of [-1, -1, 1].entries()) {
+  subscriptions.pinned = new Set([101]);
+  for (const [index, originalKey] of [-1, -1, 101].entries()) {
+    const key = 100 + index;
     const value = valueTypes.PROCESS_MESSAGE_SUBSCRIPTION.codec.complete({
       elementInstanceKey: 9,
       originalKey,
@@ -156,7 +157,7 @@ test('the leader can watch a subscription between steps while the others of its 
     subscriptions.table.load(key, { value, state: originalKey < 0 ? 'CREATED' : 'CREATING', request: undefined });
     subscriptions.paged.pageOut(key);
   }
-  expect([subscriptions.paged.size, unconfirmedPartitions(machine.engine, 1, true)]).toEqual([1, [7]]);
+  expect([subscriptions.paged.size, unconfirmedPartitions(machine.engine, 101, true)]).toEqual([1, [7]]);
 });
 
 test('a sweep learns of the object that a paged-out message needs', async () => {
