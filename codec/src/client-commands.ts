@@ -13,6 +13,7 @@ import {
   stringifyJson,
 } from '@millrace/client';
 import { MEMBER, type Members } from './envelope.ts';
+import { runsOf } from './run-commands.ts';
 import type { Session } from './session.ts';
 
 type Job = string | JobDefinition<unknown, unknown, unknown> | undefined;
@@ -52,6 +53,7 @@ export function wrapCommands<C extends Commands>(client: C, open: Open): C {
     ...enqueueCommands(client, open),
     createInstance: creating(sending(client.createInstance.bind(client) as Send), open) as Commands['createInstance'],
     schedules: schedulesOf(client, open),
+    ...(client.runs && { runs: runsOf(client.runs, open) }),
     batchOperations: {
       ...client.batchOperations,
       start: async (request) => client.batchOperations.start(await encodeRequest(request, open)),

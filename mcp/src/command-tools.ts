@@ -28,6 +28,18 @@ const filters = {
   at: text('Only at this element: its id or its name'),
   error: text('Only with this text in the message of an incident'),
 };
+const oneRun = {
+  key: key('Key of the run'),
+  job: text('With id, in place of key: the job type'),
+  id: text('The id that it was enqueued with'),
+};
+const manyRuns = {
+  job: text('Only this job type'),
+  state: text('Any of delayed, waiting, running, sleeping, retrying, completed, failed, canceled, with commas between them'),
+  tags: text('Only runs with all of these tags, with commas between them'),
+  before: text('Only runs that were enqueued before this time, such as 2030-03-01T08:00:00Z'),
+};
+const onExhausted: Schema = { type: 'string', enum: ['incident', 'fail'], description: 'fail ends a job after its last attempt' };
 
 const reading: readonly Omit<CommandTool, 'annotations'>[] = [
   {
@@ -87,6 +99,31 @@ const reading: readonly Omit<CommandTool, 'annotations'>[] = [
     properties: { instance: key('Key of an enqueued job or a process instance'), timeout: text('How long to wait; default 30s') },
     required: ['instance'],
     options: { timeout: '30s' },
+  },
+  {
+    name: 'list_runs',
+    title: 'List runs',
+    description: 'Lists enqueued, scheduled and called jobs, newest first, with their state and last error.',
+    command: 'runs',
+    action: 'list',
+    properties: { ...manyRuns, limit, json },
+  },
+  {
+    name: 'count_runs',
+    title: 'Count runs',
+    description: 'Counts enqueued, scheduled and called jobs by state.',
+    command: 'runs',
+    action: 'count',
+    properties: manyRuns,
+  },
+  {
+    name: 'get_run',
+    title: 'Get a run',
+    description: 'Shows the state, input, result, error and progress of one run, by its key or by its job type and id.',
+    command: 'runs',
+    action: 'get',
+    argument: 'key',
+    properties: { ...oneRun, json },
   },
   {
     name: 'list_schedules',
@@ -160,6 +197,7 @@ const writing: readonly CommandTool[] = [
       name: text('Name of the message'),
       correlationKey: text('Finds the instances that the message is for'),
       ttl: text('How long the broker keeps it if no instance waits yet, such as 5m'),
+      onExhausted,
       variables,
     },
     required: ['name'],
@@ -176,8 +214,38 @@ const writing: readonly CommandTool[] = [
       variables,
       id: text('A second call with this id gets the first run'),
       delay: text('Time until workers get the job, such as 10m'),
+      at: text('When workers get the job, such as 2030-03-01T08:00:00Z'),
+      ifExists: { type: 'string', enum: ['keep', 'replace', 'fail', 'after'], description: 'What happens when a run has the id' },
+      tags: text('Tags for list_runs, with commas between them'),
+      sequence: text('In place of id: runs with one value run one at a time, in order'),
+      onExhausted,
     },
     required: ['type'],
+  },
+  {
+    name: 'control_run',
+    title: 'Cancel or retry a run',
+    description: 'Cancels one run and frees its id, or retries it: now if it is delayed or retrying, and again if it has failed or ended.',
+    annotations: writes({ destructive: true, idempotent: false, openWorld: true }),
+    command: 'runs',
+    argument: ['action', 'key'],
+    properties: {
+      action: { type: 'string', enum: ['cancel', 'retry'] },
+      ...oneRun,
+      fromStep: text('Of retry: run this step and all later ones again'),
+    },
+    required: ['action'],
+  },
+  {
+    name: 'control_runs',
+    title: 'Cancel or retry many runs',
+    description: 'Cancels or retries all runs of a job type in the given states. Call count_runs with the same filter first.',
+    annotations: writes({ destructive: true, idempotent: false, openWorld: true }),
+    command: 'runs',
+    argument: 'action',
+    properties: { action: { type: 'string', enum: ['cancel-all', 'retry-all'] }, ...manyRuns },
+    required: ['action', 'job', 'state'],
+    options: { yes: true },
   },
   {
     name: 'set_schedule',

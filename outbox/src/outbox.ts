@@ -25,7 +25,7 @@ export interface OutboxOptions extends TableOptions {
 }
 
 /** As for the client's `enqueue`. `delay` counts from this call, `id` is by default that of the row, and `keepId` at least '10m'. */
-export type OutboxJobOptions = Omit<EnqueueOptions, 'debounce'>;
+export type OutboxJobOptions = Pick<EnqueueOptions, 'id' | 'attempts' | 'backoff' | 'priority' | 'delay' | 'keepId' | 'tenantId'>;
 
 export interface OutboxInstance {
   readonly processId: string;
@@ -114,6 +114,8 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
 
 function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptions {
   if (defaults.debounce !== undefined) throw invalid('Expected a job without a debounce, because the broker does not keep its id');
+  if (defaults.onExhausted === 'fail' || (defaults.ifExists ?? 'keep') !== 'keep' || defaults.keep !== undefined)
+    throw invalid("Expected a job without onExhausted: 'fail', ifExists and keep, which a row cannot carry: pass the job's type");
   if (typeof (own.backoff ?? {}) !== 'object') throw invalid("Expected a backoff such as { from: '1s', to: '1h' }");
   checkNames('options of backoff', own.backoff ?? {}, { from: true, to: true });
   return {

@@ -165,6 +165,7 @@ test.runIf(server !== undefined)('both databases give the same statistics', asyn
   const time = { from: '2026-01-01', to: '2027-01-01' };
   const asked = [
     ['instancesByError', {}],
+    ['runs', {}],
     ['messageSubscriptions', { filter: { messageName: { $neq: 'a' } } }],
     ['jobEvents', { ...time, by: [] }],
     ['jobEvents', { ...time, by: ['type', 'worker'], resolutionMs: 2 }],

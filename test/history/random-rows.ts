@@ -1,4 +1,6 @@
 /** Fills the tables of a history with random rows that belong together, and have values that are easily confused. */
+
+import { JOB_VERSION_TAG } from '../../broker/src/core/protocol/job-definition.ts';
 import { wireKey } from '../../broker/src/core/protocol/key.ts';
 import { SUSPENSION_KINDS } from '../../broker/src/core/protocol/values/suspension.ts';
 import { comparedForms } from '../../broker/src/shell/downstream/read-model/json-value.ts';
@@ -119,6 +121,7 @@ export function deployedRows(random: Random): Rows {
     definition: each((key) => ({
       ...versioned('process')(key),
       ...v.row({ text: 'name? version_tag?', bit: 'state has_start_form', time: 'deployed' }),
+      ...(key === 1 && { name: 'a', version_tag: JOB_VERSION_TAG }),
     })),
     file: each(() => v.row({ text: 'name tenant' })),
     decision: each((key) => ({ ...versioned('decision')(key), requirements: v.of(DEFINITIONS), name: v.of(TEXTS) })),
@@ -139,6 +142,7 @@ function treeRows(v: Values): { readonly instance: SqlRow[]; readonly element: S
     const [definition, state] = [v.of(DEFINITIONS), v.of([0, 0, 1, 2])];
     instance.push({
       ...v.row({ text: 'process business?', time: 'ended?', bit: 'end_unknown', list: 'tags?' }),
+      ended: state === 0 ? null : START_MS + key,
       ...{ key, definition, state, started: START_MS + key - 10, incidents: v.of([0, 1]), flows: v.of(['', '\na', '\nab\nA']) },
       ...{ parent: caller?.['instance'] ?? null, parent_element: caller?.['key'] ?? null, root: root?.['root'] ?? root?.['key'] ?? null },
     });

@@ -156,6 +156,8 @@ test('without --allow-writes there are only tools that read, even for an adminis
     ['cancel_instance', false, true],
     ['publish_message', false, false],
     ['enqueue_job', false, false],
+    ['control_run', false, false],
+    ['control_runs', false, false],
     ['set_schedule', false, true],
     ['control_schedule', false, false],
     ['complete_user_task', false, true],
@@ -163,6 +165,17 @@ test('without --allow-writes there are only tools that read, even for an adminis
     ['start_quote', false, false],
   ]);
   await expect(serveMcp({ addresses: [broker.gateway], processes: ['quote'] }, AbortSignal.abort())).rejects.toThrow('--allow-writes');
+});
+
+test('an assistant finds, retries and cancels runs', async () => {
+  const { call } = await overHttp('admin');
+  const ref = { job: 'remind', id: 'ada' };
+  await call('enqueue_job', { type: 'remind', id: 'ada', delay: '1d', tags: 'a,b', onExhausted: 'fail' });
+  expect((await call('list_runs', { tags: 'b' })).text).toMatch(/remind +ada +delayed/);
+  expect((await call('control_run', { action: 'retry', ...ref })).text).toMatch('waiting');
+  expect((await call('control_runs', { action: 'cancel-all', job: 'remind', state: 'waiting' })).text).toMatch('Canceled 1 run.');
+  expect((await call('get_run', ref)).text).toMatch('canceled');
+  expect((await call('count_runs', { job: 'remind' })).text).toMatch(/canceled\W+1/);
 });
 
 test('an assistant sets, lists and removes a schedule', async () => {

@@ -24,7 +24,7 @@ export interface WebhookMessage {
   readonly tenantId?: string | undefined;
 }
 
-export interface WebhookJob extends Omit<EnqueueItem, 'id' | 'keepId' | 'debounce'> {
+export interface WebhookJob extends Omit<EnqueueItem, 'id' | 'keepId' | 'debounce' | 'maxDebounce' | 'ifExists' | 'sequence'> {
   /** The same in each repeat of the event. */
   readonly id: string | number | bigint;
 }
@@ -63,7 +63,20 @@ interface Sending {
 
 const NAMES = { verify: true, message: true, job: true, handshake: true, keep: true, bodyBytesMax: true, timeout: true, onError: true };
 const MESSAGE_NAMES = { name: true, correlationKey: true, messageId: true, variables: true, tenantId: true };
-const JOB_NAMES = { job: true, id: true, variables: true, attempts: true, backoff: true, priority: true, delay: true, tenantId: true };
+const JOB_NAMES = {
+  job: true,
+  id: true,
+  variables: true,
+  attempts: true,
+  backoff: true,
+  priority: true,
+  delay: true,
+  at: true,
+  tags: true,
+  onExhausted: true,
+  keep: true,
+  tenantId: true,
+};
 /** A signature with the default tolerance is valid for so long. */
 const KEEP_MS_MIN = 600_000;
 const RETRY_AFTER_SECONDS = 5;
@@ -158,7 +171,14 @@ async function enqueue(client: Commands, item: WebhookJob, { keepMs, signal }: S
   checkNames('members of the job', item, JOB_NAMES);
   const { job, variables, id, ...options } = item;
   // With a debounce of the definition, the id would be free again after the wait.
-  const run = await client.enqueue(job, variables, { ...options, id: textOf('id', id), keepId: keepMs, debounce: 0, signal });
+  const run = await client.enqueue(job, variables, {
+    ...options,
+    id: textOf('id', id),
+    keepId: keepMs,
+    debounce: 0,
+    ifExists: 'keep',
+    signal,
+  });
   return !run.repeated;
 }
 

@@ -64,7 +64,7 @@ export function createFailureLog(log: Logger, timing: Timing): FailureLog {
         error: cause ?? message,
       };
       if (retries > 0) log.warn('job failed', fields);
-      else log.error('job failed for good: the broker raises an incident', fields);
+      else log.error('job failed for good: the broker raises an incident, or ends the run', fields);
     },
   };
 }

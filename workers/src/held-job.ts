@@ -6,6 +6,7 @@
  */
 import type { Cluster } from './cluster.ts';
 import type { SourceCredits } from './credit-pool.ts';
+import type { FailureHook } from './failure-hook.ts';
 import type { RawJob } from './gateway.ts';
 import { hasStoredBackoff } from './job.ts';
 import type { JobRun } from './job-run.ts';
@@ -55,6 +56,7 @@ export class HeldJob {
   readonly attempt: number;
   /** It begins with the arrival. It is renewed while the job waits for its handler, too. */
   readonly lease: Lease;
+  failureHook: FailureHook | undefined;
   /** When it arrived, in milliseconds since 1970. */
   readonly sinceMs: number;
   /**

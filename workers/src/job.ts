@@ -61,6 +61,8 @@ export interface Job<V = Variables> {
   readonly userTask: RawJob['userTask'];
   /** Tags of the instance. */
   readonly tags: readonly string[];
+  /** The id, enqueue time, attempts and tags of an enqueued, scheduled or called job. From feature level 4. */
+  readonly run?: RawJob['run'];
 }
 
 /** Why there is no value. */
@@ -114,6 +116,7 @@ export function readJob(raw: RawJob, cluster: string, hasCodec: boolean): Job | 
     listenerEvent: raw.listenerEvent,
     userTask: raw.userTask,
     tags: raw.tags,
+    run: raw.run,
   };
   return variables === undefined ? withLazyVariables(job, text, hasCodec) : Object.assign(job, { variables: variables.object });
 }

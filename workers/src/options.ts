@@ -4,6 +4,7 @@ import type { ClusterRole } from './cluster.ts';
 import type { JobGateway } from './deprecated.ts';
 import type { Duration } from './duration.ts';
 import type { AnyInterceptor } from './interceptor.ts';
+import type { Job } from './job.ts';
 import type { Logger } from './log.ts';
 import type { Timing } from './timing.ts';
 
@@ -78,6 +79,11 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    */
   readonly logFailures?: boolean;
   /**
+   * Called after a failed attempt was reported, with what the handler threw. `final`: no attempt is left. The worker does not wait
+   * for it, and logs what it throws. A lost lease and a `BpmnError` do not call it.
+   */
+  readonly onFailure?: ((job: Job, error: unknown, info: { readonly final: boolean }) => unknown) | undefined;
+  /**
    * Send what handlers write to `ctx.log`, from `info` on, to the broker, where `millrace show` prints it. Fields named like
    * credentials are redacted. Default true, with one warning if fields bypass a `log` of your own.
    */
@@ -117,6 +123,7 @@ export const workerOptionNames: NamesOf<WorkerOptions> = {
   use: true,
   log: true,
   logFailures: true,
+  onFailure: true,
   sendLogs: true,
   codec: true,
   leakDetection: true,

@@ -6,6 +6,7 @@ import { isFinished, logAbandoned, STOP_MS_MAX } from './attempt.ts';
 import type { Cluster } from './cluster.ts';
 import type { SourceCredits } from './credit-pool.ts';
 import { messageOf } from './errors.ts';
+import { FailureHook, type OnFailure } from './failure-hook.ts';
 import type { FailureLog } from './failure-log.ts';
 import type { RawJob } from './gateway.ts';
 import { contextOf } from './handler-context.ts';
@@ -38,6 +39,7 @@ export interface RunnerContext {
   readonly scheduler: HandlerScheduler;
   readonly log: Logger;
   readonly failures: FailureLog;
+  readonly onFailure?: OnFailure | undefined;
   /** Aborted when the drain begins: from then on jobs that arrive are given back. */
   readonly draining: AbortSignal;
   /** Whether jobs of this type that arrive are given back. */
@@ -221,6 +223,7 @@ export class Runner {
     this.#context.onStart(job);
     const run = new JobRun(held, raw, this.#context);
     held.run = run;
+    if (this.#context.onFailure) held.failureHook = new FailureHook(this.#context.onFailure, run);
     const ctx = contextOf(held, this.#context.log, (variables) => run.progress(variables));
     const working = held.task.work(job, ctx, run);
     if (isOutcome(working)) this.#endWork(held, working);
@@ -301,7 +304,10 @@ export class Runner {
       stop,
       failure: held.task.failure,
       leaseToken,
-      onFailure: (command, cause) => failures.write(held, command, cause),
+      onFailure(command, cause) {
+        held.failureHook?.note(command, cause);
+        failures.write(held, command, cause);
+      },
       cluster: held.cluster,
     };
   }
@@ -325,6 +331,7 @@ export class Runner {
       else if (kind === 'gone' && held.lease.lost?.why === 'gone') log.info('job taken away by the broker', fields);
       else log.warn('job not settled as intended', fields);
     }
+    if (kind !== 'gone' || ambiguous) void held.failureHook?.call(log);
     if (kind === 'unknown') onUnconfirmed({ type: task.type, key: raw.key, cluster: cluster.id });
     onEnd({ kind, attempts, ambiguous, problem, type: task.type, key: raw.key, cluster: cluster.id, heldMs: timing.now() - held.sinceMs });
     if (redelivery && isFinal) redelivery.credits.release(1);

@@ -11,6 +11,7 @@ import { durationMs } from './duration.ts';
 import { createFailureLog, noFailureLog } from './failure-log.ts';
 import { HandlerScheduler } from './handler-scheduler.ts';
 import { healthOf, type WorkerHealth } from './health.ts';
+import { answerForHeldRuns } from './held-runs.ts';
 import type { Job } from './job.ts';
 import { detectLeaks } from './leak-detector.ts';
 import { adapted } from './library-loggers.ts';
@@ -128,6 +129,7 @@ class JobWorker implements RunningWorker {
     this.#status = createStatus(this.#pool, this.#clusters, tasks);
     this.#pauses = createPauses(tasks);
     this.#runner = this.#createRunner();
+    answerForHeldRuns(this.#runner.held, this.#stop.signal);
     for (const cluster of this.#clusters) this.#watch(cluster);
     this.#sources = this.#startSources();
     const detectsLeaks = options.leakDetection ?? process.env['NODE_ENV'] !== 'production';
@@ -176,6 +178,7 @@ class JobWorker implements RunningWorker {
       scheduler: new HandlerScheduler(this.#timing),
       log: this.#log,
       failures: this.#options.logFailures === false ? noFailureLog : createFailureLog(this.#log, this.#timing),
+      onFailure: this.#options.onFailure,
       draining: this.#draining.signal,
       isPaused: (type) => this.#pauses.switchOf(type).paused,
       stop: this.#stop.signal,

@@ -1,8 +1,9 @@
 /** `millrace enqueue` and `millrace result`. */
-import { type Duration, stringifyJson } from '@millrace/client';
+import { type Duration, type EnqueueOptions, stringifyJson } from '@millrace/client';
 import { jsonObject, keyOf, positiveNumber, wholeNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { print, printResult } from './output.ts';
+import { END_FLAGS, endOptionsOf, listOf } from './run-flags.ts';
 
 const TIMEOUT = ['--timeout <duration>', 'how long to wait for the result; default 1m'] as const;
 
@@ -18,6 +19,12 @@ async function enqueue(call: CommandCall): Promise<boolean> {
     priority: wholeNumber(options.text('priority'), '--priority'),
     attempts: positiveNumber(options.text('attempts'), '--attempts'),
     backoff: { from: duration('backoffFrom'), to: duration('backoffTo') },
+    ...endOptionsOf(options),
+    ifExists: options.text('ifExists') as EnqueueOptions['ifExists'],
+    at: options.text('at'),
+    tags: listOf(options, 'tags'),
+    sequence: options.text('sequence'),
+    maxDebounce: duration('maxDebounce'),
   });
   if (options.isSet('result')) return await printOutcome(call, run.key);
   printResult({ key: run.key, repeated: run.repeated }, json);
@@ -41,10 +48,16 @@ export const enqueueCommands: readonly ClientCommand[] = [
       ['--keep-id <duration>', 'how long the id stays taken after the end; default 24h'],
       ['--delay <duration>', 'time until workers get the job'],
       ['--debounce <duration>', 'with --id: the last call within this time wins'],
+      ['--max-debounce <duration>', 'with --debounce: longest wait after the first call'],
+      ['--if-exists <rule>', 'when a run has the id: keep (default), replace, fail or after'],
+      ['--at <time>', 'when workers get the job, such as 2030-03-01T08:00:00Z'],
+      ['--tags <list>', 'tags by which `millrace runs` finds it, with commas between them'],
+      ['--sequence <name>', 'runs with one name run one at a time, in order'],
       ['--priority <n>', 'jobs with a higher number come first; default 0'],
       ['--attempts <n>', 'attempts before an incident; default 20'],
       ['--backoff-from <duration>', 'wait after the first failure; default 1s'],
       ['--backoff-to <duration>', 'longest wait after a failure; default 1h'],
+      ...END_FLAGS,
       ['--result', 'wait for the end, and print the result'],
       TIMEOUT,
     ],

@@ -1,5 +1,5 @@
 // The gateway contract that every Zeebe-compatible client uses. Its names and numbers are fixed;
-// only the comments may change.
+// only the comments may change. Fields from number 1000 on are Millrace's own.
 //
 // It contains everything of Zeebe 8.9 and is compatible with clients from 8.6 on. "Since 8.x" names
 // the first version with a field or method; those without a mark exist since 8.2 or earlier.
@@ -709,6 +709,13 @@ type ActivatedJob struct {
 	Tags []string `protobuf:"bytes,18,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Names this activation; only with `withLease`, and from feature level 2 on. Since 8.10.
 	JobLeaseToken *string `protobuf:"bytes,21,opt,name=jobLeaseToken,proto3,oneof" json:"jobLeaseToken,omitempty"`
+	// Millrace only, for a worker with attempt rules, from feature level 4 on: when the run of this job was
+	// enqueued, ms since the epoch. Absent for the job of a deployed process.
+	RunEnqueuedAt *int64 `protobuf:"varint,1000,opt,name=runEnqueuedAt,proto3,oneof" json:"runEnqueuedAt,omitempty"`
+	// With `runEnqueuedAt`: the id of the run, if it has one.
+	RunId *string `protobuf:"bytes,1001,opt,name=runId,proto3,oneof" json:"runId,omitempty"`
+	// With `runEnqueuedAt`: the attempts that the run was given.
+	RunAttempts   *int32 `protobuf:"varint,1002,opt,name=runAttempts,proto3,oneof" json:"runAttempts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -874,6 +881,27 @@ func (x *ActivatedJob) GetJobLeaseToken() string {
 		return *x.JobLeaseToken
 	}
 	return ""
+}
+
+func (x *ActivatedJob) GetRunEnqueuedAt() int64 {
+	if x != nil && x.RunEnqueuedAt != nil {
+		return *x.RunEnqueuedAt
+	}
+	return 0
+}
+
+func (x *ActivatedJob) GetRunId() string {
+	if x != nil && x.RunId != nil {
+		return *x.RunId
+	}
+	return ""
+}
+
+func (x *ActivatedJob) GetRunAttempts() int32 {
+	if x != nil && x.RunAttempts != nil {
+		return *x.RunAttempts
+	}
+	return 0
 }
 
 // The user task of a task listener's job. Since 8.7.
@@ -5754,7 +5782,7 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\ftenantFilter\x18\a \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12!\n" +
 	"\twithLease\x18\b \x01(\bH\x00R\twithLease\x88\x01\x01B\f\n" +
 	"\n" +
-	"_withLease\"\xb8\b\n" +
+	"_withLease\"\xd4\t\n" +
 	"\fActivatedJob\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12.\n" +
@@ -5775,7 +5803,10 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x04kind\x18\x10 \x01(\x0e2&.gateway_protocol.ActivatedJob.JobKindR\x04kind\x12^\n" +
 	"\x11listenerEventType\x18\x11 \x01(\x0e20.gateway_protocol.ActivatedJob.ListenerEventTypeR\x11listenerEventType\x12\x12\n" +
 	"\x04tags\x18\x12 \x03(\tR\x04tags\x12)\n" +
-	"\rjobLeaseToken\x18\x15 \x01(\tH\x01R\rjobLeaseToken\x88\x01\x01\"^\n" +
+	"\rjobLeaseToken\x18\x15 \x01(\tH\x01R\rjobLeaseToken\x88\x01\x01\x12*\n" +
+	"\rrunEnqueuedAt\x18\xe8\a \x01(\x03H\x02R\rrunEnqueuedAt\x88\x01\x01\x12\x1a\n" +
+	"\x05runId\x18\xe9\a \x01(\tH\x03R\x05runId\x88\x01\x01\x12&\n" +
+	"\vrunAttempts\x18\xea\a \x01(\x05H\x04R\vrunAttempts\x88\x01\x01\"^\n" +
 	"\aJobKind\x12\x10\n" +
 	"\fBPMN_ELEMENT\x10\x00\x12\x16\n" +
 	"\x12EXECUTION_LISTENER\x10\x01\x12\x11\n" +
@@ -5796,7 +5827,10 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\n" +
 	"\x06CANCEL\x10\tB\v\n" +
 	"\t_userTaskB\x10\n" +
-	"\x0e_jobLeaseToken\"\xdf\x03\n" +
+	"\x0e_jobLeaseTokenB\x10\n" +
+	"\x0e_runEnqueuedAtB\b\n" +
+	"\x06_runIdB\x0e\n" +
+	"\f_runAttempts\"\xdf\x03\n" +
 	"\x12UserTaskProperties\x12\x1b\n" +
 	"\x06action\x18\x01 \x01(\tH\x00R\x06action\x88\x01\x01\x12\x1f\n" +
 	"\bassignee\x18\x02 \x01(\tH\x01R\bassignee\x88\x01\x01\x12(\n" +

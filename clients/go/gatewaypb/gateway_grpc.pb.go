@@ -1,5 +1,5 @@
 // The gateway contract that every Zeebe-compatible client uses. Its names and numbers are fixed;
-// only the comments may change.
+// only the comments may change. Fields from number 1000 on are Millrace's own.
 //
 // It contains everything of Zeebe 8.9 and is compatible with clients from 8.6 on. "Since 8.x" names
 // the first version with a field or method; those without a mark exist since 8.2 or earlier.

@@ -26,6 +26,67 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// What a call does when a run has its id.
+type IfExists int32
+
+const (
+	// The same as KEEP.
+	IfExists_IF_EXISTS_UNSPECIFIED IfExists = 0
+	// It gets that run, and starts nothing.
+	IfExists_IF_EXISTS_KEEP IfExists = 1
+	// It cancels that run unless it has ended, and starts a new one.
+	IfExists_IF_EXISTS_REPLACE IfExists = 2
+	// It is refused with ALREADY_EXISTS.
+	IfExists_IF_EXISTS_FAIL IfExists = 3
+	// Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+	IfExists_IF_EXISTS_AFTER IfExists = 4
+)
+
+// Enum value maps for IfExists.
+var (
+	IfExists_name = map[int32]string{
+		0: "IF_EXISTS_UNSPECIFIED",
+		1: "IF_EXISTS_KEEP",
+		2: "IF_EXISTS_REPLACE",
+		3: "IF_EXISTS_FAIL",
+		4: "IF_EXISTS_AFTER",
+	}
+	IfExists_value = map[string]int32{
+		"IF_EXISTS_UNSPECIFIED": 0,
+		"IF_EXISTS_KEEP":        1,
+		"IF_EXISTS_REPLACE":     2,
+		"IF_EXISTS_FAIL":        3,
+		"IF_EXISTS_AFTER":       4,
+	}
+)
+
+func (x IfExists) Enum() *IfExists {
+	p := new(IfExists)
+	*p = x
+	return p
+}
+
+func (x IfExists) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (IfExists) Descriptor() protoreflect.EnumDescriptor {
+	return file_millrace_v1_jobs_proto_enumTypes[0].Descriptor()
+}
+
+func (IfExists) Type() protoreflect.EnumType {
+	return &file_millrace_v1_jobs_proto_enumTypes[0]
+}
+
+func (x IfExists) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use IfExists.Descriptor instead.
+func (IfExists) EnumDescriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{0}
+}
+
 // How far an instance has come.
 type ResultState int32
 
@@ -71,11 +132,11 @@ func (x ResultState) String() string {
 }
 
 func (ResultState) Descriptor() protoreflect.EnumDescriptor {
-	return file_millrace_v1_jobs_proto_enumTypes[0].Descriptor()
+	return file_millrace_v1_jobs_proto_enumTypes[1].Descriptor()
 }
 
 func (ResultState) Type() protoreflect.EnumType {
-	return &file_millrace_v1_jobs_proto_enumTypes[0]
+	return &file_millrace_v1_jobs_proto_enumTypes[1]
 }
 
 func (x ResultState) Number() protoreflect.EnumNumber {
@@ -84,7 +145,7 @@ func (x ResultState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ResultState.Descriptor instead.
 func (ResultState) EnumDescriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{0}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{1}
 }
 
 // How a job is tried.
@@ -98,7 +159,15 @@ type JobOptions struct {
 	// The longest wait after a failure, ms. Default (absent): 1 hour, or `backoff_from_ms` if that is more.
 	BackoffToMs *int64 `protobuf:"varint,3,opt,name=backoff_to_ms,json=backoffToMs,proto3,oneof" json:"backoff_to_ms,omitempty"`
 	// Jobs of a type with a higher number are activated first. Default: 0.
-	Priority      int32 `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
+	Priority int32 `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
+	// true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
+	// are the following fields.
+	FailWhenExhausted *bool `protobuf:"varint,5,opt,name=fail_when_exhausted,json=failWhenExhausted,proto3,oneof" json:"fail_when_exhausted,omitempty"`
+	// How long the history keeps the run after it has completed, ms. Default (absent), and at most: the
+	// broker's `--keep`.
+	KeepCompletedMs *int64 `protobuf:"varint,6,opt,name=keep_completed_ms,json=keepCompletedMs,proto3,oneof" json:"keep_completed_ms,omitempty"`
+	// The same after it has ended as failed.
+	KeepFailedMs  *int64 `protobuf:"varint,7,opt,name=keep_failed_ms,json=keepFailedMs,proto3,oneof" json:"keep_failed_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -161,6 +230,73 @@ func (x *JobOptions) GetPriority() int32 {
 	return 0
 }
 
+func (x *JobOptions) GetFailWhenExhausted() bool {
+	if x != nil && x.FailWhenExhausted != nil {
+		return *x.FailWhenExhausted
+	}
+	return false
+}
+
+func (x *JobOptions) GetKeepCompletedMs() int64 {
+	if x != nil && x.KeepCompletedMs != nil {
+		return *x.KeepCompletedMs
+	}
+	return 0
+}
+
+func (x *JobOptions) GetKeepFailedMs() int64 {
+	if x != nil && x.KeepFailedMs != nil {
+		return *x.KeepFailedMs
+	}
+	return 0
+}
+
+// The tags of a run.
+type RunTags struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+	Values        []string `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunTags) Reset() {
+	*x = RunTags{}
+	mi := &file_millrace_v1_jobs_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunTags) ProtoMessage() {}
+
+func (x *RunTags) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_jobs_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunTags.ProtoReflect.Descriptor instead.
+func (*RunTags) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RunTags) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
 // The job to enqueue.
 type EnqueueJobRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -186,15 +322,28 @@ type EnqueueJobRequest struct {
 	// Default (absent): the defaults of all options.
 	Options *JobOptions `protobuf:"bytes,9,opt,name=options,proto3" json:"options,omitempty"`
 	// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-	// tells them apart: 0 to 99. Default: 0.
-	RequestPart   int32 `protobuf:"varint,10,opt,name=request_part,json=requestPart,proto3" json:"request_part,omitempty"`
+	// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
+	// that an older gateway, which would ignore the field, refuses it.
+	RequestPart int32 `protobuf:"varint,10,opt,name=request_part,json=requestPart,proto3" json:"request_part,omitempty"`
+	// Needs an id, and no debounce. From feature level 4, as are the following fields.
+	IfExists *IfExists `protobuf:"varint,11,opt,name=if_exists,json=ifExists,proto3,enum=millrace.v1.IfExists,oneof" json:"if_exists,omitempty"`
+	// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
+	// time counts.
+	AtMs *int64 `protobuf:"varint,12,opt,name=at_ms,json=atMs,proto3,oneof" json:"at_ms,omitempty"`
+	// Runs can be found by them. Default (absent): none.
+	Tags *RunTags `protobuf:"bytes,13,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
+	// Runs of a tenant with the same value, of any type, run one at a time in the order of their
+	// confirmation. 1 to 200 characters. It excludes an id.
+	Sequence *string `protobuf:"bytes,14,opt,name=sequence,proto3,oneof" json:"sequence,omitempty"`
+	// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
+	DebounceMaxMs *int64 `protobuf:"varint,15,opt,name=debounce_max_ms,json=debounceMaxMs,proto3,oneof" json:"debounce_max_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnqueueJobRequest) Reset() {
 	*x = EnqueueJobRequest{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[1]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +355,7 @@ func (x *EnqueueJobRequest) String() string {
 func (*EnqueueJobRequest) ProtoMessage() {}
 
 func (x *EnqueueJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[1]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +368,7 @@ func (x *EnqueueJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueJobRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueJobRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{1}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *EnqueueJobRequest) GetType() string {
@@ -292,6 +441,41 @@ func (x *EnqueueJobRequest) GetRequestPart() int32 {
 	return 0
 }
 
+func (x *EnqueueJobRequest) GetIfExists() IfExists {
+	if x != nil && x.IfExists != nil {
+		return *x.IfExists
+	}
+	return IfExists_IF_EXISTS_UNSPECIFIED
+}
+
+func (x *EnqueueJobRequest) GetAtMs() int64 {
+	if x != nil && x.AtMs != nil {
+		return *x.AtMs
+	}
+	return 0
+}
+
+func (x *EnqueueJobRequest) GetTags() *RunTags {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *EnqueueJobRequest) GetSequence() string {
+	if x != nil && x.Sequence != nil {
+		return *x.Sequence
+	}
+	return ""
+}
+
+func (x *EnqueueJobRequest) GetDebounceMaxMs() int64 {
+	if x != nil && x.DebounceMaxMs != nil {
+		return *x.DebounceMaxMs
+	}
+	return 0
+}
+
 // The run of the job.
 type EnqueueJobResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -300,14 +484,17 @@ type EnqueueJobResponse struct {
 	// true: another call with this id has started the run.
 	Repeated bool `protobuf:"varint,2,opt,name=repeated,proto3" json:"repeated,omitempty"`
 	// Where the command was written.
-	Positions     []*PositionToken `protobuf:"bytes,3,rep,name=positions,proto3" json:"positions,omitempty"`
+	Positions []*PositionToken `protobuf:"bytes,3,rep,name=positions,proto3" json:"positions,omitempty"`
+	// With `repeated`, if the call has changed nothing and the broker knows: true if the run has ended or has
+	// an incident, so that nothing will run.
+	Stopped       *bool `protobuf:"varint,4,opt,name=stopped,proto3,oneof" json:"stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnqueueJobResponse) Reset() {
 	*x = EnqueueJobResponse{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[2]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -319,7 +506,7 @@ func (x *EnqueueJobResponse) String() string {
 func (*EnqueueJobResponse) ProtoMessage() {}
 
 func (x *EnqueueJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[2]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -332,7 +519,7 @@ func (x *EnqueueJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueJobResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueJobResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{2}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *EnqueueJobResponse) GetProcessInstanceKey() int64 {
@@ -356,6 +543,13 @@ func (x *EnqueueJobResponse) GetPositions() []*PositionToken {
 	return nil
 }
 
+func (x *EnqueueJobResponse) GetStopped() bool {
+	if x != nil && x.Stopped != nil {
+		return *x.Stopped
+	}
+	return false
+}
+
 // The jobs to enqueue.
 type EnqueueJobsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -367,7 +561,7 @@ type EnqueueJobsRequest struct {
 
 func (x *EnqueueJobsRequest) Reset() {
 	*x = EnqueueJobsRequest{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -379,7 +573,7 @@ func (x *EnqueueJobsRequest) String() string {
 func (*EnqueueJobsRequest) ProtoMessage() {}
 
 func (x *EnqueueJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[3]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -392,7 +586,7 @@ func (x *EnqueueJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueJobsRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueJobsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EnqueueJobsRequest) GetItems() []*EnqueueJobRequest {
@@ -415,7 +609,7 @@ type EnqueueJobsResponse struct {
 
 func (x *EnqueueJobsResponse) Reset() {
 	*x = EnqueueJobsResponse{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +621,7 @@ func (x *EnqueueJobsResponse) String() string {
 func (*EnqueueJobsResponse) ProtoMessage() {}
 
 func (x *EnqueueJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[4]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +634,7 @@ func (x *EnqueueJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueJobsResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueJobsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *EnqueueJobsResponse) GetResults() []*EnqueueJobsResult {
@@ -474,7 +668,7 @@ type EnqueueJobsResult struct {
 
 func (x *EnqueueJobsResult) Reset() {
 	*x = EnqueueJobsResult{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -486,7 +680,7 @@ func (x *EnqueueJobsResult) String() string {
 func (*EnqueueJobsResult) ProtoMessage() {}
 
 func (x *EnqueueJobsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[5]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -499,7 +693,7 @@ func (x *EnqueueJobsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueJobsResult.ProtoReflect.Descriptor instead.
 func (*EnqueueJobsResult) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EnqueueJobsResult) GetCode() int32 {
@@ -543,7 +737,7 @@ type GetResultRequest struct {
 
 func (x *GetResultRequest) Reset() {
 	*x = GetResultRequest{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +749,7 @@ func (x *GetResultRequest) String() string {
 func (*GetResultRequest) ProtoMessage() {}
 
 func (x *GetResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[6]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +762,7 @@ func (x *GetResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetResultRequest.ProtoReflect.Descriptor instead.
 func (*GetResultRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetResultRequest) GetProcessInstanceKey() int64 {
@@ -596,14 +790,16 @@ type GetResultResponse struct {
 	// variables of another instance. Empty in other states.
 	Result string `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	// Only in the state INCIDENT.
-	Incident      *ResultIncident `protobuf:"bytes,4,opt,name=incident,proto3,oneof" json:"incident,omitempty"`
+	Incident *ResultIncident `protobuf:"bytes,4,opt,name=incident,proto3,oneof" json:"incident,omitempty"`
+	// Only in the state CANCELED, of a run that has ended as failed: the message of its last error.
+	Failure       *string `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetResultResponse) Reset() {
 	*x = GetResultResponse{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -615,7 +811,7 @@ func (x *GetResultResponse) String() string {
 func (*GetResultResponse) ProtoMessage() {}
 
 func (x *GetResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[7]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -628,7 +824,7 @@ func (x *GetResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetResultResponse.ProtoReflect.Descriptor instead.
 func (*GetResultResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetResultResponse) GetProcessInstanceKey() int64 {
@@ -659,6 +855,13 @@ func (x *GetResultResponse) GetIncident() *ResultIncident {
 	return nil
 }
 
+func (x *GetResultResponse) GetFailure() string {
+	if x != nil && x.Failure != nil {
+		return *x.Failure
+	}
+	return ""
+}
+
 // The incident that stops an instance.
 type ResultIncident struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -678,7 +881,7 @@ type ResultIncident struct {
 
 func (x *ResultIncident) Reset() {
 	*x = ResultIncident{}
-	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +893,7 @@ func (x *ResultIncident) String() string {
 func (*ResultIncident) ProtoMessage() {}
 
 func (x *ResultIncident) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_jobs_proto_msgTypes[8]
+	mi := &file_millrace_v1_jobs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +906,7 @@ func (x *ResultIncident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultIncident.ProtoReflect.Descriptor instead.
 func (*ResultIncident) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_jobs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ResultIncident) GetIncidentKey() int64 {
@@ -745,16 +948,24 @@ var File_millrace_v1_jobs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\n" +
-	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\x1a\x1amillrace/v1/position.proto\"\xd2\x01\n" +
+	"\x16millrace/v1/jobs.proto\x12\vmillrace.v1\x1a\x1amillrace/v1/position.proto\"\xa4\x03\n" +
 	"\n" +
 	"JobOptions\x12\x1f\n" +
 	"\battempts\x18\x01 \x01(\x05H\x00R\battempts\x88\x01\x01\x12+\n" +
 	"\x0fbackoff_from_ms\x18\x02 \x01(\x03H\x01R\rbackoffFromMs\x88\x01\x01\x12'\n" +
 	"\rbackoff_to_ms\x18\x03 \x01(\x03H\x02R\vbackoffToMs\x88\x01\x01\x12\x1a\n" +
-	"\bpriority\x18\x04 \x01(\x05R\bpriorityB\v\n" +
+	"\bpriority\x18\x04 \x01(\x05R\bpriority\x123\n" +
+	"\x13fail_when_exhausted\x18\x05 \x01(\bH\x03R\x11failWhenExhausted\x88\x01\x01\x12/\n" +
+	"\x11keep_completed_ms\x18\x06 \x01(\x03H\x04R\x0fkeepCompletedMs\x88\x01\x01\x12)\n" +
+	"\x0ekeep_failed_ms\x18\a \x01(\x03H\x05R\fkeepFailedMs\x88\x01\x01B\v\n" +
 	"\t_attemptsB\x12\n" +
 	"\x10_backoff_from_msB\x10\n" +
-	"\x0e_backoff_to_ms\"\xd5\x02\n" +
+	"\x0e_backoff_to_msB\x16\n" +
+	"\x14_fail_when_exhaustedB\x14\n" +
+	"\x12_keep_completed_msB\x11\n" +
+	"\x0f_keep_failed_ms\"!\n" +
+	"\aRunTags\x12\x16\n" +
+	"\x06values\x18\x01 \x03(\tR\x06values\"\xe7\x04\n" +
 	"\x11EnqueueJobRequest\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\x12\x1b\n" +
@@ -769,12 +980,26 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"debounceMs\x121\n" +
 	"\aoptions\x18\t \x01(\v2\x17.millrace.v1.JobOptionsR\aoptions\x12!\n" +
 	"\frequest_part\x18\n" +
-	" \x01(\x05R\vrequestPartB\r\n" +
-	"\v_keep_id_ms\"\x9c\x01\n" +
+	" \x01(\x05R\vrequestPart\x127\n" +
+	"\tif_exists\x18\v \x01(\x0e2\x15.millrace.v1.IfExistsH\x01R\bifExists\x88\x01\x01\x12\x18\n" +
+	"\x05at_ms\x18\f \x01(\x03H\x02R\x04atMs\x88\x01\x01\x12-\n" +
+	"\x04tags\x18\r \x01(\v2\x14.millrace.v1.RunTagsH\x03R\x04tags\x88\x01\x01\x12\x1f\n" +
+	"\bsequence\x18\x0e \x01(\tH\x04R\bsequence\x88\x01\x01\x12+\n" +
+	"\x0fdebounce_max_ms\x18\x0f \x01(\x03H\x05R\rdebounceMaxMs\x88\x01\x01B\r\n" +
+	"\v_keep_id_msB\f\n" +
+	"\n" +
+	"_if_existsB\b\n" +
+	"\x06_at_msB\a\n" +
+	"\x05_tagsB\v\n" +
+	"\t_sequenceB\x12\n" +
+	"\x10_debounce_max_ms\"\xc7\x01\n" +
 	"\x12EnqueueJobResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x1a\n" +
 	"\brepeated\x18\x02 \x01(\bR\brepeated\x128\n" +
-	"\tpositions\x18\x03 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"J\n" +
+	"\tpositions\x18\x03 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\x12\x1d\n" +
+	"\astopped\x18\x04 \x01(\bH\x00R\astopped\x88\x01\x01B\n" +
+	"\n" +
+	"\b_stopped\"J\n" +
 	"\x12EnqueueJobsRequest\x124\n" +
 	"\x05items\x18\x01 \x03(\v2\x1e.millrace.v1.EnqueueJobRequestR\x05items\"\x89\x01\n" +
 	"\x13EnqueueJobsResponse\x128\n" +
@@ -789,13 +1014,16 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x0f_status_details\"]\n" +
 	"\x10GetResultRequest\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x17\n" +
-	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\"\xd8\x01\n" +
+	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\"\x83\x02\n" +
 	"\x11GetResultResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.millrace.v1.ResultStateR\x05state\x12\x16\n" +
 	"\x06result\x18\x03 \x01(\tR\x06result\x12<\n" +
-	"\bincident\x18\x04 \x01(\v2\x1b.millrace.v1.ResultIncidentH\x00R\bincident\x88\x01\x01B\v\n" +
-	"\t_incident\"\xc8\x01\n" +
+	"\bincident\x18\x04 \x01(\v2\x1b.millrace.v1.ResultIncidentH\x00R\bincident\x88\x01\x01\x12\x1d\n" +
+	"\afailure\x18\x05 \x01(\tH\x01R\afailure\x88\x01\x01B\v\n" +
+	"\t_incidentB\n" +
+	"\n" +
+	"\b_failure\"\xc8\x01\n" +
 	"\x0eResultIncident\x12!\n" +
 	"\fincident_key\x18\x01 \x01(\x03R\vincidentKey\x120\n" +
 	"\x14process_instance_key\x18\x02 \x01(\x03R\x12processInstanceKey\x12\x1d\n" +
@@ -803,7 +1031,13 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"element_id\x18\x03 \x01(\tR\telementId\x12\x1d\n" +
 	"\n" +
 	"error_type\x18\x04 \x01(\tR\terrorType\x12#\n" +
-	"\rerror_message\x18\x05 \x01(\tR\ferrorMessage*\x97\x01\n" +
+	"\rerror_message\x18\x05 \x01(\tR\ferrorMessage*y\n" +
+	"\bIfExists\x12\x19\n" +
+	"\x15IF_EXISTS_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eIF_EXISTS_KEEP\x10\x01\x12\x15\n" +
+	"\x11IF_EXISTS_REPLACE\x10\x02\x12\x12\n" +
+	"\x0eIF_EXISTS_FAIL\x10\x03\x12\x13\n" +
+	"\x0fIF_EXISTS_AFTER\x10\x04*\x97\x01\n" +
 	"\vResultState\x12\x1c\n" +
 	"\x18RESULT_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RESULT_STATE_RUNNING\x10\x01\x12\x1a\n" +
@@ -829,41 +1063,45 @@ func file_millrace_v1_jobs_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_jobs_proto_rawDescData
 }
 
-var file_millrace_v1_jobs_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_millrace_v1_jobs_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_millrace_v1_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_millrace_v1_jobs_proto_goTypes = []any{
-	(ResultState)(0),            // 0: millrace.v1.ResultState
-	(*JobOptions)(nil),          // 1: millrace.v1.JobOptions
-	(*EnqueueJobRequest)(nil),   // 2: millrace.v1.EnqueueJobRequest
-	(*EnqueueJobResponse)(nil),  // 3: millrace.v1.EnqueueJobResponse
-	(*EnqueueJobsRequest)(nil),  // 4: millrace.v1.EnqueueJobsRequest
-	(*EnqueueJobsResponse)(nil), // 5: millrace.v1.EnqueueJobsResponse
-	(*EnqueueJobsResult)(nil),   // 6: millrace.v1.EnqueueJobsResult
-	(*GetResultRequest)(nil),    // 7: millrace.v1.GetResultRequest
-	(*GetResultResponse)(nil),   // 8: millrace.v1.GetResultResponse
-	(*ResultIncident)(nil),      // 9: millrace.v1.ResultIncident
-	(*PositionToken)(nil),       // 10: millrace.v1.PositionToken
+	(IfExists)(0),               // 0: millrace.v1.IfExists
+	(ResultState)(0),            // 1: millrace.v1.ResultState
+	(*JobOptions)(nil),          // 2: millrace.v1.JobOptions
+	(*RunTags)(nil),             // 3: millrace.v1.RunTags
+	(*EnqueueJobRequest)(nil),   // 4: millrace.v1.EnqueueJobRequest
+	(*EnqueueJobResponse)(nil),  // 5: millrace.v1.EnqueueJobResponse
+	(*EnqueueJobsRequest)(nil),  // 6: millrace.v1.EnqueueJobsRequest
+	(*EnqueueJobsResponse)(nil), // 7: millrace.v1.EnqueueJobsResponse
+	(*EnqueueJobsResult)(nil),   // 8: millrace.v1.EnqueueJobsResult
+	(*GetResultRequest)(nil),    // 9: millrace.v1.GetResultRequest
+	(*GetResultResponse)(nil),   // 10: millrace.v1.GetResultResponse
+	(*ResultIncident)(nil),      // 11: millrace.v1.ResultIncident
+	(*PositionToken)(nil),       // 12: millrace.v1.PositionToken
 }
 var file_millrace_v1_jobs_proto_depIdxs = []int32{
-	1,  // 0: millrace.v1.EnqueueJobRequest.options:type_name -> millrace.v1.JobOptions
-	10, // 1: millrace.v1.EnqueueJobResponse.positions:type_name -> millrace.v1.PositionToken
-	2,  // 2: millrace.v1.EnqueueJobsRequest.items:type_name -> millrace.v1.EnqueueJobRequest
-	6,  // 3: millrace.v1.EnqueueJobsResponse.results:type_name -> millrace.v1.EnqueueJobsResult
-	10, // 4: millrace.v1.EnqueueJobsResponse.positions:type_name -> millrace.v1.PositionToken
-	3,  // 5: millrace.v1.EnqueueJobsResult.run:type_name -> millrace.v1.EnqueueJobResponse
-	0,  // 6: millrace.v1.GetResultResponse.state:type_name -> millrace.v1.ResultState
-	9,  // 7: millrace.v1.GetResultResponse.incident:type_name -> millrace.v1.ResultIncident
-	2,  // 8: millrace.v1.Jobs.EnqueueJob:input_type -> millrace.v1.EnqueueJobRequest
-	4,  // 9: millrace.v1.Jobs.EnqueueJobs:input_type -> millrace.v1.EnqueueJobsRequest
-	7,  // 10: millrace.v1.Jobs.GetResult:input_type -> millrace.v1.GetResultRequest
-	3,  // 11: millrace.v1.Jobs.EnqueueJob:output_type -> millrace.v1.EnqueueJobResponse
-	5,  // 12: millrace.v1.Jobs.EnqueueJobs:output_type -> millrace.v1.EnqueueJobsResponse
-	8,  // 13: millrace.v1.Jobs.GetResult:output_type -> millrace.v1.GetResultResponse
-	11, // [11:14] is the sub-list for method output_type
-	8,  // [8:11] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	2,  // 0: millrace.v1.EnqueueJobRequest.options:type_name -> millrace.v1.JobOptions
+	0,  // 1: millrace.v1.EnqueueJobRequest.if_exists:type_name -> millrace.v1.IfExists
+	3,  // 2: millrace.v1.EnqueueJobRequest.tags:type_name -> millrace.v1.RunTags
+	12, // 3: millrace.v1.EnqueueJobResponse.positions:type_name -> millrace.v1.PositionToken
+	4,  // 4: millrace.v1.EnqueueJobsRequest.items:type_name -> millrace.v1.EnqueueJobRequest
+	8,  // 5: millrace.v1.EnqueueJobsResponse.results:type_name -> millrace.v1.EnqueueJobsResult
+	12, // 6: millrace.v1.EnqueueJobsResponse.positions:type_name -> millrace.v1.PositionToken
+	5,  // 7: millrace.v1.EnqueueJobsResult.run:type_name -> millrace.v1.EnqueueJobResponse
+	1,  // 8: millrace.v1.GetResultResponse.state:type_name -> millrace.v1.ResultState
+	11, // 9: millrace.v1.GetResultResponse.incident:type_name -> millrace.v1.ResultIncident
+	4,  // 10: millrace.v1.Jobs.EnqueueJob:input_type -> millrace.v1.EnqueueJobRequest
+	6,  // 11: millrace.v1.Jobs.EnqueueJobs:input_type -> millrace.v1.EnqueueJobsRequest
+	9,  // 12: millrace.v1.Jobs.GetResult:input_type -> millrace.v1.GetResultRequest
+	5,  // 13: millrace.v1.Jobs.EnqueueJob:output_type -> millrace.v1.EnqueueJobResponse
+	7,  // 14: millrace.v1.Jobs.EnqueueJobs:output_type -> millrace.v1.EnqueueJobsResponse
+	10, // 15: millrace.v1.Jobs.GetResult:output_type -> millrace.v1.GetResultResponse
+	13, // [13:16] is the sub-list for method output_type
+	10, // [10:13] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_jobs_proto_init() }
@@ -873,9 +1111,10 @@ func file_millrace_v1_jobs_proto_init() {
 	}
 	file_millrace_v1_position_proto_init()
 	file_millrace_v1_jobs_proto_msgTypes[0].OneofWrappers = []any{}
-	file_millrace_v1_jobs_proto_msgTypes[1].OneofWrappers = []any{}
-	file_millrace_v1_jobs_proto_msgTypes[5].OneofWrappers = []any{}
-	file_millrace_v1_jobs_proto_msgTypes[7].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[2].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[3].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[6].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -883,8 +1122,8 @@ func file_millrace_v1_jobs_proto_init() {
 			FileRegistry:  registry.Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_jobs_proto_rawDesc), len(file_millrace_v1_jobs_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   9,
+			NumEnums:      2,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -822,9 +822,11 @@ type CallEntry struct {
 	// Of a job: the longest wait after a failure, ms. Default (0): as for an enqueued job.
 	BackoffToMs int64 `protobuf:"varint,6,opt,name=backoff_to_ms,json=backoffToMs,proto3" json:"backoff_to_ms,omitempty"`
 	// Of a job: higher ones are served first. Default: 0.
-	Priority      int32 `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Priority int32 `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
+	// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
+	FailWhenExhausted *bool `protobuf:"varint,8,opt,name=fail_when_exhausted,json=failWhenExhausted,proto3,oneof" json:"fail_when_exhausted,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *CallEntry) Reset() {
@@ -917,6 +919,13 @@ func (x *CallEntry) GetPriority() int32 {
 	return 0
 }
 
+func (x *CallEntry) GetFailWhenExhausted() bool {
+	if x != nil && x.FailWhenExhausted != nil {
+		return *x.FailWhenExhausted
+	}
+	return false
+}
+
 type isCallEntry_Target interface {
 	isCallEntry_Target()
 }
@@ -998,7 +1007,7 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x0fcorrelation_key\x18\x02 \x01(\tR\x0ecorrelationKey\x12\"\n" +
 	"\n" +
 	"timeout_ms\x18\x03 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01B\r\n" +
-	"\v_timeout_ms\"\xf5\x01\n" +
+	"\v_timeout_ms\"\xc2\x02\n" +
 	"\tCallEntry\x12\x1b\n" +
 	"\bjob_type\x18\x01 \x01(\tH\x00R\ajobType\x12\x1f\n" +
 	"\n" +
@@ -1007,8 +1016,10 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\battempts\x18\x04 \x01(\x05R\battempts\x12&\n" +
 	"\x0fbackoff_from_ms\x18\x05 \x01(\x03R\rbackoffFromMs\x12\"\n" +
 	"\rbackoff_to_ms\x18\x06 \x01(\x03R\vbackoffToMs\x12\x1a\n" +
-	"\bpriority\x18\a \x01(\x05R\bpriorityB\b\n" +
-	"\x06target*|\n" +
+	"\bpriority\x18\a \x01(\x05R\bpriority\x123\n" +
+	"\x13fail_when_exhausted\x18\b \x01(\bH\x01R\x11failWhenExhausted\x88\x01\x01B\b\n" +
+	"\x06targetB\x16\n" +
+	"\x14_fail_when_exhausted*|\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fENTRY_KIND_STEP\x10\x01\x12\x14\n" +

@@ -45,6 +45,8 @@ import { type RestSettings, withQuestionDefaults } from './questions/rest-calls.
 import { CALL_OPTION_NAMES, withCheckedRequests } from './request-fields.ts';
 import { createResourceCommands, type ResourceCommands } from './resource-commands.ts';
 import { retryPolicy } from './retry.ts';
+import { runCalls } from './run-calls.ts';
+import type { Runs } from './runs.ts';
 import { scheduleCalls } from './schedule-calls.ts';
 import type { Schedules } from './schedules.ts';
 import { createSuspensionCommands, type SuspensionCommands } from './suspension-commands.ts';
@@ -84,6 +86,8 @@ export interface Client
   readonly codec: VariableCodec | undefined;
   /** Start a job or a process at given times. Millrace only. */
   readonly schedules: Schedules;
+  /** Finds, cancels and retries enqueued, scheduled and called jobs. Millrace only, from feature level 4. */
+  readonly runs: Runs;
   /**
    * Cancels and deletes the instances, messages and schedules that have a value in a variable, and waits until no file of the history
    * has their bytes. Look at `uncovered` and `sharedInstanceKeys` in the result. After a failure, repeat it. Millrace only, from feature
@@ -243,6 +247,7 @@ function clientOver(
     }),
     tenantId: transport.tenantId,
     schedules: scheduleCalls(transport),
+    runs: runCalls(transport),
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
     openJobStream: (options) => openJobStream(transport, options ?? {}),
     referencedObjects: (within) => referencedObjects(within, rest),

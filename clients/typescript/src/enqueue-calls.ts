@@ -8,10 +8,13 @@ import {
   EnqueueJobsRequest,
   EnqueueJobsResponse,
   type EnqueueJobsResult,
+  IfExists,
   type JobOptions,
   JobsService,
 } from '@millrace/proto/v1/jobs';
+import { warnOfDroppedWork } from './dropped-work.ts';
 import { type Duration, parseDuration } from './duration.ts';
+import { explainMissingMethod } from './error-texts.ts';
 import { invalidArgument, MillraceError, withRetryable } from './errors.ts';
 import { itemError } from './instance-creation.ts';
 import { awaitResult } from './instance-result.ts';
@@ -25,7 +28,7 @@ import {
 } from './job-definition.ts';
 import { groupsOf, joinTurn } from './joined-creations.ts';
 import { keyFromWire } from './keys.ts';
-import { checkNames } from './known-names.ts';
+import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire } from './position-token.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
@@ -33,6 +36,7 @@ import { mayRetry } from './retry.ts';
 import { describeIssues } from './standard-schema.ts';
 import type { Transport } from './transport.ts';
 import { decodeVariables, encodeVariablesLeniently } from './variables.ts';
+import { numberOf, textsOf, timeToWire } from './wire-values.ts';
 
 const ENQUEUE = { ...JobsService.enqueueJob, requestSerialize: (message: EnqueueJobRequest) => encodeMessage(EnqueueJobRequest, message) };
 const ENQUEUE_MANY = {
@@ -41,8 +45,14 @@ const ENQUEUE_MANY = {
   responseDeserialize: (bytes: Buffer) => decodeMessage(EnqueueJobsResponse, bytes),
 };
 
-const OPTION_NAMES = { ...JOB_DEFAULT_NAMES, id: true, ...CALL_OPTION_NAMES };
-const ITEM_NAMES = { ...JOB_DEFAULT_NAMES, id: true, job: true, variables: true };
+/** In the order of the contract. */
+const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
+/** Is added to the request part of a job with options of feature level 4. An older gateway then refuses it, and does not ignore them. */
+const NEWER_PARTS = 1_000;
+
+const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, at: true, tags: true, sequence: true };
+const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
+const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
 const NO_OPTIONS: EnqueueOptions = {};
 
 type Job = EnqueueItem['job'];
@@ -50,8 +60,12 @@ type Run = JobRun<never>;
 type Item = { readonly request: EnqueueJobRequest };
 
 const lengthOf = ({ request }: Item): number => request.variables.length;
-// Items of one call are retried in any order, but the last input must win.
-const replaces = ({ request: a }: Item, { request: b }: Item): boolean => a.debounceMs > 0 && a.id === b.id && a.type === b.type;
+// Items of one call are retried in any order, but the last input must win, and a sequence keep its order.
+const replaces = ({ request: a }: Item, { request: b }: Item): boolean =>
+  a.sequence === undefined
+    ? (a.debounceMs > 0 || overridesId(a) || overridesId(b)) && a.id === b.id && a.type === b.type
+    : a.sequence === b.sequence;
+const overridesId = ({ ifExists }: EnqueueJobRequest): boolean => ifExists !== undefined && ifExists !== IfExists.IF_EXISTS_KEEP;
 
 /** A job that waits for the end of the turn, and then for its answer. */
 interface Waiting extends Item {
@@ -120,7 +134,7 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
 async function sendGroup(transport: Transport, group: readonly Waiting[], options?: CallOptions): Promise<void> {
   if (group.length === 1) return group[0]?.resolve(sendAlone(transport, group[0].request, options));
   const requestId = randomUUID();
-  const items = group.map(({ request }, requestPart) => Object.assign(request, { requestId, requestPart }));
+  const items = group.map(({ request }, part) => Object.assign(request, { requestId, requestPart: firstPartOf(request) + part }));
   let isUnwritten = true;
   const failed = (error: MillraceError): void => void (isUnwritten &&= mayRetry(error, false));
   try {
@@ -129,10 +143,10 @@ async function sendGroup(transport: Transport, group: readonly Waiting[], option
     for (const [index, { request, resolve, reject }] of group.entries()) {
       const result = answer.results[index] as EnqueueJobsResult;
       if (result.run) {
-        resolve(runOf(result.run, positions));
+        resolve(runOf(request, result.run, positions));
         continue;
       }
-      const error = itemError('EnqueueJob', result);
+      const error = itemError('EnqueueJob', { ...result, message: explainMissingMethod(result.message) });
       if (mayRetry(error, true)) resolve(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)));
       else reject(error);
     }
@@ -143,7 +157,7 @@ async function sendGroup(transport: Transport, group: readonly Waiting[], option
 
 /** While no try can have been written, each has a new request id: that leads past a partition or a cluster that is down. */
 async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isUnwritten = true): Promise<Run> {
-  const renew = (): void => void (isUnwritten && Object.assign(request, { requestId: randomUUID(), requestPart: 0 }));
+  const renew = (): void => void (isUnwritten && Object.assign(request, { requestId: randomUUID(), requestPart: firstPartOf(request) }));
   const failed = (error: MillraceError): void => {
     isUnwritten &&= mayRetry(error, false);
     renew();
@@ -151,19 +165,30 @@ async function sendAlone(transport: Transport, request: EnqueueJobRequest, optio
   renew();
   try {
     const answer = await transport.unary(ENQUEUE, request, { idempotent: true, failed }, options);
-    return runOf(answer, tokensFromWire(answer.positions));
+    return runOf(request, answer, tokensFromWire(answer.positions));
   } catch (error) {
     throw finalError(error, request, isUnwritten);
   }
 }
 
 /** A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome. */
-function finalError(thrown: unknown, { id }: EnqueueJobRequest, isUnwritten: boolean): MillraceError {
+function finalError(thrown: unknown, request: EnqueueJobRequest, isUnwritten: boolean): MillraceError {
   const error = MillraceError.from(thrown);
-  return isUnwritten || id !== '' || !error.retryable ? error : withRetryable(error, false, { maybeWritten: true });
+  return isUnwritten || (request.id !== '' && !overridesId(request)) || !error.retryable
+    ? error
+    : withRetryable(error, false, { maybeWritten: true });
 }
 
-function runOf({ processInstanceKey, repeated }: EnqueueJobResponse, positions: readonly PositionToken[]): Run {
+function firstPartOf(request: EnqueueJobRequest): number {
+  const { options, atMs, tags, sequence, debounceMaxMs } = request;
+  const newer =
+    atMs ?? tags ?? sequence ?? debounceMaxMs ?? options?.failWhenExhausted ?? options?.keepCompletedMs ?? options?.keepFailedMs;
+  return newer !== undefined || overridesId(request) ? NEWER_PARTS : 0;
+}
+
+function runOf(request: EnqueueJobRequest, answer: EnqueueJobResponse, positions: readonly PositionToken[]): Run {
+  const { processInstanceKey, repeated } = answer;
+  if (repeated) warnOfDroppedWork(request, answer);
   return { key: keyFromWire<'processInstance'>(processInstanceKey), repeated, positions };
 }
 
@@ -187,6 +212,10 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
   const { id = '' } = own;
   if (typeof id !== 'string' || own.id === '')
     throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
+  const { at, sequence } = own;
+  if (sequence !== undefined && typeof sequence !== 'string')
+    throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
+  const debounceMs = msOf(own.debounce ?? defaults.debounce) ?? 0n;
   return {
     type,
     variables: encodeVariablesLeniently(variables),
@@ -196,15 +225,27 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
     id,
     keepIdMs: msOf(own.keepId ?? defaults.keepId),
     delayMs: msOf(own.delay ?? defaults.delay) ?? 0n,
-    debounceMs: msOf(own.debounce ?? defaults.debounce) ?? 0n,
+    debounceMs,
     options: jobOptionsToWire(own, defaults),
+    ifExists: ifExistsToWire(own, defaults),
+    atMs: at === undefined ? undefined : timeToWire(at, 'at'),
+    tags: own.tags === undefined ? undefined : { values: textsOf('tags', own.tags) },
+    sequence,
+    debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
+}
+
+/** The rule of a definition is for those of its jobs that have an id. */
+function ifExistsToWire(own: EnqueueOptions, defaults: EnqueueOptions): IfExists | undefined {
+  const rule = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
+  return rule === undefined ? undefined : (numberOf('ifExists', IF_EXISTS, rule) as IfExists);
 }
 
 /** Undefined if all have their defaults. */
 export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions): JobOptions | undefined {
   const [attempts, priority] = [own.attempts ?? defaults.attempts, own.priority ?? defaults.priority];
-  if (attempts === undefined && priority === undefined && (own.backoff ?? defaults.backoff) === undefined) return undefined;
+  const end = endToWire(own, defaults);
+  if (attempts === undefined && priority === undefined && (own.backoff ?? defaults.backoff ?? end) === undefined) return undefined;
   for (const [name, value = 0] of Object.entries({ attempts, priority }))
     if ((value | 0) !== value) throw invalidArgument(`Expected ${name} to be a whole number of 32 bits, but got ${value}`);
   for (const backoff of [own.backoff ?? {}, defaults.backoff ?? {}]) {
@@ -213,7 +254,22 @@ export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions):
     checkNames('options of backoff', backoff, { from: true, to: true });
   }
   const [from, to] = [own.backoff?.from ?? defaults.backoff?.from, own.backoff?.to ?? defaults.backoff?.to];
-  return { attempts, priority: priority ?? 0, backoffFromMs: msOf(from), backoffToMs: msOf(to) };
+  return { attempts, priority: priority ?? 0, backoffFromMs: msOf(from), backoffToMs: msOf(to), ...end };
+}
+
+function endToWire(own: EnqueueOptions, defaults: EnqueueOptions): Omit<JobOptions, 'priority'> | undefined {
+  const onExhausted = own.onExhausted ?? defaults.onExhausted;
+  if ((onExhausted ?? own.keep ?? defaults.keep) === undefined) return undefined;
+  for (const keep of [own.keep ?? {}, defaults.keep ?? {}]) {
+    if (typeof keep !== 'object')
+      throw invalidArgument(`Expected keep to be like { completed: '1h', failed: '7d' }, but got a ${typeof keep}`);
+    checkNames('options of keep', keep, { completed: true, failed: true });
+  }
+  return {
+    failWhenExhausted: numberOf('onExhausted', ['fail', 'incident'], onExhausted) === 1 || undefined,
+    keepCompletedMs: msOf(own.keep?.completed ?? defaults.keep?.completed),
+    keepFailedMs: msOf(own.keep?.failed ?? defaults.keep?.failed),
+  };
 }
 
 export function msOf(duration: Duration | undefined): bigint | undefined {

@@ -48,6 +48,8 @@ export interface ErrorDetails {
   readonly incident?:
     | Readonly<Record<'incidentKey' | 'processInstanceKey' | 'elementId' | 'errorType' | 'errorMessage', string>>
     | undefined;
+  /** Of `result`: the last error of a run that has ended as failed. */
+  readonly failure?: string | undefined;
 }
 
 /** Codes by the number of their gRPC status. */

@@ -27,7 +27,7 @@ export type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInst
 export type { ModifyInstanceRequest, ModifyVariables } from './instance-modification.ts';
 export type { Call, Interceptor } from './interceptor.ts';
 export type { Batches } from './iterate-stream.ts';
-export { type Job, type JobHeaders, type JobKind, type JobUserTask, type ListenerEvent, splitHeaders } from './job.ts';
+export { type Job, type JobHeaders, type JobKind, type JobUserTask, type ListenerEvent, type RunOfJob, splitHeaders } from './job.ts';
 export type {
   CompleteJobRequest,
   FailJobRequest,
@@ -148,6 +148,7 @@ export type {
   EvaluatedDecision,
   ResourceCommands,
 } from './resource-commands.ts';
+export type { ChangedRuns, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
 export type {
   ListSchedulesRequest,
   Schedule,

@@ -29,6 +29,11 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
     const answer = await transport.unary(JobsService.getResult, request, { idempotent: true, waitMs: waitMs(), failed: renew }, ofCall);
     if (answer.state === ResultState.RESULT_STATE_COMPLETED) return decodeVariables(answer.result) as Out;
     if (answer.incident !== undefined) throw incidentError(key, answer.incident);
+    const { failure } = answer;
+    if (failure !== undefined)
+      throw new MillraceError('FAILED_PRECONDITION', `Expected a result of run ${key}, but it has failed: ${failure}`, {
+        details: { method, reason: failure, failure },
+      });
     if (answer.state === ResultState.RESULT_STATE_CANCELED)
       throw new MillraceError('ABORTED', `Expected a result of instance ${key}, but it was canceled`, { details: { method } });
     request.processInstanceKey = answer.processInstanceKey;

@@ -25,6 +25,17 @@ export interface JobDefaults {
   readonly debounce?: Duration | undefined;
   /** How long the `id` stays taken after the end. Default: '24h'. It does not apply with `debounce`. */
   readonly keepId?: Duration | undefined;
+  /** Needs a `debounce`. Further calls delay the job until at most so long after the first. Default: no limit. */
+  readonly maxDebounce?: Duration | undefined;
+  /** After the last attempt, `fail` ends the run and frees its id; with `incident` it waits for a person. Default: `incident`. */
+  readonly onExhausted?: 'incident' | 'fail' | undefined;
+  /** How long the history keeps the run after it has ended so. Default, and at most: the broker's `--keep`. */
+  readonly keep?: { readonly completed?: Duration | undefined; readonly failed?: Duration | undefined } | undefined;
+  /**
+   * What happens when a run has the `id`. `keep` returns that run, `replace` cancels it, `fail` rejects with ALREADY_EXISTS, and
+   * `after` runs once more after it. With `replace` and `after`, a run that has ended does not count. Default: `keep`.
+   */
+  readonly ifExists?: 'keep' | 'replace' | 'fail' | 'after' | undefined;
   /** Default: the tenant of the client. */
   readonly tenantId?: string | undefined;
 }
@@ -33,6 +44,12 @@ export interface JobDefaults {
 export interface EnqueueOptions extends JobDefaults {
   /** A second call with this id gets the first run. At most 256 characters; unique for each type and tenant. */
   readonly id?: string | undefined;
+  /** When workers get the job: a date, ms since the epoch, or ISO 8601 text with an offset. A time in the past means now. */
+  readonly at?: Date | number | string | undefined;
+  /** For the filters of `client.runs`. At most 10, each of up to 100 letters, digits and `_-:.`, beginning with a letter. */
+  readonly tags?: readonly string[] | undefined;
+  /** Runs with one value, of any job type, run one at a time in the order of their confirmation. It excludes an `id`. */
+  readonly sequence?: string | undefined;
 }
 
 /** A job type with its defaults. Handlers get `In` and return `Out`; `enqueue` takes `Given`, which an input schema makes `In` of. */
@@ -95,7 +112,7 @@ export interface EnqueueCommands {
   ): Promise<readonly (JobRun<Out> | MillraceError)[]>;
   /**
    * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end. Errors:
-   * FAILED_PRECONDITION with `details.incident`; ABORTED after a cancellation; DEADLINE_EXCEEDED when the instance still runs after
+   * FAILED_PRECONDITION with `details.incident` or `details.failure`; ABORTED after a cancellation; DEADLINE_EXCEEDED when the instance still runs after
    * `timeout`; NOT_FOUND when the history does not have it; UNIMPLEMENTED when the broker keeps no history.
    *
    * @example
@@ -112,6 +129,10 @@ export const JOB_DEFAULT_NAMES: NamesOf<JobDefaults> = {
   delay: true,
   debounce: true,
   keepId: true,
+  maxDebounce: true,
+  onExhausted: true,
+  keep: true,
+  ifExists: true,
   tenantId: true,
 };
 

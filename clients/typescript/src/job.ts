@@ -38,6 +38,17 @@ export interface JobUserTask {
   readonly priority: number | undefined;
 }
 
+/** The run that a job belongs to. */
+export interface RunOfJob {
+  /** The `id` that it was enqueued with. A scheduled run has `schedule:<id of the schedule>`. */
+  readonly id: string | undefined;
+  /** By the clock of the broker, ms since the epoch. */
+  readonly enqueuedAt: number;
+  /** The attempts that it was given. `job.attempt` is the number of this one. */
+  readonly attempts: number;
+  readonly tags: readonly string[];
+}
+
 /** A job that this program holds until `deadline`. */
 export interface Job<V extends object = Variables> {
   readonly key: JobKey;
@@ -91,6 +102,8 @@ export interface Job<V extends object = Variables> {
   readonly tags: readonly string[];
   /** Names this activation in commands; undefined unless the request had `maxLostLeases` and the broker gives tokens. */
   readonly leaseToken?: string | undefined;
+  /** Of an enqueued, scheduled or called job with a `leaseToken`, from feature level 4. */
+  readonly run?: RunOfJob | undefined;
 }
 
 const KINDS: Readonly<Record<number, JobKind>> = {
@@ -156,6 +169,7 @@ class WireBackedJob<V extends object> implements Job<V> {
   readonly userTask: JobUserTask | undefined;
   readonly tags: readonly string[];
   readonly leaseToken: string | undefined;
+  readonly run: RunOfJob | undefined;
   #variables: V | undefined;
   #headers: JobHeaders | undefined;
 
@@ -182,6 +196,8 @@ class WireBackedJob<V extends object> implements Job<V> {
     this.userTask = wire.userTask === undefined ? undefined : userTaskFromWire(wire.userTask);
     this.tags = wire.tags;
     this.leaseToken = wire.jobLeaseToken;
+    const { runEnqueuedAt, runId, runAttempts = 0, tags } = wire;
+    this.run = runEnqueuedAt === undefined ? undefined : { id: runId, enqueuedAt: Number(runEnqueuedAt), attempts: runAttempts, tags };
   }
 
   get variables(): V {

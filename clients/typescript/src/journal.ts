@@ -51,6 +51,7 @@ export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> &
         readonly backoffFromMs?: number | undefined;
         readonly backoffToMs?: number | undefined;
         readonly priority?: number | undefined;
+        readonly failWhenExhausted?: boolean | undefined;
       }
   );
 
@@ -122,9 +123,9 @@ function entryToWire(entry: NewJournalEntry): NewEntry {
       return { name, occurrence, wait: { messageName, correlationKey, timeoutMs: int64(timeoutMs) } };
     }
     case 'call': {
-      const { jobType, processId, variables, attempts = 0, priority = 0 } = entry;
+      const { jobType, processId, variables, attempts = 0, priority = 0, failWhenExhausted } = entry;
       const backoff = { backoffFromMs: int64(entry.backoffFromMs) ?? 0n, backoffToMs: int64(entry.backoffToMs) ?? 0n };
-      return { name, occurrence, call: { jobType, processId, variables, attempts, priority, ...backoff } };
+      return { name, occurrence, call: { jobType, processId, variables, attempts, priority, failWhenExhausted, ...backoff } };
     }
     default:
       throw invalidArgument(`Expected the entry '${name}' to be of the kind step, sleep, wait or call`);

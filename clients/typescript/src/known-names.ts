@@ -30,6 +30,7 @@ const JOB_FIELDS: NamesOf<Job & { readonly cluster: string }> = {
   userTask: true,
   tags: true,
   leaseToken: true,
+  run: true,
   cluster: true,
 };
 /** Every job has this field, and no request has it. */

@@ -1,5 +1,6 @@
 /** Sends the commands of schedules. The broker checks their values. */
 import { randomUUID } from 'node:crypto';
+import type { JobOptions } from '@millrace/proto/v1/jobs';
 import * as wire from '@millrace/proto/v1/schedules';
 import { checkInput, jobOptionsToWire, msOf } from './enqueue-calls.ts';
 import { invalidArgument, MillraceError } from './errors.ts';
@@ -10,6 +11,7 @@ import { CALL_OPTION_NAMES } from './request-fields.ts';
 import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
 import type { Method, Transport } from './transport.ts';
 import { decodeVariables, encodeVariablesLeniently } from './variables.ts';
+import { numberOf, timeToWire } from './wire-values.ts';
 
 const { SchedulesService: service } = wire;
 
@@ -26,7 +28,7 @@ const SETTINGS_FIELDS: NamesOf<ScheduleSettings> = {
   ...NAME_FIELDS,
   ...{ job: true, process: true, cron: true, timeZone: true, every: true, variables: true },
   ...{ overlap: true, missed: true, jitter: true, attempts: true, backoff: true, priority: true },
-  ...{ startAt: true, endAt: true, pauseOnFailure: true },
+  ...{ startAt: true, endAt: true, pauseOnFailure: true, onExhausted: true, keep: true },
 };
 
 type Call = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined) => Promise<A>;
@@ -129,21 +131,6 @@ function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
   };
 }
 
-function numberOf(name: string, words: readonly string[], word: string | undefined): number {
-  if (word === undefined || words.includes(word)) return words.indexOf(word ?? '') + 1;
-  throw invalidArgument(`Expected '${name}' to be one of ${words.join(', ')}, but got '${word}'`);
-}
-
-/** A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. `Date` puts February 30 into March. */
-function timeToWire(time: Date | number | string, name: string): bigint {
-  const isClear =
-    typeof time !== 'string' ||
-    (/^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(time) && new Date(time.slice(0, 10)).getUTCDate() === Number(time.slice(8, 10)));
-  const ms = isClear && time !== null ? new Date(time).getTime() : Number.NaN;
-  if (Number.isNaN(ms)) throw invalidArgument(`Expected '${name}' to be a time such as '2026-03-01T00:00:00Z', but got '${String(time)}'`);
-  return BigInt(ms);
-}
-
 /** A broker that does not know dates takes the whole day in UTC. */
 function endToWire(time: Date | number | string, name: string): bigint {
   return timeToWire(time, name) + (isDay(time) ? 86_399_999n : 0n);
@@ -165,6 +152,11 @@ function changeOf({ schedule, changed }: wire.PauseScheduleResponse): ScheduleCh
   return { ...scheduleOf(schedule), changed };
 }
 
+function endOf({ failWhenExhausted, keepCompletedMs, keepFailedMs }: JobOptions): Pick<Schedule, 'onExhausted' | 'keep'> {
+  const [completed, failed] = [keepCompletedMs, keepFailedMs].map((ms) => (ms === undefined ? undefined : Number(ms)));
+  return { ...(failWhenExhausted && { onExhausted: 'fail' }), ...((completed ?? failed) !== undefined && { keep: { completed, failed } }) };
+}
+
 function scheduleOf(given: wire.Schedule | undefined): Schedule {
   const {
     settings: set = wire.ScheduleSettings.create(),
@@ -181,6 +173,7 @@ function scheduleOf(given: wire.Schedule | undefined): Schedule {
     attempts: options?.attempts,
     backoff: options && { from: Number(options.backoffFromMs), to: Number(options.backoffToMs) },
     priority: options?.priority,
+    ...(options && endOf(options)),
     cron: set.cron || undefined,
     timeZone: set.timeZone || undefined,
     every: Number(set.everyMs) || undefined,

@@ -13,9 +13,9 @@ export interface ScheduleName {
   readonly tenantId?: string | undefined;
 }
 
-/** It needs `job` or `process`, and `cron` or `every`. `attempts`, `backoff` and `priority` are for a job. */
-export interface ScheduleSettings extends ScheduleName, Pick<JobDefaults, 'attempts' | 'backoff' | 'priority'> {
-  /** A job type, or a definition, of which `attempts`, `backoff`, `priority` and `tenantId` apply. */
+/** It needs `job` or `process`, and `cron` or `every`. `attempts`, `backoff`, `priority`, `onExhausted` and `keep` are for a job. */
+export interface ScheduleSettings extends ScheduleName, Pick<JobDefaults, 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'keep'> {
+  /** A job type, or a definition, of which `attempts`, `backoff`, `priority`, `onExhausted`, `keep` and `tenantId` apply. */
   readonly job?: string | JobDefinition<unknown, unknown, unknown> | undefined;
   /** The id of a deployed process. Each run uses its latest version. */
   readonly process?: string | undefined;

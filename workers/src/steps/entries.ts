@@ -88,14 +88,16 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
 }
 
 /** `tenantId` is that of the calling job. */
-export function callOf(target: object, variables: object | undefined, tenantId: string): Opening {
-  if (isDefinition(target)) return callOfDefinition(target, variables, tenantId);
+export function callOf(target: object, variables: object | undefined, tenantId: string, options?: JobDefinition['defaults']): Opening {
+  if (isDefinition(target)) return callOfDefinition(target, variables, tenantId, options);
   const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
   const given = job ?? process;
   if (!((typeof given === 'string' && given !== '') || isDefinition(job)) || (job !== undefined && process !== undefined))
     throw new TypeError(`Expected a job's definition, { job: TYPE } or { process: ID }, but got ${shown(target)}`);
   checkNames('members of the target', target, { job: true, process: true });
-  if (typeof given !== 'string') return callOf(given as object, variables, tenantId);
+  if (typeof given !== 'string') return callOf(given as object, variables, tenantId, options);
+  if (options !== undefined && job === undefined) throw new TypeError(`Expected options only for a job, but '${given}' is a process`);
+  if (options !== undefined) return callOfDefinition({ type: given, defaults: {} }, variables, tenantId, options);
   return { kind: 'call', ...(job === undefined ? { processId: given } : { jobType: given }), variables: encodeVariables(variables) };
 }
 
@@ -107,8 +109,14 @@ function callOfDefinition(
   { type, defaults }: JobDefinition<unknown, unknown, unknown>,
   variables: object | undefined,
   tenantId: string,
+  options: JobDefinition['defaults'] = {},
 ): Opening {
-  const { attempts, priority, backoff, delay, debounce } = defaults;
+  checkNames('options of call', options, { attempts: true, backoff: true, priority: true, onExhausted: true });
+  const { attempts = defaults.attempts, priority = defaults.priority, onExhausted = defaults.onExhausted ?? 'incident' } = options;
+  const { delay, debounce } = defaults;
+  const backoff = { ...defaults.backoff, ...options.backoff };
+  if (onExhausted !== 'fail' && onExhausted !== 'incident')
+    throw new TypeError(`Expected 'fail' or 'incident' as onExhausted, but got ${shown(onExhausted)}`);
   if (delay !== undefined || debounce !== undefined)
     throw new TypeError(
       `Expected a job that begins at once, but '${type}' has a delay or a debounce. Use ctx.sleep and { job: '${type}' }`,
@@ -116,8 +124,17 @@ function callOfDefinition(
   if (defaults.tenantId && defaults.tenantId !== tenantId)
     throw new TypeError(`Expected a job of the caller's tenant '${tenantId}', but '${type}' is defined for '${defaults.tenantId}'`);
   checkNumber(`attempts of '${type}'`, attempts, 1);
-  const [backoffFromMs, backoffToMs] = [backoff?.from, backoff?.to].map((time) => (time === undefined ? time : safe(durationMs(time))));
-  return { kind: 'call', jobType: type, variables: encodeVariables(variables), attempts, priority, backoffFromMs, backoffToMs };
+  const [backoffFromMs, backoffToMs] = [backoff.from, backoff.to].map((time) => (time === undefined ? time : safe(durationMs(time))));
+  return {
+    kind: 'call',
+    jobType: type,
+    variables: encodeVariables(variables),
+    attempts,
+    priority,
+    backoffFromMs,
+    backoffToMs,
+    failWhenExhausted: onExhausted === 'fail' || undefined,
+  };
 }
 
 /** `dueAt - Date.now()` is negative in the replay that follows its sleep or wait. */

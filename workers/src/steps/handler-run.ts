@@ -54,9 +54,9 @@ export class HandlerRun {
           step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
           sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(this.#checked(time))) ?? never(),
           waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
-          call: (name, target, variables) =>
+          call: (name, target, variables, options) =>
             this.#use()?.open('call', name, () =>
-              callOf(target, (scope.codec?.pack(variables) ?? passedOn(variables)) as object, job.tenantId),
+              callOf(target, (scope.codec?.pack(variables) ?? passedOn(variables)) as object, job.tenantId, options),
             ) ?? never(),
         };
     this.#earlier = scope.latestRun;

@@ -54,12 +54,14 @@ export interface Steps {
   };
   /**
    * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with
-   * `StepFailed` if it is canceled. An incident keeps the caller waiting. A definition gives its attempts, backoff and priority.
+   * `StepFailed` if it is canceled or ends as failed. An incident keeps the caller waiting. `options` are for a job, and override
+   * those of its definition.
    */
   readonly call: <O extends object | void = Variables, Given = object>(
     name: string,
     target: CallTarget | JobDefinition<unknown, O, Given> | { readonly job: JobDefinition<unknown, O, Given> },
     variables?: NoInfer<Given>,
+    options?: Pick<JobDefinition['defaults'], 'attempts' | 'backoff' | 'priority' | 'onExhausted'>,
   ) => Promise<Jsonified<O>>;
 }
 

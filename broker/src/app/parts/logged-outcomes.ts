@@ -34,6 +34,8 @@ class LoggedOutcomes {
   /** Those of process scopes, by instance and name. */
   readonly #variables = new Map<number, Map<string, Value<'VARIABLE'>>>();
   readonly #incidents = new Map<number, Value<'INCIDENT'>>();
+  /** Of runs that have ended as failed. */
+  readonly #failures = new Map<number, string>();
   #reading: Promise<void> = Promise.resolve();
 
   constructor(partition: Partition) {
@@ -46,7 +48,7 @@ class LoggedOutcomes {
     const key = counterOfKey(processInstanceKey);
     const instance = this.#instances.get(key);
     if (instance === undefined) return undefined;
-    const outcome = { processInstanceKey, state: instance.state, result: '' };
+    const outcome = { processInstanceKey, state: instance.state, result: '', failure: this.#failures.get(key) };
     if (instance.state === ResultState.RESULT_STATE_COMPLETED) {
       const variables = this.#variables.get(key);
       const result = instance.isJob ? variables?.get(RESULT_VARIABLE)?.value : documentOfVariables(variables?.values() ?? []);
@@ -78,6 +80,7 @@ class LoggedOutcomes {
     if (valueType === 'PROCESS' && isJobDefinition(value)) this.#jobDefinitions.add(key);
     else if (valueType === 'PROCESS_INSTANCE' && key === value.processInstanceKey)
       this.#instances.set(key, { state: stateAfter(intent), isJob: this.#jobDefinitions.has(value.processDefinitionKey) });
+    else if (valueType === 'RUN' && intent === 'FAILED') this.#failures.set(key, value.errorMessage);
     else if (valueType === 'INCIDENT') void (intent === 'RESOLVED' ? this.#incidents.delete(key) : this.#incidents.set(key, value));
     else if (valueType === 'VARIABLE' && value.scopeKey === value.processInstanceKey) this.#applyVariable(intent, value);
   }

@@ -6,6 +6,7 @@ import { enqueueCommands } from '../enqueue-commands.ts';
 import { eraseCommand } from '../erase-command.ts';
 import { limitCommands } from '../limit-commands.ts';
 import { migrateCommand } from '../project/migrate-command.ts';
+import { runsCommand } from '../runs-command.ts';
 import { scheduleCommands } from '../schedule-commands.ts';
 import { suspensionCommands } from '../suspension-commands.ts';
 import { sweepCommand } from '../sweep-command.ts';
@@ -29,6 +30,7 @@ export const questionCommands: readonly ClientCommand[] = [
   moveCommand,
   ...suspensionCommands,
   ...enqueueCommands,
+  runsCommand,
   ...limitCommands,
   ...scheduleCommands,
   sweepCommand,

@@ -2,6 +2,7 @@
 import type { AnyRecord } from '../protocol/record.ts';
 import type { Value } from '../protocol/value-types.ts';
 import { messageOf } from './enqueue/held-ids.ts';
+import { isInSequence } from './state/creations.ts';
 import type { MissingRows, TableKeys } from './state/residency.ts';
 import type { State } from './state/state.ts';
 
@@ -64,7 +65,7 @@ class Needs {
       this.#row(messages.paged, record.value.messageKey);
       this.#row(subscriptions.paged, record.key);
     } else if (record.valueType === 'PROCESS_INSTANCE_CREATION' && record.intent === 'ENQUEUE' && record.value.businessId !== '') {
-      this.#all(creations.paged, creations.pagedWith(record.value));
+      if (!isInSequence(record.value)) this.#all(creations.paged, creations.pagedWith(record.value));
       this.#heldId(record.value);
     }
   }

@@ -37,6 +37,19 @@ export function jobProcessId(type: string): string {
   return `job.${type.replace(/[^\w.-]|_(?=x[\dA-F]{4})/g, (unit) => `_x${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}_`)}`;
 }
 
+/** The feature level of runs that can fail, be replaced, wait for each other, and be addressed. */
+export const RUNS_LEVEL = 4;
+
+/** The runs of a sequence share a business id, which begins with this. It is also their `idScope`, so a sequence spans job types. */
+export const SEQUENCE_PREFIX = 'millrace:sequence:';
+
+/** The id and the sequence that a business id stands for. At least one is empty. */
+export function namesOfRun(businessId: string): { readonly id: string; readonly sequence: string } {
+  return businessId.startsWith(SEQUENCE_PREFIX)
+    ? { id: '', sequence: businessId.slice(SEQUENCE_PREFIX.length) }
+    : { id: businessId, sequence: '' };
+}
+
 const HELD_ID_PREFIX = 'millrace:id:';
 
 /** The name of the messages that hold the ids of the jobs of a process; see `engine/enqueue/held-ids.ts`. */

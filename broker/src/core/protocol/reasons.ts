@@ -21,6 +21,7 @@ export type Reason =
   | { readonly name: 'FLEET_CHANGED' }
   | { readonly name: 'NO_LEADERS' }
   | { readonly name: 'NOT_WRITTEN' }
+  | { readonly name: 'HELD_ELSEWHERE' }
   | { readonly name: 'PAUSED' | 'OTHER_SETTINGS' }
   | { readonly name: 'OLD_EPOCH' | 'NEW_EPOCH'; readonly epoch?: number }
   | { readonly name: 'NOT_HELD' | 'START_LOCKED' | 'NEEDS_OWNER' | 'START_UNDECIDED' };

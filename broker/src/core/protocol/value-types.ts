@@ -39,6 +39,7 @@ import {
   processInstanceModification,
   processInstanceResult,
 } from './values/process-instance.ts';
+import { run } from './values/run.ts';
 import { schedule, scheduleList } from './values/schedule.ts';
 import { fullQueue, heldCommand, instanceSuspension, suspension } from './values/suspension.ts';
 import { timeline } from './values/timeline.ts';
@@ -97,6 +98,7 @@ export const valueTypes = {
   INSTANCE_MOVE: instanceMove,
   KEY_LOOKUP: keyLookup,
   INSTANCE_WATCH: instanceWatch,
+  RUN: run,
   OBJECT_REFERENCE: objectReference,
   RESOURCE: resource,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstruction,

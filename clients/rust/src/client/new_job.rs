@@ -28,6 +28,7 @@ impl Options {
             backoff_from_ms: self.backoff.map(|(from, _)| millis(from)),
             backoff_to_ms: self.backoff.map(|(_, to)| millis(to)),
             priority: self.priority,
+            ..Default::default()
         }
     }
 }

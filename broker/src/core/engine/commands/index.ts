@@ -46,6 +46,7 @@ import { processMessageSubscriptionCommands } from './process-message-subscripti
 import { requestBatchCommands } from './request-batch.ts';
 import { resourceDeletionCommands } from './resource-deletion.ts';
 import { routingCommands } from './routing.ts';
+import { runCommands } from './run.ts';
 import { scheduleCommands } from './schedule.ts';
 import { signalCommands } from './signal.ts';
 import { instanceSuspensionCommands, suspensionCommands } from './suspension.ts';
@@ -97,6 +98,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   INSTANCE_MOVE: instanceMoveCommands,
   KEY_LOOKUP: keyLookupCommands,
   INSTANCE_WATCH: instanceWatchCommands,
+  RUN: runCommands,
   CLOCK: clockCommands,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstructionCommands,
   CONDITIONAL_SUBSCRIPTION: conditionalSubscriptionCommands,

@@ -13,13 +13,13 @@ import { nextAttempt, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
-import { raiseIncident } from '../lifecycle/incident.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
 import { instanceCalledByJob, throwToJob } from '../lifecycle/journal-calls.ts';
 import { isOfEndedAttempt, refuseStaleLease, tokenAfterAttempt } from '../lifecycle/lease-tokens.ts';
 import { isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
+import { exhaustJob } from '../lifecycle/run-end.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
 import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
 import { continueUserTask, correctUserTask, denyTransition, isDeniable } from '../lifecycle/user-tasks.ts';
@@ -140,7 +140,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   if (context === undefined) return undefined;
   setLocal(p, context.instance, context.key, variables);
   if (retries <= 0) {
-    raiseIncident(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
+    exhaustJob(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
   } else if (!backsOff) announceJob(p, row.value);
   return undefined;
 }
@@ -315,7 +315,7 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
   if (caught === undefined && called === undefined) {
     const ended = { attempt: attemptAfter(p, row), leaseToken: tokenAfterAttempt(row.value), lostLeases: 0, recurringTime: -1 };
     p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, { ...thrown, ...ended, elementId: NO_CATCH_EVENT_FOUND }));
-    raiseIncident(
+    exhaustJob(
       context,
       failure('UNHANDLED_ERROR_EVENT', uncaughtErrorText(context, errorCode, errorMessage)),
       command.key,

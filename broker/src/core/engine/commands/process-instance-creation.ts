@@ -150,7 +150,8 @@ function refuse(p: Processing, value: Command['value'], model: ExecutableProcess
   return rejection('INVALID_STATE', 'Expected to create instance of process with none start event, but there is no such event');
 }
 
-function tagProblem(tags: readonly string[]): string | undefined {
+/** Why an instance cannot have these tags; undefined if it can. */
+export function tagProblem(tags: readonly string[]): string | undefined {
   if (tags.length > TAGS_MAX) return `Expected at most ${TAGS_MAX} tags, but there are ${tags.length}`;
   const odd = tags.find((tag) => !TAG.test(tag));
   if (odd === undefined) return undefined;

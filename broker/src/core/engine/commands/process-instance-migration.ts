@@ -6,6 +6,7 @@ import type { ExecutableElement } from '../../model/executable.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { isInLine } from '../enqueue/lines.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
 import { recheckJoins } from '../lifecycle/joins.ts';
 import { leaveLock } from '../lifecycle/messages.ts';
@@ -37,6 +38,8 @@ function migrate(p: Processing, command: RecordOf<'PROCESS_INSTANCE_MIGRATION'>)
       `Expected to migrate process instance to process definition but no process definition found with key '${name}'`,
     );
   }
+  if (isInLine(p, processInstanceKey))
+    return rejection('INVALID_STATE', 'Expected to migrate a run, but it waits for another run of its sequence or id, or one waits for it');
   const source = root.instance;
   const plan = planMigration(root, definition, mappingInstructions);
   if (isProblem(plan)) return plan;

@@ -4,6 +4,7 @@
  */
 import { documentOfVariables } from '../../protocol/document.ts';
 import { keepId } from '../enqueue/held-ids.ts';
+import { passTurn } from '../enqueue/lines.ts';
 import { returnToCaller } from '../lifecycle/call.ts';
 import { deleteCompensation } from '../lifecycle/compensation.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
@@ -29,6 +30,7 @@ export const process: ElementBehavior = {
   finishing(context) {
     answerResult(context);
     keepId(context.p, context.key);
+    passTurn(context.p, context.key);
     returnToJob(context);
   },
   mapped(context) {
@@ -40,9 +42,9 @@ export const process: ElementBehavior = {
     releaseLock(context);
     if (!context.isCalledByJob) returnToCaller(context);
   },
-  terminating({ p, key }) {
+  terminating({ p, key, freesId }) {
     p.awaited.delete(key);
-    keepId(p, key);
+    keepId(p, key, freesId);
     return undefined;
   },
 };

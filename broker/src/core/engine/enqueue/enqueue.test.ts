@@ -5,6 +5,8 @@ import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import type { AnyRecord } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type JobOptions, jobOptions } from '../../protocol/values/job-options.ts';
+import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
+import { run } from '../../protocol/values/run.ts';
 import { Watches } from '../step.ts';
 import { MovingFleet } from '../testing/moving-fleet.suite.ts';
 import { ControlledCluster } from '../testing/suspension.suite.ts';
@@ -228,6 +230,48 @@ describe('an id', () => {
     fleet.pass(2);
     fleet.expectKept(runs, 1, 1);
   });
+});
+
+/** Its first cluster is at feature level 4, and the others at 3. */
+class UpgradingFleet extends MovingFleet {
+  override begin(clusterId: number, partitionCount: number): void {
+    super.begin(clusterId, partitionCount);
+    this.submit(clusterId, 'PARTITION', 'CONFIGURE', { level: clusterId === 0 ? 4 : 3 });
+    this.submit(clusterId, 'DEPLOYMENT', 'CREATE', { resources: [jobResource('mail')] });
+  }
+}
+
+test('a cluster below feature level 4 refuses the commands and options of runs, and takes a run only after its upgrade', () => {
+  const fleet = new UpgradingFleet([1, 1], []);
+  const failing = processInstanceCreation.codec.complete(creation({ failsWhenExhausted: true }, {}));
+  const commands = [
+    { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: failing },
+    { valueType: 'RUN', intent: 'GET', key: 1, value: run.codec.initial },
+  ] as const;
+  for (const command of commands) expect(fleet.engine(1).refusalOf(command)?.rejectionReason).toContain('feature level 4');
+  const { key } = runOf(fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', failing));
+  expect(fleet.move(key, { clusterId: 1 })?.reason).toContain('feature level 4');
+  fleet.submit(1, 'PARTITION', 'RAISE_LEVEL', { ...fleet.engine(1).state.partition.configuration, level: 4 });
+  expect(fleet.move(key, { clusterId: 1 })?.obstacle).toBe('NONE');
+  fleet.to(fleet.keysIn('jobs')[0] ?? -1n, 'JOB', 'FAIL', { retries: 0 });
+  expect(fleet.keysIn('jobs')).toEqual([]);
+});
+
+test('runs that wait for each other stay on their partition, and the last one moves', () => {
+  const fleet = new UpgradingFleet([1], []);
+  const members = { businessId: 'millrace:sequence:a' };
+  for (const _ of [1, 2])
+    fleet.submit(0, 'PROCESS_INSTANCE_CREATION', 'ENQUEUE', creation({ idScope: 'millrace:sequence:', ifExists: 'AFTER' }, members));
+  fleet.submit(0, 'PARTITION_ADDITION', 'ADD', { partitionCount: 3 });
+  fleet.pass(30);
+  const obstacles = () => fleet.keysIn('creations').map((key) => fleet.move(key, { clusterId: 0 })?.obstacle);
+  expect(obstacles()).toEqual(['BUSY', 'BUSY']);
+  fleet.to(fleet.keysIn('jobs')[0] ?? -1n, 'JOB', 'COMPLETE');
+  expect(obstacles()).toEqual(['NONE']);
+  fleet.to(fleet.keysIn('jobs')[0] ?? -1n, 'JOB', 'COMPLETE');
+  fleet.pass(2);
+  expect(fleet.keysIn('messages')).toEqual([]);
+  fleet.checkReplay();
 });
 
 describe('a debounce', () => {

@@ -1,7 +1,6 @@
 /** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
 import { verdict } from '../../protocol/claim.ts';
-import { documentMembers } from '../../protocol/document.ts';
-import { counterOfKey, wireKey } from '../../protocol/key.ts';
+import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
@@ -10,12 +9,12 @@ import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
 import { redirectMessage, redirectRequest } from '../lifecycle/routing.ts';
 import { setLocal } from '../lifecycle/variables.ts';
-import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
-import type { ElementInstanceRow } from '../state/element-instances.ts';
-import { isDelayed } from '../state/jobs.ts';
-import { HELD_IDS, holderOf, holdId, notesRequest } from './held-ids.ts';
-import { delayOf, jobDefinitionWithId, startJob } from './start-job.ts';
+import { isInSequence } from '../state/creations.ts';
+import { HELD_IDS, holdId, notesRequest } from './held-ids.ts';
+import { openRun } from './open-run.ts';
+import { jobDefinitionWithId, startJob } from './start-job.ts';
+import { admit } from './taken-id.ts';
 
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
 type Creation = Command['value'];
@@ -24,14 +23,22 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   const { value } = command;
   const { businessId: id, enqueued: options } = value;
   if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
-  if (id !== '' && (options.debounceMs > 0 ? debounce(p, value) : join(p, value))) return undefined;
+  const admission = id === '' ? 'free' : admit(p, value);
+  if (admission === 'answered') return undefined;
+  if (isProblem(admission)) return admission;
   // While held ids move to another partition, none decides about them.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
   const refused = elsewhere ?? (value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));
-  if (refused !== undefined) return refused;
+  return refused ?? start(p, value, admission === 'blocked');
+}
+
+function start(p: Processing, value: Creation, isBlocked: boolean): Rejection | undefined {
+  const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
   if (isProblem(row)) return row;
-  const holdsId = id !== '' && options.debounceMs === 0;
+  // The runs of a sequence share the hold of the first.
+  const first = isInSequence(value) ? p.state.creations.get(p.state.creations.firstOfSequence(value) ?? -1)?.value : undefined;
+  const holdsId = id !== '' && options.debounceMs === 0 && first === undefined;
   if (holdsId && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',
@@ -46,11 +53,14 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   created.version = version;
   created.variables = '{}';
   if (holdsId) created.enqueued = { ...options, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
+  if (first !== undefined) created.enqueued = { ...options, runKey: first.enqueued.runKey };
+  if (value.jobId !== '') Object.assign(created, { journal: [], checkpoint: '' });
   const isNoted = holdsId && notesRequest(p, value);
   if (isNoted) created.requestId = '';
   p.answer(p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created));
   if (holdsId) holdId(p, created, isNoted ? [value.requestId] : []);
-  startJob(p, instance, options);
+  startJob(p, instance, options, { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId });
+  if (value.jobId !== '') continueJournal(p, instance.processInstanceKey, value);
   return undefined;
 }
 
@@ -61,46 +71,17 @@ function answerPart(p: Processing, value: Creation): boolean {
   return processInstanceKey >= 0;
 }
 
-/** Answers with the run that has the id, and returns true, if there is one. */
-function join(p: Processing, value: Creation): boolean {
-  const running = p.state.creations.runningWith(value).at(-1);
-  const holder = holderOf(p, value);
-  const runKey = holder?.runKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
-  if (runKey === undefined) return false;
-  const answer = joined(value, runKey);
-  if (holder?.isOwn !== true) p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, answer));
-  else p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'CREATED', -1, { ...answer, processInstanceKey: counterOfKey(runKey) }));
-  return true;
-}
-
-/** Gives a run with the id that is still delayed the new input, options and time, and returns true, if there is one. */
-function debounce(p: Processing, value: Creation): boolean {
-  const { elements, jobs, creations } = p.state;
-  const instance = elements.get(creations.runningWith(value).at(-1) ?? -1);
-  const [taskKey = -1] = instance === undefined ? [] : elements.children(instance.key);
-  const jobKey = elements.get(taskKey)?.jobKey ?? -1;
-  const job = jobs.get(jobKey);
-  if (instance === undefined || job === undefined || !isDelayed(job) || job.value.recurringTime <= p.nowMs) return false;
-  replaceVariables(p, instance, value.variables);
-  const { attempts: retries, priority, backoffFromMs, backoffToMs } = value.enqueued;
-  const recurringTime = p.nowMs + delayOf(value.enqueued);
-  p.emit('JOB', 'DELAYED', jobKey, { ...job.value, retries, priority, backoffFromMs, backoffToMs, recurringTime });
-  // The key of a limit may depend on the input.
-  const limit = p.state.jobLimits.get(job.value.type);
-  if (limit !== undefined) assignBuckets(p, limit, [jobKey]);
-  p.answer(p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), joined(value, wireKey(p.config.partition, instance.key))));
-  return true;
-}
-
-function replaceVariables(p: Processing, instance: ElementInstanceRow, document: string): void {
-  const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = instance;
-  const owner = { scopeKey: instance.key, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId };
-  const names = new Set(documentMembers(document).map(({ name }) => name));
-  for (const { key, name } of [...p.state.variables.of(instance.key).values()])
-    if (!names.has(name)) p.emit('VARIABLE', 'DELETED', key, { ...owner, name, value: 'null' });
-  setLocal(p, instance, instance.key, document);
-}
-
-function joined(value: Creation, runKey: bigint): Creation {
-  return { ...value, variables: '{}', enqueued: { ...value.enqueued, runKey } };
+/** Gives the job of a retry the steps and the checkpoint of the run that it continues. */
+function continueJournal(p: Processing, processInstanceKey: number, { journal, checkpoint, tenantId }: Creation): void {
+  const run = openRun(p, processInstanceKey);
+  if (run?.job === undefined) return;
+  const { elementInstanceKey } = run.job.value;
+  if (checkpoint !== '') setLocal(p, run.instance, elementInstanceKey, checkpoint);
+  const place = { jobKey: run.jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
+  for (const [index, entry] of journal.entries()) {
+    const key = p.nextKey();
+    // Readers of the log expect a wait and a call to open before they settle.
+    if (entry.kind === 'WAIT' || entry.kind === 'CALL') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...entry, ...place, value: '' });
+    p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...entry, ...place, order: index + 1, endTime: p.nowMs });
+  }
 }

@@ -4,12 +4,16 @@
  */
 
 import { heldIdName, isHeldId } from '../../protocol/job-definition.ts';
+import { counterOfKey } from '../../protocol/key.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { jobOptions } from '../../protocol/values/job-options.ts';
 import { message } from '../../protocol/values/message.ts';
+import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
+import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { LEAVING } from '../state/messages.ts';
 import { REQUEST_KEPT_MS } from '../state/requests.ts';
 
@@ -33,27 +37,63 @@ export function notesRequest(p: Processing, { requestId, enqueued }: Creation): 
   return requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS && p.state.partition.level >= REQUEST_IN_ID_LEVEL;
 }
 
-/** The key with which the run began that holds the id of a command, and whether the same request began it. Undefined: the id is free. */
-export function holderOf(p: Processing, creation: Creation): { readonly runKey: bigint; readonly isOwn: boolean } | undefined {
+/** The key with which the run began that holds the id of a command, and its request if the id notes it. Undefined: the id is free. */
+export function holderOf(
+  p: Processing,
+  creation: Creation,
+): { readonly runKey: bigint; readonly requestId: string | undefined } | undefined {
   const held = p.state.messages.get(p.state.messages.keyOfId(messageOf(creation, 0)) ?? -1)?.value;
   const digits = held !== undefined && held.deadline > p.nowMs ? /^\{"key":"(\d{1,19})"\}$/.exec(held.variables)?.[1] : undefined;
   if (held === undefined || digits === undefined) return undefined;
-  return { runKey: BigInt.asIntN(64, BigInt(digits)), isOwn: held.processIds.includes(creation.requestId) };
+  return { runKey: BigInt.asIntN(64, BigInt(digits)), requestId: held.processIds[0] };
 }
 
 /** Takes the id of a new run. No process gets this message, so its list of takers has `requestIds`: see {@link notesRequest}. */
 export function holdId(p: Processing, creation: Creation, requestIds: readonly string[]): void {
-  const held = messageOf(creation, creation.enqueued.delayMs + RUNNING_MS_MAX);
+  const held = messageOf(creation, Math.max(creation.enqueued.delayMs, creation.enqueued.atMs - p.nowMs) + RUNNING_MS_MAX);
   const expired = p.state.messages.keyOfId(held);
+  if (expired !== undefined && creation.enqueued.ifExists !== 'KEEP') keepRequest(p, creation);
   if (expired !== undefined) p.emitWhole('MESSAGE', 'EXPIRED', expired, held);
   p.emitWhole('MESSAGE', 'PUBLISHED', p.nextKey(), { ...held, processIds: requestIds, deadline: p.nowMs + held.timeToLive });
 }
 
-/** Must be called before an instance ends. Its id stays taken for `keepIdMs`, wherever it is held. */
-export function keepId(p: Processing, processInstanceKey: number): void {
+/** Must be called before an instance ends. Its id stays taken for `keepIdMs`, wherever it is held, unless it `isFreed`. */
+export function keepId(p: Processing, processInstanceKey: number, isFreed = false): void {
   const row = p.state.creations.get(processInstanceKey);
-  if (row === undefined || row.isCalled === true || row.value.enqueued.runKey < 0n) return;
-  const kept = messageOf(row.value, row.value.enqueued.keepIdMs);
+  if (row === undefined || row.isCalled === true || row.value.enqueued.runKey < 0n || isInSequence(row.value)) return;
+  if (isFreed) freeId(p, row.value);
+  else endHold(p, messageOf(row.value, row.value.enqueued.keepIdMs));
+}
+
+/** Frees the id of a creation, wherever it is held, unless another run than that of its `runKey` has it. */
+export function freeId(p: Processing, creation: Creation): void {
+  if (holderOf(p, creation)?.runKey === creation.enqueued.runKey) keepRequest(p, creation);
+  endHold(p, messageOf(creation, 0));
+}
+
+/** An id that ends early cannot tell a repeat of its request any more, so that gets the row which {@link notesRequest} has saved. */
+function keepRequest(p: Processing, creation: Creation): void {
+  const holder = holderOf(p, creation);
+  if (holder?.requestId === undefined) return;
+  const { runKey, requestId } = holder;
+  p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), {
+    ...creationWith(creation, runKey),
+    requestId,
+    processInstanceKey: counterOfKey(runKey),
+  });
+}
+
+/** As much of a creation as names an id, and the run that holds it. */
+export function creationWith({ tenantId, bpmnProcessId, businessId }: BusinessId, runKey = -1n, idScope = bpmnProcessId): Creation {
+  return processInstanceCreation.codec.complete({
+    tenantId,
+    bpmnProcessId,
+    businessId,
+    enqueued: jobOptions.complete({ idScope, runKey }),
+  });
+}
+
+function endHold(p: Processing, kept: Message): void {
   if (decides(p, kept.correlationKey) && shortenHold(p, kept)) return;
   const { name, correlationKey, messageId, timeToLive, variables, tenantId } = kept;
   dispatchMessage(p, { name, correlationKey, messageId, timeToLive, variables, tenantId });

@@ -1,8 +1,10 @@
 /** Starts the instance of an enqueued job. */
-import { isJobDefinition, JOB_TASK_ID, jobProcessId } from '../../protocol/job-definition.ts';
+import { isJobDefinition, JOB_TASK_ID, jobProcessId, RUNS_LEVEL } from '../../protocol/job-definition.ts';
 import { DEFINITION_NOT_FOUND } from '../../protocol/reasons.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
-import type { JobOptions } from '../../protocol/values/job-options.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
+import { hasRunDefaults, type JobOptions, type RunOptions, runOptions } from '../../protocol/values/job-options.ts';
 import { contextOf, type ElementContext, valueInScope } from '../lifecycle/element-context.ts';
 import { createJob } from '../lifecycle/jobs.ts';
 import { type NewInstance, processValue } from '../lifecycle/start.ts';
@@ -11,6 +13,16 @@ import type { ProcessRow } from '../state/definitions.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 
 const NO_HEADERS = {};
+
+/** What only some runs begin with. */
+interface RunStart {
+  readonly id?: string;
+  readonly isBlocked?: boolean;
+  /** The idempotency key of the run that it continues. */
+  readonly jobId?: string;
+}
+
+const PLAIN: RunStart = {};
 
 /** The definition of a job type. If there is none, the gateway deploys it and repeats the command. */
 export function jobDefinitionOf(p: Processing, tenantId: string, type: string): ProcessRow | Rejection {
@@ -34,7 +46,7 @@ export function takenProblem(processId: string): string {
  * Activates an instance of a job definition, whose variables are written already, and creates its job. The start event is skipped,
  * and nothing is queued: so the options need not be stored.
  */
-export function startJob(p: Processing, instance: NewInstance, options: JobOptions): void {
+export function startJob(p: Processing, instance: NewInstance, options: JobOptions, start: RunStart = PLAIN): void {
   const { processInstanceKey, processDefinitionKey } = instance;
   const process = processValue(p, instance);
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', processInstanceKey, process);
@@ -43,12 +55,32 @@ export function startJob(p: Processing, instance: NewInstance, options: JobOptio
   const value = valueInScope(p.state.elements.get(processInstanceKey) as ElementInstanceRow, task);
   const { key } = p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', p.nextKey(), value);
   const { attempts: retries, priority, backoffFromMs: fromMs, backoffToMs: toMs } = options;
-  const plan = { type: task.name, retries, priority, headers: NO_HEADERS, backoff: { fromMs, toMs }, delayMs: delayOf(options) };
-  createJob(contextOf(p, key) as ElementContext, plan);
+  const plan = {
+    type: task.name,
+    retries,
+    priority,
+    headers: NO_HEADERS,
+    backoff: { fromMs, toMs },
+    delayMs: delayOf(p, options),
+    isBlocked: start.isBlocked === true,
+  };
+  createJob(contextOf(p, key) as ElementContext, plan, membersOf(p, options, start));
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);
 }
 
-/** Milliseconds until workers get the job. */
-export function delayOf({ delayMs, debounceMs }: JobOptions): number {
-  return Math.max(delayMs, debounceMs);
+function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> | undefined {
+  if (p.state.partition.level < RUNS_LEVEL) return undefined;
+  return { enqueuedAt: p.nowMs, run: runOptionsOf(options, id), customHeaders: jobId ? { [JOB_ID_HEADER]: jobId } : NO_HEADERS };
+}
+
+/** Plain runs share one object, for which nothing is written. */
+export function runOptionsOf(options: JobOptions, id: string): RunOptions {
+  if (id === '' && hasRunDefaults(options)) return runOptions.initial;
+  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs } = options;
+  return { id, attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs };
+}
+
+/** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */
+export function delayOf({ nowMs }: Processing, { delayMs, debounceMs, debounceMaxMs, atMs }: JobOptions, firstCallMs = nowMs): number {
+  return Math.max(delayMs, atMs - nowMs, debounceMaxMs < 0 ? debounceMs : Math.min(debounceMs, firstCallMs + debounceMaxMs - nowMs));
 }

@@ -40,6 +40,8 @@ export class ElementContext {
   loopOutput = '';
   /** For a process that ends: a job has called it, and no call activity. The state forgets that with the last event. */
   isCalledByJob = false;
+  /** Of a process that is being terminated: the id of its run does not stay taken. */
+  freesId = false;
   readonly #cell: Cell<ElementInstanceRow>;
   #value: Value<'PROCESS_INSTANCE'> | undefined;
 

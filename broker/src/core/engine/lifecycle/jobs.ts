@@ -39,6 +39,8 @@ export interface JobPlan {
   readonly backoff?: StoredBackoff | undefined;
   /** Milliseconds until workers get the job. Only of enqueued jobs. */
   readonly delayMs?: number;
+  /** It waits for the end of another run. */
+  readonly isBlocked?: boolean;
 }
 
 /** Evaluates type, retries, priority and linked files in the element's scope. */
@@ -86,8 +88,15 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   const { key } = p.emitWhole('JOB', 'CREATED', p.nextKey(), value);
   const limit = p.state.jobLimits.get(plan.type);
   if (limit !== undefined) assignBuckets(p, limit, [key]);
-  if (!plan.delayMs) announceJob(p, value);
-  else p.emit('JOB', 'DELAYED', key, { ...value, recurringTime: p.nowMs + plan.delayMs, retryBackoff: -1 });
+  const dueAtMs = plan.delayMs ? p.nowMs + plan.delayMs : -1;
+  if (plan.isBlocked) p.emit('JOB', 'PARKED', key, { ...value, recurringTime: dueAtMs });
+  else offerJobAt(p, key, value, dueAtMs);
+}
+
+/** Offers a job that no worker has had yet, or delays it until its time. */
+export function offerJobAt(p: Processing, key: number, value: Value<'JOB'>, dueAtMs: number): void {
+  if (dueAtMs <= p.nowMs) announceJob(p, value);
+  else p.emit('JOB', 'DELAYED', key, { ...value, recurringTime: dueAtMs, retryBackoff: -1 });
 }
 
 /** Tells waiting workers that a job of this type is available. */

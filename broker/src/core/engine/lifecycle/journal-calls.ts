@@ -22,7 +22,8 @@ export function awaitingEntry(
   return entry && { key, entry };
 }
 
-function settleCall(p: Processing, called: ElementInstanceRow, settlement: () => Settlement): void {
+/** Settles the entry that waits for an instance, if one does. */
+export function settleCall(p: Processing, called: ElementInstanceRow, settlement: () => Settlement): void {
   const awaiting = awaitingEntry(p, called.key, called.parentElementInstanceKey);
   if (awaiting !== undefined) settleEntry(p, awaiting.key, awaiting.entry, settlement());
 }

@@ -10,9 +10,9 @@ import { randomNumbersOf } from '../random-numbers.ts';
 import type { JobRow } from '../state/jobs.ts';
 import { nextAttempt } from './attempt-numbers.ts';
 import { contextOf, failure } from './element-context.ts';
-import { raiseIncident } from './incident.ts';
 import { announceJob, NO_RETRIES } from './jobs.ts';
 import { tokenAfterAttempt } from './lease-tokens.ts';
+import { exhaustJob } from './run-end.ts';
 
 type Job = Value<'JOB'>;
 
@@ -42,7 +42,7 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   const problem =
     `${LOST_ITS_LEASE} ${lostLeases === 1 ? 'once' : `${lostLeases} times in a row`}: its worker stopped or stood still without an outcome. ` +
     "The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run 'millrace retry'.";
-  raiseIncident(context, failure(NO_RETRIES[job.jobKind], problem), key);
+  exhaustJob(context, failure(NO_RETRIES[job.jobKind], problem), key);
   return event;
 }
 

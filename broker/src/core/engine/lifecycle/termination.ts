@@ -6,6 +6,7 @@
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { behaviorOf } from '../elements/index.ts';
+import { passTurn } from '../enqueue/lines.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import { terminateCalled } from './call.ts';
@@ -147,7 +148,10 @@ export function finishTermination(context: ElementContext): void {
   resolveIncidents(p, context.key);
   if (context.element.keepsCompensation) keepCompensation(context);
   const pending = pendingBoundary(context);
-  if (context.instance.flowScopeKey < 0) tellJobOfCancellation(context);
+  if (context.instance.flowScopeKey < 0) {
+    tellJobOfCancellation(context);
+    passTurn(p, context.key);
+  }
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_TERMINATED', context.key, context.value);
   if (context.instance.flowScopeKey < 0) {
     deleteProcessWhenUnused(p, context.instance.processDefinitionKey);

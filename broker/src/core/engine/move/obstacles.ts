@@ -3,6 +3,7 @@ import { entryOf, isLinked } from '../../protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../protocol/key.ts';
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import { scheduleText } from '../../protocol/values/schedule.ts';
+import { isInLine } from '../enqueue/lines.ts';
 import { clusterIdOf, refuseCreate } from '../fleet/membership.ts';
 import { hasEndedPairing } from '../lifecycle/pairing.ts';
 import { decides } from '../lifecycle/routing.ts';
@@ -50,6 +51,7 @@ export function sourceObstacle(p: Processing, move: Move): Obstacle | undefined 
   const banned = move.instanceKeys.find((key) => partition.isBanned(key));
   if (banned !== undefined)
     return obstacle('BANNED', `instance ${wireKey(p.config.partition, banned)} is banned after an error of the engine: cancel it`);
+  if (move.instanceKeys.some((key) => isInLine(p, key))) return busy('it waits for another run of its sequence or id, or one waits for it');
   const signal = move.allowsSignals ? undefined : move.rows.signals[0]?.value.signalName;
   if (signal === undefined) return undefined;
   return obstacle(

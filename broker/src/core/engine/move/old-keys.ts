@@ -51,6 +51,7 @@ function subjectOf(command: AnyRecord): number {
     case 'JOB':
     case 'JOB_PROGRESS':
     case 'JOURNAL':
+    case 'RUN':
     case 'INCIDENT':
     case 'USER_TASK':
       return command.key;

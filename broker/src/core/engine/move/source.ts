@@ -168,7 +168,7 @@ function askTarget(p: Processing, move: Move, withRows: boolean): undefined {
   const rows = withRows ? withJobIds(move.rows, p.config.partition) : NO_ROWS;
   const request = {
     ...(withRows ? { ...move, rows } : { moveKey, keys }),
-    ...(withRows && mayBeTooNew(p, move) && { rows: NO_ROWS, rowsOfLevel3: rows }),
+    ...(withRows && mayBeTooNew(p, move) && { rows: NO_ROWS, [needsMoreThan(p, 3, move) ? 'rowsOfLevel4' : 'rowsOfLevel3']: rows }),
     processInstanceKey: -1,
     firstUnsettled,
     returnedJobs: returnsForTarget(move),
@@ -181,7 +181,11 @@ function mayBeTooNew(p: Processing, move: Move): boolean {
   if (move.clusterId === clusterIdOf(p.config)) return false;
   // A lower level would ignore Millrace's extension.
   if (move.needs.definitions.some(({ key }) => p.state.definitions.get(key) !== undefined && p.models.process(key).isExtended)) return true;
-  return p.levels.above(FLEET_LEVEL, { valueType: 'INSTANCE_MOVE', intent: 'IMPORT', value: move }) !== undefined;
+  return needsMoreThan(p, FLEET_LEVEL, move);
+}
+
+function needsMoreThan(p: Processing, level: number, move: Move): boolean {
+  return p.levels.above(level, { valueType: 'INSTANCE_MOVE', intent: 'IMPORT', value: move }) !== undefined;
 }
 
 function obstacleOf(p: Processing, move: Move, verdict: Move): Obstacle {
@@ -189,7 +193,7 @@ function obstacleOf(p: Processing, move: Move, verdict: Move): Obstacle {
     return obstacle(verdict.obstacle, verdict.reason);
   return obstacle(
     'NO_TARGET',
-    `it needs feature level 3, which cluster ${move.clusterId} lacks: upgrade it, and run 'millrace admin finalize' there`,
+    `it needs feature level ${needsMoreThan(p, 3, move) ? 4 : 3}, which cluster ${move.clusterId} lacks: upgrade it, and run 'millrace admin finalize' there`,
   );
 }
 

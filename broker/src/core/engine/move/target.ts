@@ -30,8 +30,9 @@ export function importInstance(p: Processing, { value: request }: RecordOf<'INST
 }
 
 function decide(p: Processing, sent: Move): Move {
-  const isReadable = !isEmpty(sent.rowsOfLevel3) && p.state.partition.level >= 3;
-  const request = isReadable ? { ...sent, rows: sent.rowsOfLevel3, rowsOfLevel3: sent.rows } : sent;
+  const [field, level] = isEmpty(sent.rowsOfLevel4) ? (['rowsOfLevel3', 3] as const) : (['rowsOfLevel4', 4] as const);
+  const isReadable = !isEmpty(sent[field]) && p.state.partition.level >= level;
+  const request = isReadable ? { ...sent, rows: sent[field], [field]: sent.rows } : sent;
   const { moveKey, firstUnsettled } = request;
   const refusal = isEmpty(request.rows) ? CANCELED : targetObstacle(p, request);
   if (refusal === undefined) return arrive(p, request);

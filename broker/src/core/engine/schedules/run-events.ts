@@ -4,6 +4,7 @@ import { saysGivenBack } from '../../protocol/legacy-texts.ts';
 import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import { KEPT_TIMES_LEVEL, scheduleName, scheduleText } from '../../protocol/values/schedule.ts';
 import type { Processing } from '../processing.ts';
+import type { BusinessId } from '../state/creations.ts';
 import { ScheduleDraft } from './schedule-draft.ts';
 
 const TEXT_PREFIX = scheduleText('');
@@ -17,6 +18,7 @@ export function noteRunEvents(p: Processing, from: number): void {
     if (record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED') noteEnd(p, record);
     else if (notesFailures && record.valueType === 'INCIDENT') noteIncident(p, record);
     else if (notesFailures && record.valueType === 'JOB') noteAttempt(p, record);
+    else if (record.valueType === 'RUN' && record.intent === 'FAILED') noteFailure(p, record.key, record.value);
   }
 }
 
@@ -31,13 +33,12 @@ function noteIncident(p: Processing, { intent, value }: RecordOf<'INCIDENT'>): v
   const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(runKey));
   draft?.noteIncidents();
   draft?.save();
-  if (draft === undefined && intent === 'CREATED') noteEarlierFailure(p, runKey);
+  if (draft === undefined && intent === 'CREATED') noteFailure(p, runKey, p.state.creations.get(runKey)?.value);
 }
 
-/** A schedule follows only its last run. An earlier one finds it by its business id. */
-function noteEarlierFailure(p: Processing, runKey: number): void {
-  const { schedules, creations } = p.state;
-  const run = creations.get(runKey)?.value;
+/** A schedule follows only its last run. An earlier one, and one that ends as failed, finds it by its business id. */
+function noteFailure(p: Processing, runKey: number, run: BusinessId | undefined): void {
+  const { schedules } = p.state;
   if (run?.businessId.startsWith(TEXT_PREFIX) !== true) return;
   const draft = ScheduleDraft.of(p, schedules.keyOf(scheduleName(run.tenantId, run.businessId.slice(TEXT_PREFIX.length))));
   if (draft?.value.settings.processId !== run.bpmnProcessId) return;

@@ -47,6 +47,6 @@ export function startRun(p: Processing, value: ScheduleValue, timeMs: number): n
   setLocal(p, instance, instance.processInstanceKey, documentOf(variables));
   p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...instance, businessId: scheduleText(scheduleId) });
   if (settings.jobType === '') startProcess(p, instance);
-  else startJob(p, instance, settings.jobOptions);
+  else startJob(p, instance, settings.jobOptions, { id: scheduleText(scheduleId) });
   return instance.processInstanceKey;
 }

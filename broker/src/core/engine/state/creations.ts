@@ -1,4 +1,6 @@
 /** What a create asked for beyond the instance itself: tags, a business id, and an early end. */
+
+import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { PagedIndex, PagedRows, ROWS_AHEAD } from './paged-rows.ts';
 import type { Residency } from './residency.ts';
@@ -18,18 +20,29 @@ export interface CreationRow {
 /** In `fetchVariables` of a creation: its result has all variables. No variable can have this name. */
 export const ALL_VARIABLES = '*';
 
+/** A business id, with all within which it is unique. */
+export type BusinessId = Pick<CreationRow['value'], 'tenantId' | 'bpmnProcessId' | 'businessId'>;
+
+export function isInSequence({ enqueued }: CreationRow['value']): boolean {
+  return enqueued.idScope === SEQUENCE_PREFIX;
+}
+
 /** Creations by process instance key, while the instance runs. */
 export class Creations {
   readonly table: Table<number, CreationRow>;
   readonly paged: PagedRows<number, CreationRow>;
   readonly #byBusinessId;
   readonly #byAwaiting;
+  readonly #bySequence;
 
   constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('creations', undoLog);
     this.paged = new PagedRows(this.table, residency);
     this.#byBusinessId = new PagedIndex(this.paged, ({ value, isCalled }) =>
       value.businessId === '' || isCalled === true ? [] : [businessName(value.tenantId, value.bpmnProcessId, value.businessId)],
+    );
+    this.#bySequence = new PagedIndex(this.paged, ({ value, isCalled }) =>
+      isInSequence(value) && isCalled !== true ? [businessName(value.tenantId, '', value.businessId)] : [],
     );
     this.#byAwaiting = new PagedIndex(this.paged, ({ value }) => (value.awaitedBy > 0 ? [value.awaitedBy] : []));
   }
@@ -69,8 +82,21 @@ export class Creations {
   }
 
   /** The running instances that were not called and have the business id of a creation, the oldest first. */
-  runningWith({ tenantId, bpmnProcessId, businessId }: Value<'PROCESS_INSTANCE_CREATION'>): readonly number[] {
+  runningWith({ tenantId, bpmnProcessId, businessId }: BusinessId): readonly number[] {
     return this.#byBusinessId.keys(businessName(tenantId, bpmnProcessId, businessId));
+  }
+
+  /** The oldest run of a sequence. */
+  firstOfSequence({ tenantId, businessId }: BusinessId): number | undefined {
+    return this.#bySequence.first(businessName(tenantId, '', businessId));
+  }
+
+  /** Whether a sequence has more than one run. */
+  hasSeveralInSequence({ tenantId, businessId }: BusinessId): boolean {
+    const name = businessName(tenantId, '', businessId);
+    if (this.#bySequence.resident.keys(name).length > 1) return true;
+    this.paged.require(this.#bySequence.paged.of(name, 2));
+    return false;
   }
 
   /** The paged-out rows that {@link runningWith} needs. */

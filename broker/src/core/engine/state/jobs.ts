@@ -42,6 +42,11 @@ export function isDelayed({ state, value }: JobRow): boolean {
   return state === 'FAILED' && value.recurringTime >= 0 && isUntried(value);
 }
 
+/** Whether the job of a run waits for the end of the run before it. `recurringTime` keeps the end of its delay. */
+export function isBlocked({ state, value }: JobRow): boolean {
+  return state === 'PARKED' && isUntried(value);
+}
+
 /** The date of a job that is delayed or backs off, apart from it so that its instance can be paged out. */
 interface DelayRow {
   readonly dueAtMs: number;

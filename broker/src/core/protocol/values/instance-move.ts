@@ -1,7 +1,7 @@
 /** Records of process instances that move to another partition. The README of the engine explains the protocol. */
 import { definitionKey, flag, int, key, list, remoteKey, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
-import { instanceRows, keyPair } from './instance-rows.ts';
+import { instanceRows, keyPair, newerRows } from './instance-rows.ts';
 
 /**
  * Why an instance does not move.
@@ -113,7 +113,9 @@ export const instanceMove = valueType({
      * Of IMPORT to another cluster: rows with fields of level 3, in place of `rows`. An older build would misread them there, but
      * skips the end of a record. A target below that level then finds no rows, and refuses the instance.
      */
-    rowsOfLevel3: since(3, instanceRows),
+    rowsOfLevel3: since(3, newerRows),
+    /** The same for rows with fields of level 4. */
+    rowsOfLevel4: since(4, newerRows),
   },
 });
 

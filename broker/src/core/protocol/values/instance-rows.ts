@@ -5,6 +5,7 @@
 import {
   definitionKey,
   documentText,
+  type Field,
   type FieldValue,
   flag,
   int,
@@ -91,6 +92,10 @@ export const instanceRows = shape({
 });
 
 export type InstanceRows = FieldValue<typeof instanceRows>;
+
+/** Declarations name an interface. They would spell out each copy of the shape, which exceeds a limit of the compiler. */
+export interface NewerRows extends InstanceRows {}
+export const newerRows: Field<NewerRows> = instanceRows;
 
 /** Whether a move has nothing in it. */
 export function isEmpty({ elements, schedules }: InstanceRows): boolean {

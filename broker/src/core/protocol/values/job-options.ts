@@ -1,9 +1,12 @@
 /** The options of an enqueued job, as records hold them. A default is the initial value, so nothing is written for it. */
-import { type FieldValue, int, remoteKey, shape, text } from '../field.ts';
+import { type FieldValue, flag, int, remoteKey, shape, since, text, word } from '../field.ts';
 import { ATTEMPTS_DEFAULT } from '../job-definition.ts';
 import { backoffProblem } from '../stored-backoff.ts';
 
 const HOUR_MS = 3_600_000;
+
+/** In the order of their numbers in the contract. RESTART is that of a retry: it fails unless the run with the id has ended. */
+export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as const;
 
 export const jobOptions = shape({
   attempts: int(ATTEMPTS_DEFAULT),
@@ -20,7 +23,40 @@ export const jobOptions = shape({
   idScope: text(),
   /** Of a job without an id: which of the jobs with its request id it is, from 1. */
   requestPart: int(),
+  failsWhenExhausted: since(4, flag()),
+  /** How long the history keeps the run. -1: as long as any instance. */
+  keepCompletedMs: since(4, int(-1)),
+  keepFailedMs: since(4, int(-1)),
+  ifExists: since(4, word(IF_EXISTS, 'KEEP')),
+  /** Workers do not get the job before this time. */
+  atMs: since(4, int(-1)),
+  /** A debounce ends so long after its first call. -1: never. */
+  debounceMaxMs: since(4, int(-1)),
 });
+
+/** The options that the job of a run keeps, so that they move and are paged out with it. */
+export const runOptions = shape({
+  id: text(),
+  attempts: int(ATTEMPTS_DEFAULT),
+  failsWhenExhausted: flag(),
+  keepIdMs: int(24 * HOUR_MS),
+  keepCompletedMs: int(-1),
+  keepFailedMs: int(-1),
+});
+
+export type RunOptions = FieldValue<typeof runOptions>;
+
+/** Whether all but the id have their defaults. */
+export function hasRunDefaults(options: Omit<RunOptions, 'id'>): boolean {
+  const { attempts, keepIdMs } = runOptions.initial;
+  return (
+    options.attempts === attempts &&
+    options.keepIdMs === keepIdMs &&
+    !options.failsWhenExhausted &&
+    options.keepCompletedMs < 0 &&
+    options.keepFailedMs < 0
+  );
+}
 
 export type JobOptions = FieldValue<typeof jobOptions>;
 
@@ -29,5 +65,7 @@ export function jobOptionsProblem(options: JobOptions): string | undefined {
   if (options.attempts < 1) return `Expected at least 1 attempt, but there are ${options.attempts}`;
   const negative = (['delayMs', 'debounceMs', 'keepIdMs'] as const).find((name) => options[name] < 0);
   if (negative !== undefined) return `Expected a ${negative.slice(0, -2)} of 0 ms or more, but it is ${options[negative]} ms`;
+  if (Math.min(options.keepCompletedMs, options.keepFailedMs) < -1)
+    return 'Expected to keep a run for 0 ms or more, but the time is negative';
   return backoffProblem({ fromMs: options.backoffFromMs, toMs: options.backoffToMs });
 }

@@ -1,6 +1,7 @@
 /** Records of work: jobs for workers, and user tasks for people. */
 import { definitionKey, documentText, type FieldsValue, flag, int, key, list, map, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
+import { runOptions } from './job-options.ts';
 
 /** Why a job exists. */
 export const JOB_KINDS = ['BPMN_ELEMENT', 'EXECUTION_LISTENER', 'TASK_LISTENER', 'AD_HOC_SUB_PROCESS'] as const;
@@ -88,6 +89,9 @@ export const jobFields = {
   backoffToMs: since(3, int(0)),
   /** How long its handler must have been idle before the worker parks it. */
   parkDelayMs: since(3, int(0)),
+  /** Of the job of a run. */
+  enqueuedAt: since(4, int(-1)),
+  run: since(4, runOptions),
 };
 
 /** JOB: a unit of work for a worker, from its creation to its outcome. */

@@ -24,6 +24,12 @@ const entryFields = {
   correlationKey: text(),
 };
 
+/** An entry that a retry takes over from the run that has ended. */
+export const keptEntry = shape(entryFields);
+
+/** Characters that the history keeps of each text of an entry, unless its run ends as failed. */
+export const ENTRY_TEXT_LENGTH_MAX = 1_000;
+
 /** JOURNAL_ENTRY: a step is SETTLED at once. The other kinds are OPENED first, and WITHDRAWN if their job ends before them. */
 export const journalEntry = valueType({
   number: 214,

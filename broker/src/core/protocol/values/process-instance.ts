@@ -4,6 +4,7 @@ import { definitionKey, documentText, flag, int, key, list, shape, since, text, 
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
 import { jobOptions } from './job-options.ts';
+import { keptEntry } from './journal.ts';
 
 /** BPMN element types as records name them. */
 export const ELEMENT_TYPES = [
@@ -108,7 +109,8 @@ export const processInstance = valueType({
  * call activity starts with a business id of its own; and `awaitedBy`, the number of the request that
  * awaits the result. A command with `awaitedBy` awaits that result again, and creates nothing.
  * ENQUEUE starts a job with the options in `enqueued`; its id is the business id. If a run has that id, the answer is JOINED,
- * which is written only when it replaces the input of that run.
+ * which is written only when it replaces the input of that run. A JOINED with a `processInstanceKey` remembers the request that
+ * has started a run, when the id that did so is freed.
  */
 export const processInstanceCreation = valueType({
   number: 19,
@@ -131,6 +133,12 @@ export const processInstanceCreation = valueType({
     awaitedBy: int(),
     ...claimFields,
     enqueued: since(3, jobOptions),
+    /** Of the ENQUEUE of a retry: the entries, the local variables and the idempotency key that its job begins with. */
+    journal: since(4, list(keptEntry)),
+    checkpoint: since(4, text()),
+    jobId: since(4, text()),
+    /** Of an answer JOINED: the run has ended, or has an incident. */
+    isStopped: since(4, flag()),
   },
 });
 

@@ -121,7 +121,7 @@ export interface ScheduleView extends FieldValue<typeof view> {}
 const scheduleView: Field<ScheduleView> = view;
 
 /** What the access rules allow the caller. Without an entry, everything. */
-const scopes = list(shape({ isAnyTenant: flag(), tenantIds: list(text()), isAnyProcess: flag(), processIds: list(text()) }));
+export const scopes = list(shape({ isAnyTenant: flag(), tenantIds: list(text()), isAnyProcess: flag(), processIds: list(text()) }));
 export type ScheduleScopes = FieldValue<typeof scopes>;
 
 /** `timeMs` and `instanceKey` answer RUN, `added` and `repeated` answer BACKFILL. */

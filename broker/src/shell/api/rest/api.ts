@@ -18,6 +18,7 @@ import { messageCommands } from './operations/message-commands.ts';
 import { pageSettings } from './operations/page-settings.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
 import { listReferencedObjects } from './operations/referenced-objects.ts';
+import { runOperations } from './operations/runs.ts';
 import { scheduleOperations } from './operations/schedules.ts';
 import { instanceSuspensions, ownSuspensions } from './operations/suspensions.ts';
 import { workerOperations } from './operations/workers.ts';
@@ -47,6 +48,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
   '/millrace/v1': [
     ...ownQuestions,
     ...enqueueOperations,
+    ...runOperations,
     ...ownSuspensions,
     ...jobLimitOperations,
     ...scheduleOperations,

@@ -5,6 +5,7 @@ import { CommandStreamService } from '@millrace/proto/v1/command_stream';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
 import { ProgressService } from '@millrace/proto/v1/progress';
+import { RunsService } from '@millrace/proto/v1/runs';
 import { SchedulesService } from '@millrace/proto/v1/schedules';
 import { SuspensionsService } from '@millrace/proto/v1/suspensions';
 import { WorkersService } from '@millrace/proto/v1/workers';
@@ -23,6 +24,10 @@ import { extendLease } from '../../gateway/service/jobs/outcomes.ts';
 import { listJobLimits } from '../../gateway/service/list-job-limits.ts';
 import { listSuspensions } from '../../gateway/service/list-suspensions.ts';
 import type { CarriedRouting, NameWith } from '../../gateway/service/operations.ts';
+import { cancelRuns, countRuns, listRuns, retryRuns } from '../../gateway/service/runs/many-runs.ts';
+import { cancelRun, getRun, retryRun } from '../../gateway/service/runs/one-run.ts';
+import { restartRun } from '../../gateway/service/runs/restart-run.ts';
+import { runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
 import { listSchedules } from '../../gateway/service/schedules/list-schedules.ts';
 import * as schedules from '../../gateway/service/schedules/schedule-commands.ts';
 import { getJobBacklog } from '../../gateway/service/workers/job-backlog.ts';
@@ -53,6 +58,15 @@ const services = [
   jobsService,
   service(ProgressService, { reportProgress }),
   journalService,
+  service(RunsService, {
+    getRun: unary(getRun),
+    cancelRun: unary(cancelRun),
+    retryRun: unary(retryRun),
+    listRuns: unary(listRuns),
+    countRuns: unary(countRuns),
+    cancelRuns: unary(cancelRuns),
+    retryRuns: unary(retryRuns),
+  }),
   service(SchedulesService, {
     setSchedule: { item: schedules.setScheduleOnce, serve: unary(schedules.setSchedule) },
     getSchedule: schedules.getSchedule,
@@ -81,7 +95,7 @@ type MethodOf<Listed> = Listed extends Service<infer Definition> ? keyof Definit
 /** A row that a proxy carries does not compile until a service or this has its handler. */
 export type WithoutMethod = Record<Exclude<NameWith<CarriedRouting>, MethodOf<(typeof services)[number]>>, AnyCommandRpc>;
 
-const outcomes: WithoutMethod = { giveBackJob, extendLease, deployJobType, watchInstance };
+const outcomes: WithoutMethod = { giveBackJob, extendLease, deployJobType, watchInstance, runByKey, runById, restartRun };
 /** The forms that only REST has of operations with a method. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];
 

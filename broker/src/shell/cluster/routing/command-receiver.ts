@@ -65,7 +65,8 @@ export class CommandReceiver {
       return this.#unavailable(`this broker does not lead partition ${this.#partition.id}`, 'no');
     const { command, requestId, knownPosition } = submission;
     // It changes nothing, and only the leader that processes it can answer.
-    if (command.valueType === 'INSTANCE_WATCH') return this.submit({ ...submission, isRepeated: false }, signal);
+    if (command.valueType === 'INSTANCE_WATCH' || (command.valueType === 'RUN' && command.intent === 'GET'))
+      return this.submit({ ...submission, isRepeated: false }, signal);
     if (awaitsResult(command)) {
       // It has a number of its own. Otherwise its rejection could answer the command that is submitted next.
       const answer = await this.#partition.submit(awaitAgain(command, requestId), { signal });

@@ -16,6 +16,7 @@ import { date, filterOnly, flag, type ItemField, integer, json, key, nullable, t
 import { JOB_PHASES, jobPhases } from './job-phase-collection.ts';
 import { cutEntries, journalEntries } from './journal-collection.ts';
 import { objectReleases } from './object-releases.ts';
+import { runs } from './run-collection.ts';
 
 /** The log of a job keeps so many lines: the latest ones. */
 export const JOB_LOG_LINES_MAX = 1_000;
@@ -210,6 +211,7 @@ export const collections = {
   },
   /** Ours. Filter by the job or the instance. */
   jobPhases,
+  runs,
   cutEntries,
   objectReleases,
   /** Ours: the steps, sleeps, waits and calls of handlers. Filter by the job or the instance. */

@@ -4,8 +4,6 @@ import { date, flag, integer, key, nullable, text, word } from './field.ts';
 
 /** WITHDRAWN: the job has ended before the entry. */
 export const ENTRY_STATES = ['OPEN', 'COMPLETED', 'FAILED', 'TIMED_OUT', 'WITHDRAWN'] as const;
-/** Characters that the history keeps of each text of an entry. */
-export const ENTRY_TEXT_LENGTH_MAX = 1_000;
 
 export const journalEntries = {
   entryKey: key,

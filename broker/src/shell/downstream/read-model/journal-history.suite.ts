@@ -26,8 +26,9 @@ interface Options {
 interface History {
   readonly cluster: JournalCluster;
   readonly ask: (question: Question, visible?: Visible) => Promise<unknown>;
-  readonly found: (collection: 'jobs' | 'journalEntries' | 'jobPhases', visible?: Visible) => Promise<readonly object[]>;
+  readonly found: (collection: 'jobs' | 'journalEntries' | 'jobPhases' | 'runs', visible?: Visible) => Promise<readonly object[]>;
   readonly counts: () => Promise<readonly Statistics['jobs']['item'][]>;
+  readonly writer: ReadModelWriter;
   readonly skipToSnapshot: () => Promise<void>;
 }
 
@@ -62,5 +63,5 @@ async function started({ open }: ReturnType<typeof testDatabase>, options: Optio
   const skipToSnapshot = () => write([...definitionRecords(cluster.state, moment), ...instanceRecords(cluster.state, moment)], 'end');
   const counts = () =>
     ask({ kind: 'statistics', name: 'jobs', about: { type: 'work', withLeases: true } }) as ReturnType<History['counts']>;
-  return { cluster, ask, found, skipToSnapshot, counts };
+  return { cluster, writer, ask, found, skipToSnapshot, counts };
 }

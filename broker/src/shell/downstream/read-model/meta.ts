@@ -31,6 +31,8 @@ export const HAS_VARIABLE_PACKS = 'has-variable-packs';
 export const HAS_CHECKSUMS = 'has-checksums';
 /** There from the upgrade that adds the table `object_release`, and the column for the outline of a journal entry. */
 export const HAS_REFERENCES = 'has-references';
+/** There from the upgrade that adds the table `run`. */
+export const HAS_RUNS = 'has-runs';
 /** There from an erasure until the history is in new files. */
 export const NEEDS_REWRITE = 'needs-rewrite';
 

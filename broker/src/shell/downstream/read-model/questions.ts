@@ -352,6 +352,11 @@ export interface Statistics {
       readonly waiting: number;
     };
   };
+  /** Runs, grouped by job type and state. Filter by `nextKey` to count one that has moved or was retried only once. */
+  readonly runs: {
+    readonly about: { readonly filter?: Filter<'runs'> | undefined };
+    readonly item: Pick<Item<'runs'>, 'type' | 'state'> & { readonly count: number };
+  };
   /** The instances that were items of some batch operations, or whose incidents were. */
   readonly batchInstances: {
     readonly about: { readonly batchOperationKey: Condition<string> };

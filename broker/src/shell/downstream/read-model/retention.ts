@@ -4,7 +4,7 @@
  */
 import { type Dialect, isAmong } from './dialect.ts';
 import { releaseLongValues } from './long-values.ts';
-import { COMPLETE_SINCE, HAS_LONG_VALUES, HAS_REFERENCES, readNumber, remember, remembered } from './meta.ts';
+import { COMPLETE_SINCE, HAS_LONG_VALUES, HAS_REFERENCES, HAS_RUNS, readNumber, remember, remembered } from './meta.ts';
 import { RELEASES_KEPT_MS } from './object-releases.ts';
 import { tablesOfInstance } from './schema.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from './statements.ts';
@@ -44,9 +44,10 @@ export function* deleteSlice(dialect: Dialect, { keepMs, keepBytes }: Retention,
   yield change('DELETE FROM deed WHERE at < ?', [nowMs - keepMs]);
   const hasBatches = yield* deleteBatchItems(dialect, nowMs - keepMs);
   const hasInstances = yield* deleteInstances(dialect, until);
+  const hasRuns = yield* deleteExpiredRuns(dialect, nowMs);
   const hasFailures = yield* deleteJobFailures(dialect, until);
   const hasReleases = yield* deleteReleases(dialect, nowMs - RELEASES_KEPT_MS);
-  return hasReleases || hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances;
+  return hasReleases || hasFailures || hasMessages || hasEvaluations || hasBatches || hasInstances || hasRuns;
 }
 
 function* deleteReleases(dialect: Dialect, until: number): Statements<boolean> {
@@ -101,6 +102,25 @@ function* deleteInstances(dialect: Dialect, until: number): Statements<boolean> 
       FROM instance i WHERE root IS NULL AND ended < ? ORDER BY ended LIMIT ?`,
     [until, INSTANCES_PER_SLICE],
   );
+  const lastEndedMs = yield* deleteTrees(dialect, roots);
+  if (lastEndedMs > ((yield* readNumber(COMPLETE_SINCE)) ?? 0)) yield remember(COMPLETE_SINCE, lastEndedMs);
+  return roots.length > 0;
+}
+
+/** Deletes runs whose option `keep` is over. */
+function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean> {
+  if ((yield* readNumber(HAS_RUNS)) === undefined) return false;
+  const roots = yield query(
+    `SELECT i.key, i.ended, (SELECT 1 FROM instance c WHERE c.root = i.key LIMIT 1) AS calls
+      FROM run r JOIN instance i ON i.key = r.key WHERE r.expires < ? AND +i.ended IS NOT NULL ORDER BY r.expires LIMIT ?`,
+    [nowMs, INSTANCES_PER_SLICE],
+  );
+  if (roots.length > 0) yield* deleteTrees(dialect, roots);
+  return roots.length > 0;
+}
+
+/** Deletes one slice of instances with what they have called. Returns when the last root that is gone had ended; 0 if none is. */
+function* deleteTrees(dialect: Dialect, roots: readonly SqlRow[]): Statements<number> {
   const deleted: number[] = [];
   let lastEndedMs = 0;
   for (const { key = null, ended, calls } of roots) {
@@ -112,14 +132,13 @@ function* deleteInstances(dialect: Dialect, until: number): Statements<boolean> 
     deleted.push(Number(key));
     lastEndedMs = Number(ended);
   }
-  if (lastEndedMs > ((yield* readNumber(COMPLETE_SINCE)) ?? 0)) yield remember(COMPLETE_SINCE, lastEndedMs);
   const marks = yield* remembered();
   if (marks.has(HAS_LONG_VALUES)) yield releaseLongValues({ text: isAmong(dialect, 'instance'), parameters: [JSON.stringify(deleted)] });
   if (hasPacks(dialect, marks))
     yield* deletePacks({ text: `SELECT m.value FROM ${dialect.items('?')}`, parameters: [JSON.stringify(deleted)] });
   for (const table of tablesOfInstance(marks)) yield deleteRows(dialect, table, 'instance', deleted);
   yield deleteRows(dialect, 'instance', 'key', deleted);
-  return roots.length > 0;
+  return lastEndedMs;
 }
 
 function deleteRows(dialect: Dialect, table: string, column: string, values: readonly number[]): Statement {

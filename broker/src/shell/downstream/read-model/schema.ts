@@ -16,6 +16,7 @@ import {
   HAS_JOURNALS,
   HAS_LONG_VALUES,
   HAS_REFERENCES,
+  HAS_RUNS,
   HAS_TIME_SUMS,
   HAS_VARIABLE_PACKS,
 } from './meta.ts';
@@ -256,6 +257,14 @@ ALTER TABLE journal_entry ADD COLUMN outline TEXT;
 INSERT INTO meta VALUES ('${HAS_REFERENCES}', '1');
 `;
 
+/** Only a run with options of its own, or one that was retried, has a row. Its key is that of its instance. */
+const RUNS_SCRIPT = `
+CREATE TABLE run (key INTEGER PRIMARY KEY, instance INTEGER, options TEXT, failed INTEGER, retried_as TEXT, expires INTEGER);
+CREATE INDEX run_of_instance ON run (instance);
+CREATE INDEX run_expires ON run (expires) WHERE expires IS NOT NULL;
+INSERT INTO meta VALUES ('${HAS_RUNS}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -282,6 +291,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 4, script: CHECKSUMS_SCRIPT },
   { level: 4, script: REFERENCES_SCRIPT },
   { level: 4, script: 'ALTER TABLE instance ADD COLUMN has_result INTEGER;' },
+  { level: 4, script: RUNS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */
@@ -310,6 +320,7 @@ const LATER_TABLES_OF_INSTANCE = [
   ['job_log', HAS_JOB_PROGRESS],
   ['journal_entry', HAS_JOURNALS],
   ['job_phase', HAS_JOB_PHASES],
+  ['run', HAS_RUNS],
 ] as const;
 
 /** The tables whose rows are deleted with their instance, in a database with these marks. */

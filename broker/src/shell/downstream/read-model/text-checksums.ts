@@ -24,6 +24,7 @@ export const CHECKED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
 /** The fields that show such a column of their collection's own table. */
 export const CHECKED_FIELDS: { readonly [C in CollectionName]?: Readonly<Record<string, string>> } = {
   processInstances: { businessId: 'business', tags: 'tags' },
+  runs: { businessId: 'business', tags: 'tags' },
   incidents: { errorMessage: 'message' },
   gatewayConditions: { conditions: 'conditions' },
   jobs: { errorCode: 'error_code', errorMessage: 'error_message', customHeaders: 'headers' },

@@ -116,6 +116,18 @@ const rows = {
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client' },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
+  // Runs. The last three are steps of the others, which a proxy takes in the name of the caller.
+  getRun: QUERY,
+  listRuns: QUERY,
+  countRuns: QUERY,
+  cancelRun: { ...QUERY, permission: ['operate'] },
+  retryRun: { ...QUERY, permission: ['operate'] },
+  cancelRuns: { ...QUERY, permission: ['operate'] },
+  retryRuns: { ...QUERY, permission: ['operate'] },
+  runByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
+
   // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.
   setSchedule: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   getSchedule: { permission: ['read'], routing: 'text', fleet: 'text', askedBy: 'client' },

@@ -41,6 +41,8 @@ export interface BatchChange {
 export interface Repairs {
   /** Returns the last command that the partition of a key has processed. */
   processedPosition(key: bigint): Promise<PositionToken | Refusal>;
+  /** The partitions that queries cover, by their numbers in keys. */
+  partitionNumbers(): readonly number[];
   /** Asks all clusters what has become of keys. */
   readonly locate: Locate;
   startBatch(head: BatchHead, plan: BatchPlan, items: ChosenItems, requester: Requester): Promise<WrittenBatch | Refusal>;
@@ -69,6 +71,7 @@ export function clusterRepairs(context: () => GatewayContext): Repairs {
       const partition = context().router.ofKey(key);
       return isProblem(partition) ? partition : await latestPosition(partition);
     },
+    partitionNumbers: () => context().router.all.map(({ number }) => number),
     async locate(keys) {
       const { router, timers, link, cluster } = context();
       const own: Locate = () => locateInCluster(router.all, timers, keys);

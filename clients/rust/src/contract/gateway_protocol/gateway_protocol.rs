@@ -124,6 +124,16 @@ pub struct ActivatedJob {
     /// Names this activation; only with `withLease`, and from feature level 2 on. Since 8.10.
     #[prost(string, optional, tag="21")]
     pub job_lease_token: ::core::option::Option<::prost::alloc::string::String>,
+    /// Millrace only, for a worker with attempt rules, from feature level 4 on: when the run of this job was
+    /// enqueued, ms since the epoch. Absent for the job of a deployed process.
+    #[prost(int64, optional, tag="1000")]
+    pub run_enqueued_at: ::core::option::Option<i64>,
+    /// With `runEnqueuedAt`: the id of the run, if it has one.
+    #[prost(string, optional, tag="1001")]
+    pub run_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// With `runEnqueuedAt`: the attempts that the run was given.
+    #[prost(int32, optional, tag="1002")]
+    pub run_attempts: ::core::option::Option<i32>,
 }
 /// Nested message and enum types in `ActivatedJob`.
 pub mod activated_job {

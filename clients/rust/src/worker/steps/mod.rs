@@ -98,6 +98,7 @@ impl<T> Job<T> {
                 backoff_from_ms: options.backoff_from_ms.unwrap_or(0),
                 backoff_to_ms: options.backoff_to_ms.unwrap_or(0),
                 priority: options.priority,
+                ..Default::default()
             }))
         });
         Use::new(self, name.into()).call(entry)

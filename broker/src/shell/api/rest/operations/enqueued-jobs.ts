@@ -1,18 +1,23 @@
 /** Enqueues jobs, and waits for the results of instances. */
-import { type EnqueueJobRequest, ResultState } from '@millrace/proto/v1/jobs';
+import { type EnqueueJobRequest, type IfExists, ResultState } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { status } from '../../../../core/protocol/status.ts';
+import { NEWER_PARTS } from '../../../gateway/service/enqueue/enqueue-command.ts';
 import { enqueueJob, enqueueJobs } from '../../../gateway/service/enqueue/enqueue-jobs.ts';
 import { getResult } from '../../../gateway/service/enqueue/get-result.ts';
 import { receivedRefusal } from '../../../gateway/service/status-details.ts';
 import { POSITION_HEADER, positionText } from '../../http/position-header.ts';
 import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
-import { document, flag, integer, key, list, object, optional, text, word } from '../shape.ts';
+import { date, document, flag, integer, key, list, object, optional, text, word } from '../shape.ts';
 import { tenantId } from './common-members.ts';
+import { endMembers, endToWire } from './run-options.ts';
 
 /** In the order of `ResultState`. */
 const STATES = ['RUNNING', 'COMPLETED', 'CANCELED', 'INCIDENT'] as const;
+
+/** In the order of `IfExists`. */
+const IF_EXISTS = ['keep', 'replace', 'fail', 'after'] as const;
 
 const number = optional(integer);
 const job = object({
@@ -28,6 +33,12 @@ const job = object({
   backoffFromMs: number,
   backoffToMs: number,
   requestId: optional(text),
+  ...endMembers,
+  ifExists: optional(word(IF_EXISTS)),
+  at: optional(date),
+  tags: optional(list(text)),
+  sequence: optional(text),
+  debounceMaxMs: number,
 });
 const jobs = object({ items: list(job) });
 const item = object({
@@ -39,6 +50,7 @@ const outcome = object({
   processInstanceKey: key,
   state: word(STATES),
   result: optional(document),
+  failure: optional(text),
   incident: optional(object({ incidentKey: key, processInstanceKey: key, elementId: text, errorType: text, errorMessage: text })),
 });
 
@@ -51,8 +63,10 @@ export const enqueueOperations: readonly Operation[] = [
     body: job.schema,
     answer: object({ processInstanceKey: key, repeated: flag }).schema,
     async run(request, bytes, { gateway }) {
-      const { positions, ...run } = accepted(await enqueueJob(requestOf(readBody(job, bytes)), gateway, requesterOf(request)));
-      return { headers: headersOf(positions), body: writeJson(run) };
+      const { positions, processInstanceKey, repeated } = accepted(
+        await enqueueJob(requestOf(readBody(job, bytes)), gateway, requesterOf(request)),
+      );
+      return { headers: headersOf(positions), body: writeJson({ processInstanceKey, repeated }) };
     },
   },
   {
@@ -103,7 +117,28 @@ function requestOf(body: ReturnType<typeof job.read>): EnqueueJobRequest {
   const ms = (value: number | undefined): bigint | undefined => (value === undefined ? undefined : BigInt(value));
   const options = { attempts, priority, backoffFromMs: ms(body.backoffFromMs), backoffToMs: ms(body.backoffToMs) };
   const times = { keepIdMs: ms(body.keepIdMs), delayMs: BigInt(body.delayMs ?? 0), debounceMs: BigInt(body.debounceMs ?? 0) };
-  return { type, variables, tenantId: body.tenantId ?? '', id, requestId, requestPart: 0, options, ...times };
+  const { ifExists = 'keep', at, tags, sequence } = body;
+  const end = endToWire(body);
+  const ofRun = {
+    ifExists: ifExists === 'keep' ? undefined : ((IF_EXISTS.indexOf(ifExists) + 1) as IfExists),
+    atMs: at === undefined ? undefined : BigInt(Date.parse(at)),
+    tags: tags && { values: [...tags] },
+    sequence,
+    debounceMaxMs: ms(body.debounceMaxMs),
+  };
+  // A proxy may pass it on to a cluster of an earlier release.
+  const requestPart = [end, ...Object.values(ofRun)].some((value) => value !== undefined) ? NEWER_PARTS : 0;
+  return {
+    type,
+    variables,
+    tenantId: body.tenantId ?? '',
+    id,
+    requestId,
+    requestPart,
+    options: { ...options, ...end },
+    ...times,
+    ...ofRun,
+  };
 }
 
 function headersOf(positions: readonly PositionToken[]): Readonly<Record<string, string>> {

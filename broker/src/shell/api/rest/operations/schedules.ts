@@ -5,6 +5,7 @@ import * as commands from '../../../gateway/service/schedules/schedule-commands.
 import { accepted } from '../../http/problem-document.ts';
 import { command, JsonText, type Operation, readBody, requesterOf, runRpc, writeJson } from '../operation.ts';
 import { date, document, flag, integer, key, list, object, optional, text, word } from '../shape.ts';
+import { endMembers, endToWire, jobOptionsToJson } from './run-options.ts';
 
 /** In the order of the contract. Its enums for settings begin with a value for the default. */
 const OVERLAPS = ['skip', 'allow', 'queue', 'replace'] as const;
@@ -19,6 +20,7 @@ const settings = {
   backoffFromMs: someInteger,
   backoffToMs: someInteger,
   priority: someInteger,
+  ...endMembers,
   processDefinitionId: someText,
   cron: someText,
   timeZone: someText,
@@ -65,7 +67,7 @@ function scheduleToJson(given: Schedule | undefined): object {
   return {
     ...others,
     jobType: set.jobType || undefined,
-    ...(options && { ...options, backoffFromMs: Number(options.backoffFromMs), backoffToMs: Number(options.backoffToMs) }),
+    ...(options && jobOptionsToJson(options)),
     processDefinitionId: set.processId || undefined,
     cron: set.cron || undefined,
     timeZone: set.timeZone || undefined,
@@ -149,10 +151,13 @@ export const scheduleOperations: readonly Operation[] = [
       const body = readBody(setBody, bytes);
       const { attempts, backoffFromMs, backoffToMs, priority } = body;
       const options = { attempts: attempts && int32(attempts), backoffFromMs: bigOf(backoffFromMs), backoffToMs: bigOf(backoffToMs) };
+      const end = endToWire(body);
       const given = {
         jobType: body.jobType ?? '',
         jobOptions:
-          (attempts ?? backoffFromMs ?? backoffToMs ?? priority) === undefined ? undefined : { ...options, priority: int32(priority ?? 0) },
+          (attempts ?? backoffFromMs ?? backoffToMs ?? priority ?? end) === undefined
+            ? undefined
+            : { ...options, ...end, priority: int32(priority ?? 0) },
         processId: body.processDefinitionId ?? '',
         cron: body.cron ?? '',
         timeZone: body.timeZone ?? '',

@@ -20,6 +20,7 @@ import { messages, startSubscriptions, subscriptionBegan, subscriptions } from '
 import { instanceMoves } from './moves.ts';
 import { beginReleases, objectReferences, partitionRemovals, timelines } from './object-references.ts';
 import type { Project, Projection } from './projection.ts';
+import { runBegan, runCompleted, runDelayed, runs } from './runs.ts';
 import { heldCommands, suspensions } from './suspensions.ts';
 import type { Tables } from './tables.ts';
 import { timeEvents } from './time-events.ts';
@@ -31,12 +32,16 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   INCIDENT: { ...incidents, CREATED: both(incidents.CREATED, noteConditions) },
   JOB: {
     ...jobs,
+    CREATED: both(jobs.CREATED, runBegan),
+    DELAYED: both(jobs.DELAYED, runDelayed),
+    COMPLETED: both(jobs.COMPLETED, runCompleted),
     FAILED: both(runEnded('FAILED'), both(both(jobs.FAILED, noteStackTrace), both(jobFailed, noteAttempt))),
     ERROR_THROWN: both(both(runEnded('ERROR_THROWN'), jobs.ERROR_THROWN), both(jobFailed, noteAttempt)),
     TIMED_OUT: both(runEnded('TIMED_OUT'), both(jobs.TIMED_OUT, noteAttempt)),
     YIELDED: both(runEnded('GIVEN_BACK'), both(jobs.YIELDED, noteAttempt)),
     PARKED: both(runEnded('PARKED'), jobs.PARKED),
   },
+  RUN: runs,
   JOB_PROGRESS: jobProgress,
   JOB_BATCH: jobBatches,
   JOURNAL_ENTRY: journalEntries,
@@ -71,7 +76,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   },
 };
 
-const jobFound = both(jobs.CREATED, noteAttempt);
+const jobFound = both(both(jobs.CREATED, runBegan), noteAttempt);
 
 /** Events of a snapshot that begin something which the log began with another event. */
 const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {

@@ -12,7 +12,7 @@ function targetOf({ key, value }: AnyRecord): number {
 
 /** Some questions are commands, because only the engine can answer them. */
 function isQuestion({ valueType, intent }: AnyRecord): boolean {
-  return valueType === 'SCHEDULE' ? intent === 'GET' : QUESTIONS.has(valueType);
+  return valueType === 'SCHEDULE' || valueType === 'RUN' ? intent === 'GET' : QUESTIONS.has(valueType);
 }
 
 const QUESTIONS: ReadonlySet<AnyRecord['valueType']> = new Set(['SCHEDULE_LIST', 'JOB_LIMIT_USE', 'KEY_LOOKUP', 'INSTANCE_WATCH']);

@@ -3,6 +3,7 @@
  * costs nothing here. Below feature level 3, nothing is noted.
  */
 import type { RecordOf } from '../../../../core/protocol/record.ts';
+import { isUntried } from '../../../../core/protocol/values/job.ts';
 import { JOB_PHASES, JOB_PHASES_MAX, RUN_ENDS } from '../job-phase-collection.ts';
 import { HAS_JOB_PHASES } from '../meta.ts';
 import { change, type SqlValue } from '../statements.ts';
@@ -34,6 +35,8 @@ export function keepsPhases(tables: Tables): boolean {
 /** Must come before the record changes the job. An outcome without a lease is a phase without a length. */
 export function runEnded(outcome: (typeof RUN_ENDS)[number]): (tables: Tables, record: RecordOf<'JOB'>) => void {
   return (tables, record) => {
+    // A run that waits for its turn is parked before any worker has had it.
+    if (outcome === 'PARKED' && isUntried(record.value)) return;
     const { worker, errorCode, errorMessage, recurringTime } = record.value;
     const error = outcome === 'ERROR_THROWN' ? [errorCode, errorMessage].filter(Boolean).join(': ') : errorMessage;
     const message = outcome === 'FAILED' || outcome === 'ERROR_THROWN' ? textOrNull(error.slice(0, FAILURE_MESSAGE_LENGTH)) : null;

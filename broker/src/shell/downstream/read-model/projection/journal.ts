@@ -2,8 +2,8 @@
 
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { ENTRY_KINDS, JOURNAL_LEVEL } from '../../../../core/protocol/values/journal.ts';
-import { ENTRY_STATES, ENTRY_TEXT_LENGTH_MAX } from '../journal-collection.ts';
+import { ENTRY_KINDS, ENTRY_TEXT_LENGTH_MAX, JOURNAL_LEVEL } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_STATES } from '../journal-collection.ts';
 import { outlineOf } from '../json-ids.ts';
 import { HAS_JOURNALS, HAS_REFERENCES } from '../meta.ts';
 import { change } from '../statements.ts';

@@ -8,6 +8,7 @@ import { causeSources } from './cause-sql.ts';
 import { jobPhaseColumns, jobPhaseSource } from './job-phase-sql.ts';
 import { jobProgressSources } from './job-progress-sql.ts';
 import { cutEntrySource, journalSource } from './journal-sql.ts';
+import { runSource } from './run-sql.ts';
 import { suspensionSource } from './suspension-sql.ts';
 
 /** How a collection is read from the tables. */
@@ -37,6 +38,7 @@ export const REMOTE_KEYS: ReadonlySet<string> = new Set([
   'correlatedMessageSubscriptions.messageKey',
   'processInstances.movedToKey',
   'processInstances.movedFromKey',
+  'runs.nextKey',
   'batchOperationItems.itemKey',
   'batchOperationItems.processInstanceKey',
 ]);
@@ -301,6 +303,7 @@ export const sources: { readonly [C in CollectionName]: Source<C> } = {
   ...jobProgressSources,
   journalEntries: journalSource,
   jobPhases: jobPhaseSource,
+  runs: runSource,
   cutEntries: cutEntrySource,
   objectReleases: objectReleaseSource,
   timers: {

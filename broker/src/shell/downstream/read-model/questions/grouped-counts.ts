@@ -1,12 +1,14 @@
 /** Statistics that are complete or refused: their groups are added up, sorted and paged later. */
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { BATCH_ITEMS_MAX } from '../../../../core/protocol/values/batch-operation.ts';
+import { RUN_STATES, type RunState } from '../../../../core/protocol/values/run.ts';
 import { type CollectionName, collections, JOB_STATES } from '../collections.ts';
 import { dateMs } from '../date-text.ts';
 import type { QuestionProblem, Statistics } from '../questions.ts';
 import { query, type Sql, type SqlRow, type SqlValue, type Statements } from '../statements.ts';
 import { sources } from './columns.ts';
 import { isObject, type LooseFilter } from './conditions.ts';
+import { RUN_TABLES } from './run-sql.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
 
 /** Returns the condition of a filter, together with what the caller may see. */
@@ -58,6 +60,21 @@ export function* instancesByError(
     processDefinitionVersion: Number(row['version']),
     tenantId: String(row['tenant']),
     activeInstancesWithErrorCount: Number(row['instances']),
+  }));
+}
+
+export function* runs(_numbers: PartitionNumbers, { filter }: About<'runs'>, condition: Condition): Items<'runs'> {
+  const found = yield* condition('runs', filter);
+  if (isProblem<QuestionProblem>(found)) return found;
+  const { from, columns } = sources.runs;
+  const tables = /\bj\./.test(found.text) ? from : RUN_TABLES;
+  const sql = `SELECT d.name, ${columns.state} AS run_state, count(*) AS count FROM ${tables} WHERE ${found.text} GROUP BY 1, 2`;
+  const rows = yield* groups(sql, found.parameters, 'use a filter');
+  if (isProblem<QuestionProblem>(rows)) return rows;
+  return rows.map((row) => ({
+    type: String(row['name']),
+    state: RUN_STATES[Number(row['run_state'])] as RunState,
+    count: Number(row['count']),
   }));
 }
 

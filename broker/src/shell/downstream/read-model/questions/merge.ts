@@ -78,6 +78,7 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
     highest: ['lastCreationTime', 'lastCompletionTime', 'lastErrorMessage'],
   },
   jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'], highest: ['repeatedError'] },
+  runs: { group: ['type', 'state'] },
   retries: { group: [] },
   batchInstances: { group: ['processInstanceKey'] },
   instancesByError: {

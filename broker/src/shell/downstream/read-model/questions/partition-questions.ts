@@ -202,7 +202,7 @@ export class PartitionQuestions {
           [...own.parameters, ...packed.parameters, limit],
         );
     // Results are read by key. A list would pay for each of its rows.
-    if (isChecked && collection === 'processInstances' && rows.length === 1)
+    if (isChecked && (collection === 'processInstances' || collection === 'runs') && rows.length === 1)
       yield* checkOutcomes({ text: 'x.key = ?', parameters: [Number(rows[0]?.['place'])] });
     const fields = Object.keys(sources[collection].columns).flatMap((name) => {
       const field = namedField(collection, name);

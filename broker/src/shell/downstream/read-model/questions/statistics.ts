@@ -10,7 +10,7 @@ import type { QuestionProblem, Statistics } from '../questions.ts';
 import { query, type SqlRow, type SqlValue } from '../statements.ts';
 import { sources } from './columns.ts';
 import { commonMessages } from './error-groups.ts';
-import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions } from './grouped-counts.ts';
+import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions, runs } from './grouped-counts.ts';
 import { overTime } from './over-time.ts';
 import { isTypeSuspended } from './suspension-sql.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
@@ -46,6 +46,7 @@ export const statistics: {
   errors,
   jobs,
   retries,
+  runs,
   callHierarchy,
   batchInstances,
   instancesByError,

@@ -19,6 +19,7 @@ const processes: { readonly [C in CollectionName]: string } = {
   jobs: 'd.process',
   jobProgress: 'd.process',
   jobLogs: 'd.process',
+  runs: 'x.process',
   jobPhases: 'd.process',
   journalEntries: 'd.process',
   cutEntries: 'd.process',

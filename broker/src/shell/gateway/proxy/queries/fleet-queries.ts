@@ -1,6 +1,7 @@
 /** Queries and repairs of a proxy, which cover all its clusters. README.md in this folder says what they promise. */
 
 import { isLinked } from '../../../../core/protocol/fleet-list.ts';
+import { partitionNumber } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { type ReadInstanceRecordsRequest, RepairsService } from '../../../../gen/proto/millrace/fleet/v1/queries.ts';
@@ -32,6 +33,10 @@ export function fleetQueries(clusters: Clusters, context: FollowContext): { read
   const repairs: Repairs = {
     processedPosition: async (key) =>
       positionOf(await callCluster(await ofKey(key), RepairsService.getProcessedPosition, { key }, undefined)),
+    partitionNumbers: () =>
+      clusters.all
+        .filter(({ entry }) => isLinked(entry))
+        .flatMap(({ id, entry }) => Array.from({ length: entry.partitionCount }, (_, index) => partitionNumber(id, index + 1))),
     locate(keys) {
       const askers = clusters.all
         .filter(({ entry }) => isLinked(entry))

@@ -8,6 +8,7 @@ import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import type { ScheduleScopes } from '../../../../core/protocol/values/schedule.ts';
 import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import type { PositionToken, ReadModel, VisiblePart } from '../../../downstream/read-model/questions.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
@@ -37,16 +38,20 @@ export function limitedToTenants(command: AnyCommand, tenantIds: readonly string
   return { ...command, tenantIds };
 }
 
-/** Only its partition knows what a schedule starts, so its commands take the rules along. Undefined for other commands. */
+/** Only its partition knows what a schedule starts or a run is, so their commands take the rules along. Undefined for other commands. */
 export function withScopes(command: AnyCommand, parts: readonly VisiblePart[]): AnyCommand | undefined {
-  if (command.valueType !== 'SCHEDULE' && command.valueType !== 'SCHEDULE_LIST') return undefined;
-  const scopes = parts.map(({ tenantIds, processIds }) => ({
+  if (command.valueType !== 'SCHEDULE' && command.valueType !== 'SCHEDULE_LIST' && command.valueType !== 'RUN') return undefined;
+  return { ...command, value: { ...command.value, scopes: scopesOf(parts) } } as AnyCommand;
+}
+
+/** The form that rules have in a command. */
+export function scopesOf(parts: readonly VisiblePart[]): ScheduleScopes {
+  return parts.map(({ tenantIds, processIds }) => ({
     isAnyTenant: tenantIds === undefined,
     tenantIds: tenantIds ?? [],
     isAnyProcess: processIds === undefined,
     processIds: processIds ?? [],
   }));
-  return { ...command, value: { ...command.value, scopes } } as AnyCommand;
 }
 
 /** Where to look for what a command is about, by its key. */

@@ -15,7 +15,7 @@ import type { VisiblePart } from '../../../downstream/read-model/questions.ts';
 import type { Caller } from '../authorization/caller.ts';
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { jobOptionsOf } from '../enqueue/enqueue-jobs.ts';
+import { jobOptionsOf } from '../enqueue/enqueue-command.ts';
 import { ensureJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { JsonScan } from '../json-scan.ts';
@@ -159,7 +159,7 @@ function callOf(call: proto.CallEntry): Members {
   if (isProblem(value)) return value;
   if (processId) return { kind: 'CALL', target: processId, value };
   const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
-  const jobOptions = jobOptionsOf({ ...given, priority });
+  const jobOptions = jobOptionsOf({ ...given, priority, failWhenExhausted: call.failWhenExhausted });
   const problem = jobTypeProblem(jobType) ?? jobOptionsProblem(jobOptions);
   return problem === undefined ? { kind: 'CALL', target: jobProcessId(jobType), value, jobType, jobOptions } : invalid(problem);
 }

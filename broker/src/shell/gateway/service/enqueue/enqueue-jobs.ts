@@ -5,45 +5,32 @@ import {
   type EnqueueJobsRequest,
   type EnqueueJobsResponse,
   type EnqueueJobsResult,
-  type JobOptions as WireOptions,
 } from '@millrace/proto/v1/jobs';
-import type { PositionToken } from '@millrace/proto/v1/position';
-import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
-import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
-import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
-import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
-import type { Partition } from '../../../partition/replica/partition.ts';
 import { commandCodec } from '../command-codec.ts';
-import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import type { CommandRpc } from '../command-rpc.ts';
 import { countedItems, submitItems } from '../commands/create-instances.ts';
-import { requestIdRefusal } from '../commands/request-id.ts';
-import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
+import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
-import { type Refusal, refuse } from '../refusal.ts';
-import { checkedTenant, checkedVariables, durationMs } from '../request-fields.ts';
+import type { Refusal } from '../refusal.ts';
+import { clearHolder, isHeldElsewhere } from '../runs/run-commands.ts';
 import { itemDetails } from '../status-details.ts';
 import { type Requester, submitCommand } from '../submit.ts';
+import { enqueueCommand, responseOf, textOf } from './enqueue-command.ts';
 import { ensureJobDefinition, lacksJobDefinition } from './job-definitions.ts';
 
 type Enqueue = CommandRpc<EnqueueJobRequest, EnqueueJobResponse>;
 
-/** Most jobs that share a request id. They all go to one partition. */
-const PARTS_MAX = 100;
-
 const codec = commandCodec(EnqueueJobRequest, EnqueueJobResponse);
-const textOf = ({ id, requestId }: EnqueueJobRequest): string => id || requestId;
 
 export const enqueueOne: Enqueue = {
   name: 'EnqueueJob',
   operation: operations.enqueueJob,
   codec,
   textOf,
-  prepare,
+  prepare: enqueueCommand,
   respond: (record, partition, _context, _request, position) => responseOf(record, partition, [positionToken(partition, position)]),
 };
 
@@ -53,7 +40,7 @@ export const enqueueItem: Enqueue = {
   operation: operations.enqueueJobs,
   codec,
   textOf,
-  prepare,
+  prepare: enqueueCommand,
   respond: (record, partition) => responseOf(record, partition, []),
 };
 
@@ -64,6 +51,7 @@ export async function enqueueJob(
   requester: Requester,
 ): Promise<EnqueueJobResponse | Refusal> {
   const result = await submitCommand(enqueueOne, request, context, requester);
+  if (isHeldElsewhere(result)) return marked(await afterHolder(result, request, context, requester));
   if (!lacksJobDefinition(result)) return marked(result);
   return (
     (await ensureJobDefinition(context, request.type, request.tenantId)) ??
@@ -93,65 +81,20 @@ export function enqueueJobs(
   });
 }
 
-/** Completes the options with their defaults. `jobOptionsProblem` checks them. */
-export function jobOptionsOf(options: WireOptions | undefined): JobOptions {
-  const { initial } = jobOptions;
-  if (options === undefined) return initial;
-  const { attempts = initial.attempts, priority } = options;
-  const [from, to] = [options.backoffFromMs, options.backoffToMs].map((ms) => (ms === undefined ? undefined : durationMs(ms)));
-  const backoffFromMs = from ?? Math.min(initial.backoffFromMs, to ?? initial.backoffFromMs);
-  return jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs: to ?? Math.max(initial.backoffToMs, backoffFromMs) });
-}
-
-function prepare(request: EnqueueJobRequest, context: GatewayContext): AnyCommand | Refusal {
-  const { type, id, requestPart } = request;
-  const typeProblem = jobTypeProblem(type);
-  if (typeProblem !== undefined) return refuse(status.INVALID_ARGUMENT, typeProblem);
-  // Jobs with an id go to many partitions, so each has a row of its own.
-  const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${requestPart}`;
-  const bpmnProcessId = jobProcessId(type);
-  const enqueued = optionsOf(request, bpmnProcessId);
-  const problem = jobOptionsProblem(enqueued) ?? idProblem(request);
-  if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
-  const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
-  if (isProblem(variables)) return variables;
-  const tenantId = checkedTenant('EnqueueJob', request.tenantId, context);
-  if (isProblem(tenantId)) return tenantId;
-  const value = processInstanceCreation.codec.complete({ bpmnProcessId, variables, tenantId, businessId: id, requestId, enqueued });
-  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value };
-}
-
-function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
-  const { id, delayMs, debounceMs, keepIdMs } = request;
-  const all = jobOptions.copy(jobOptionsOf(request.options));
-  if (delayMs !== 0n) all.delayMs = durationMs(delayMs);
-  if (debounceMs !== 0n) all.debounceMs = durationMs(debounceMs);
-  if (keepIdMs !== undefined) all.keepIdMs = durationMs(keepIdMs);
-  if (id !== '') all.idScope = processId;
-  else if (request.requestId !== '') all.requestPart = request.requestPart + 1;
-  return all;
-}
-
-function idProblem({ id, debounceMs, requestPart }: EnqueueJobRequest): string | undefined {
-  if (requestPart < 0 || requestPart >= PARTS_MAX) return `Expected a request part from 0 to ${PARTS_MAX - 1}, but it is ${requestPart}`;
-  if (id.length > BUSINESS_ID_MAX) return `Expected an id of at most ${BUSINESS_ID_MAX} characters, but it has ${id.length}`;
-  return id === '' && debounceMs > 0n ? 'Expected an id that says which calls the debounce joins, but there is none' : undefined;
-}
-
-function responseOf(record: AnyRecord, partition: Partition, positions: PositionToken[]): EnqueueJobResponse | Refusal {
-  const creation = expectRecord(record, 'PROCESS_INSTANCE_CREATION');
-  if (isProblem(creation)) return creation;
-  const { intent, value } = creation;
-  const repeated = intent === 'JOINED';
-  return {
-    processInstanceKey: value.enqueued.runKey >= 0n ? value.enqueued.runKey : wireKey(partition.number, value.processInstanceKey),
-    repeated,
-    positions,
-  };
+/** Sends a job again that was refused with HELD_ELSEWHERE, once the run that has its id is out of the way. */
+async function afterHolder(
+  refusal: Refusal,
+  request: EnqueueJobRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<EnqueueJobResponse | Refusal> {
+  return (await clearHolder(refusal, request, context, requester)) ?? (await submitCommand(enqueueOne, request, context, requester));
 }
 
 /** A request id binds a job to one partition and cluster. With this reason, an SDK may draw another id, which leads elsewhere. */
 function marked(result: EnqueueJobResponse | Refusal): EnqueueJobResponse | Refusal {
+  // The SDKs then send the job again by itself.
+  if (isHeldElsewhere(result)) return { ...result, code: status.UNAVAILABLE, reason: { name: 'NOT_WRITTEN' } };
   const isUnwritten = isProblem(result) && result.code === status.UNAVAILABLE && result.isUnwritten === true;
   return isUnwritten ? { ...result, reason: { name: 'NOT_WRITTEN' } } : result;
 }

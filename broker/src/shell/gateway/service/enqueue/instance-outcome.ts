@@ -1,7 +1,7 @@
 /** Reads from the history what has become of a process instance. */
 import { type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
-import { isJobDefinition, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
+import { isJobDefinition, RESULT_VARIABLE, RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import type { CollectionName, Item } from '../../../downstream/read-model/collections.ts';
@@ -26,7 +26,7 @@ type Instance = Item<'processInstances'>;
 export async function outcomeInHistory(
   key: bigint,
   readModel: ReadModel,
-  { repairs }: ServiceContext,
+  { repairs, cluster }: ServiceContext,
   caller: Caller | undefined,
 ): Promise<Outcome> {
   const position = await repairs.processedPosition(key).catch((error: unknown) => {
@@ -34,15 +34,17 @@ export async function outcomeInHistory(
     throw error;
   });
   if (isProblem<Refusal>(position)) return position.code === status.NOT_FOUND ? undefined : position;
-  return await new OutcomeQueries(readModel, position, caller).outcomeOf(key);
+  return await new OutcomeQueries(readModel, position, caller, cluster).outcomeOf(key);
 }
 
 class OutcomeQueries {
   readonly #readModel: ReadModel;
   readonly #position: PositionToken;
   readonly #caller: Caller | undefined;
+  readonly #cluster: ServiceContext['cluster'];
 
-  constructor(readModel: ReadModel, position: PositionToken, caller: Caller | undefined) {
+  constructor(readModel: ReadModel, position: PositionToken, caller: Caller | undefined, cluster: ServiceContext['cluster']) {
+    this.#cluster = cluster;
     this.#readModel = readModel;
     this.#position = position;
     this.#caller = caller;
@@ -58,7 +60,8 @@ class OutcomeQueries {
     if (instance.isEndUnknown)
       return refuse(status.FAILED_PRECONDITION, `process instance ${key} ended while the history was off, so its result is not known`);
     const running = { processInstanceKey: key, state: ResultState.RESULT_STATE_RUNNING, result: '' };
-    if (instance.state === 'TERMINATED') return { ...running, state: ResultState.RESULT_STATE_CANCELED };
+    const canceled = { ...running, state: ResultState.RESULT_STATE_CANCELED };
+    if (instance.state === 'TERMINATED') return isJob ? await this.#endOfRun(canceled) : canceled;
     if (instance.state === 'COMPLETED') {
       const result = await this.#resultOf(instance, isJob);
       return typeof result === 'string' ? { ...running, state: ResultState.RESULT_STATE_COMPLETED, result } : result;
@@ -68,6 +71,16 @@ class OutcomeQueries {
     const { elementId, errorType, errorMessage } = incident;
     const keys = { incidentKey: BigInt(incident.incidentKey), processInstanceKey: BigInt(incident.processInstanceKey) };
     return { ...running, state: ResultState.RESULT_STATE_INCIDENT, incident: { ...keys, elementId, errorType, errorMessage } };
+  }
+
+  /** A cluster of an earlier release does not know this collection, and has no run that has failed or was retried. */
+  async #endOfRun(canceled: GetResultResponse): Promise<Outcome> {
+    const { upgrade } = this.#cluster;
+    if (upgrade !== undefined && upgrade.level < RUNS_LEVEL) return canceled;
+    const run = await this.#first('runs', { processInstanceKey: String(canceled.processInstanceKey) });
+    if (isProblem<Refusal>(run)) return run.code === status.INVALID_ARGUMENT ? canceled : run;
+    if (run?.nextKey) return { movedTo: BigInt(run.nextKey) };
+    return run?.state === 'FAILED' ? { ...canceled, failure: run.errorMessage ?? '' } : run && canceled;
   }
 
   /** The permission to operate does not show the variables of instances that others have created. */

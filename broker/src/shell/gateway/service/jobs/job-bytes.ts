@@ -32,6 +32,9 @@ const KIND = [0x80, 0x01] as const;
 const LISTENER_EVENT_TYPE = [0x88, 0x01] as const;
 const LEASE_TOKEN = [0xaa, 0x01] as const;
 const TAGS = [0x92, 0x01] as const;
+const RUN_ENQUEUED_AT = [0xc0, 0x3e] as const;
+const RUN_ID = [0xca, 0x3e] as const;
+const RUN_ATTEMPTS = [0xd0, 0x3e] as const;
 
 /** Partition numbers that become part of the keys of a job. */
 export interface JobOrigin {
@@ -84,6 +87,13 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
   if (value.leaseToken === '') return;
   out.byte(LEASE_TOKEN[0]);
   writeText(out, LEASE_TOKEN[1], value.leaseToken);
+  if (value.enqueuedAt < 0 || value.lostLeasesMax < 0) return;
+  writeShort(out, RUN_ENQUEUED_AT, value.enqueuedAt);
+  if (value.run.id !== '') {
+    out.byte(RUN_ID[0]);
+    writeText(out, RUN_ID[1], value.run.id);
+  }
+  writeShort(out, RUN_ATTEMPTS, value.run.attempts);
 }
 
 /** The jobs of a batch often share their headers. */

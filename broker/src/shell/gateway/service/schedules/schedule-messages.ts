@@ -8,7 +8,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { MISSED_RULES, OVERLAPS, type ScheduleSettings, type ScheduleView } from '../../../../core/protocol/values/schedule.ts';
-import { jobOptionsOf } from '../enqueue/enqueue-jobs.ts';
+import { jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedVariables, durationMs } from '../request-fields.ts';
 
@@ -83,7 +83,6 @@ export function previewOf({ settings, isPaused, nextMs }: ScheduleView): Pick<wi
 
 export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, pausedByKey, ...others }: ScheduleView): wire.Schedule {
   const { jobType, jobOptions, cron, timeZone, variables } = settings;
-  const { attempts, priority, backoffFromMs, backoffToMs } = jobOptions;
   const { timeMs, instanceKey, state, error } = lastRun;
   const processInstanceKey = instanceKey < 0n ? undefined : instanceKey;
   return {
@@ -91,8 +90,7 @@ export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, paus
     ...others,
     settings: {
       jobType,
-      jobOptions:
-        jobType === '' ? undefined : { attempts, priority, backoffFromMs: BigInt(backoffFromMs), backoffToMs: BigInt(backoffToMs) },
+      jobOptions: jobType === '' ? undefined : jobOptionsToWire(jobOptions),
       processId: jobType === '' ? settings.processId : '',
       cron,
       timeZone,

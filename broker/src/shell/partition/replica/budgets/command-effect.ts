@@ -22,6 +22,7 @@ const EFFECTS: Readonly<Partial<Record<ValueTypeName, CommandEffect>>> = {
   JOB_LIMIT_USE: 'relieves',
   KEY_LOOKUP: 'relieves',
   RESOURCE_DELETION: 'relieves',
+  RUN: 'relieves',
   SCHEDULE_LIST: 'relieves',
   SUSPENSION: 'relieves',
   INSTANCE_WATCH: 'continues',

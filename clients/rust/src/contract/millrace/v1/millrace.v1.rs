@@ -1677,6 +1677,9 @@ pub struct CallEntry {
     /// Of a job: higher ones are served first. Default: 0.
     #[prost(int32, tag="7")]
     pub priority: i32,
+    /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
+    #[prost(bool, optional, tag="8")]
+    pub fail_when_exhausted: ::core::option::Option<bool>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,
@@ -2207,6 +2210,24 @@ pub struct JobOptions {
     /// Jobs of a type with a higher number are activated first. Default: 0.
     #[prost(int32, tag="4")]
     pub priority: i32,
+    /// true: after its last attempt the run ends as failed, without an incident. From feature level 4, as
+    /// are the following fields.
+    #[prost(bool, optional, tag="5")]
+    pub fail_when_exhausted: ::core::option::Option<bool>,
+    /// How long the history keeps the run after it has completed, ms. Default (absent), and at most: the
+    /// broker's `--keep`.
+    #[prost(int64, optional, tag="6")]
+    pub keep_completed_ms: ::core::option::Option<i64>,
+    /// The same after it has ended as failed.
+    #[prost(int64, optional, tag="7")]
+    pub keep_failed_ms: ::core::option::Option<i64>,
+}
+/// The tags of a run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RunTags {
+    /// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    #[prost(string, repeated, tag="1")]
+    pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// The job to enqueue.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2242,9 +2263,27 @@ pub struct EnqueueJobRequest {
     #[prost(message, optional, tag="9")]
     pub options: ::core::option::Option<JobOptions>,
     /// Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
-    /// tells them apart: 0 to 99. Default: 0.
+    /// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
+    /// that an older gateway, which would ignore the field, refuses it.
     #[prost(int32, tag="10")]
     pub request_part: i32,
+    /// Needs an id, and no debounce. From feature level 4, as are the following fields.
+    #[prost(enumeration="IfExists", optional, tag="11")]
+    pub if_exists: ::core::option::Option<i32>,
+    /// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
+    /// time counts.
+    #[prost(int64, optional, tag="12")]
+    pub at_ms: ::core::option::Option<i64>,
+    /// Runs can be found by them. Default (absent): none.
+    #[prost(message, optional, tag="13")]
+    pub tags: ::core::option::Option<RunTags>,
+    /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
+    /// confirmation. 1 to 200 characters. It excludes an id.
+    #[prost(string, optional, tag="14")]
+    pub sequence: ::core::option::Option<::prost::alloc::string::String>,
+    /// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
+    #[prost(int64, optional, tag="15")]
+    pub debounce_max_ms: ::core::option::Option<i64>,
 }
 /// The run of the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2258,6 +2297,10 @@ pub struct EnqueueJobResponse {
     /// Where the command was written.
     #[prost(message, repeated, tag="3")]
     pub positions: ::prost::alloc::vec::Vec<PositionToken>,
+    /// With `repeated`, if the call has changed nothing and the broker knows: true if the run has ended or has
+    /// an incident, so that nothing will run.
+    #[prost(bool, optional, tag="4")]
+    pub stopped: ::core::option::Option<bool>,
 }
 /// The jobs to enqueue.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2318,6 +2361,9 @@ pub struct GetResultResponse {
     /// Only in the state INCIDENT.
     #[prost(message, optional, tag="4")]
     pub incident: ::core::option::Option<ResultIncident>,
+    /// Only in the state CANCELED, of a run that has ended as failed: the message of its last error.
+    #[prost(string, optional, tag="5")]
+    pub failure: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The incident that stops an instance.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2337,6 +2383,47 @@ pub struct ResultIncident {
     /// The cause.
     #[prost(string, tag="5")]
     pub error_message: ::prost::alloc::string::String,
+}
+/// What a call does when a run has its id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum IfExists {
+    /// The same as KEEP.
+    Unspecified = 0,
+    /// It gets that run, and starts nothing.
+    Keep = 1,
+    /// It cancels that run unless it has ended, and starts a new one.
+    Replace = 2,
+    /// It is refused with ALREADY_EXISTS.
+    Fail = 3,
+    /// Its run starts when that one has ended. If a run already waits for that, it gets the new input.
+    After = 4,
+}
+impl IfExists {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "IF_EXISTS_UNSPECIFIED",
+            Self::Keep => "IF_EXISTS_KEEP",
+            Self::Replace => "IF_EXISTS_REPLACE",
+            Self::Fail => "IF_EXISTS_FAIL",
+            Self::After => "IF_EXISTS_AFTER",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "IF_EXISTS_UNSPECIFIED" => Some(Self::Unspecified),
+            "IF_EXISTS_KEEP" => Some(Self::Keep),
+            "IF_EXISTS_REPLACE" => Some(Self::Replace),
+            "IF_EXISTS_FAIL" => Some(Self::Fail),
+            "IF_EXISTS_AFTER" => Some(Self::After),
+            _ => None,
+        }
+    }
 }
 /// How far an instance has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -2759,6 +2846,321 @@ impl RecordType {
             "RECORD_TYPE_COMMAND" => Some(Self::Command),
             "RECORD_TYPE_EVENT" => Some(Self::Event),
             "RECORD_TYPE_COMMAND_REJECTION" => Some(Self::CommandRejection),
+            _ => None,
+        }
+    }
+}
+/// Names a run: by `key`, or by `type` and `id`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RunRef {
+    /// A key that the run has or had.
+    #[prost(int64, tag="1")]
+    pub key: i64,
+    /// The job type.
+    #[prost(string, tag="2")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Of several runs with this id, the newest is meant.
+    #[prost(string, tag="3")]
+    pub id: ::prost::alloc::string::String,
+    /// With an id. Default: "<default>".
+    #[prost(string, tag="4")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// One run. Times are ms since the epoch.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Run {
+    /// Key of its process instance.
+    #[prost(int64, tag="1")]
+    pub key: i64,
+    /// The job type.
+    #[prost(string, tag="2")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Empty if it has none.
+    #[prost(string, tag="3")]
+    pub id: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="4")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Where it stands.
+    #[prost(enumeration="RunState", tag="5")]
+    pub state: i32,
+    /// The number of the running or next attempt, from 1; of the last one if none follows.
+    #[prost(int32, tag="6")]
+    pub attempt: i32,
+    /// A called run has those of its caller.
+    #[prost(string, repeated, tag="7")]
+    pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Empty if it is in none.
+    #[prost(string, tag="8")]
+    pub sequence: ::prost::alloc::string::String,
+    /// JSON text of an object. Absent in lists, and for a caller who may not read it.
+    #[prost(string, optional, tag="9")]
+    pub input: ::core::option::Option<::prost::alloc::string::String>,
+    /// JSON text of an object. Only of a completed run, and not in lists.
+    #[prost(string, optional, tag="10")]
+    pub result: ::core::option::Option<::prost::alloc::string::String>,
+    /// The message of its last failure, unless it has completed.
+    #[prost(string, optional, tag="11")]
+    pub error: ::core::option::Option<::prost::alloc::string::String>,
+    /// true: it has failed but not ended, and waits for a retry or a cancellation.
+    #[prost(bool, tag="12")]
+    pub has_incident: bool,
+    /// What its handler has reported last.
+    #[prost(message, optional, tag="13")]
+    pub progress: ::core::option::Option<RunProgress>,
+    /// It can be absent for a run from before feature level 4.
+    #[prost(int64, optional, tag="14")]
+    pub enqueued_at_ms: ::core::option::Option<i64>,
+    /// When a delayed run is offered; outside of lists, also a retrying one.
+    #[prost(int64, optional, tag="15")]
+    pub due_at_ms: ::core::option::Option<i64>,
+    /// Absent until it has ended.
+    #[prost(int64, optional, tag="16")]
+    pub ended_at_ms: ::core::option::Option<i64>,
+    /// Only in lists: the last change of its state or progress.
+    #[prost(int64, optional, tag="17")]
+    pub changed_at_ms: ::core::option::Option<i64>,
+    /// The run or process instance that has called it.
+    #[prost(int64, optional, tag="18")]
+    pub caller_key: ::core::option::Option<i64>,
+}
+/// How far a handler has come.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RunProgress {
+    /// Units that are done.
+    #[prost(int64, optional, tag="1")]
+    pub done: ::core::option::Option<i64>,
+    /// Units in all.
+    #[prost(int64, optional, tag="2")]
+    pub of: ::core::option::Option<i64>,
+    /// Text for people.
+    #[prost(string, optional, tag="3")]
+    pub message: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// Selects runs. All conditions must hold, and an empty field is none.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RunFilter {
+    /// Any of these job types.
+    #[prost(string, repeated, tag="1")]
+    pub types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Any of these states.
+    #[prost(enumeration="RunState", repeated, tag="2")]
+    pub states: ::prost::alloc::vec::Vec<i32>,
+    /// All of these tags.
+    #[prost(string, repeated, tag="3")]
+    pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Enqueued before this time, ms since the epoch.
+    #[prost(int64, optional, tag="4")]
+    pub before_ms: ::core::option::Option<i64>,
+    /// Default: "<default>".
+    #[prost(string, tag="5")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// The run to get.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetRunRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+}
+/// The run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetRunResponse {
+    /// Absent if there is none that the caller may see.
+    #[prost(message, optional, tag="1")]
+    pub run: ::core::option::Option<Run>,
+}
+/// The run to cancel.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelRunRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+}
+/// The canceled run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelRunResponse {
+    /// Absent if there is none, or it had ended.
+    #[prost(message, optional, tag="1")]
+    pub run: ::core::option::Option<Run>,
+}
+/// The run to retry.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+    /// The first entry of the journal with this name, and all later ones, run again. Default (empty): none.
+    #[prost(string, tag="2")]
+    pub from_step: ::prost::alloc::string::String,
+}
+/// The retried run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunResponse {
+    /// As it is after the retry.
+    #[prost(message, optional, tag="1")]
+    pub run: ::core::option::Option<Run>,
+}
+/// The runs to list.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListRunsRequest {
+    /// Default (absent): all of the default tenant.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<RunFilter>,
+    /// At most 500. Default (0): 100.
+    #[prost(int32, tag="2")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="3")]
+    pub page_token: ::prost::alloc::string::String,
+    /// Only runs whose `changed_at_ms` is at least this.
+    #[prost(int64, optional, tag="4")]
+    pub changed_since_ms: ::core::option::Option<i64>,
+}
+/// One page of runs.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListRunsResponse {
+    /// Their errors are cut after 4,000 characters.
+    #[prost(message, repeated, tag="1")]
+    pub runs: ::prost::alloc::vec::Vec<Run>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The runs to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountRunsRequest {
+    /// Default (absent): all of the default tenant.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<RunFilter>,
+}
+/// The number of runs in each state.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountRunsResponse {
+    /// In the state DELAYED.
+    #[prost(int64, tag="1")]
+    pub delayed: i64,
+    /// In the state WAITING.
+    #[prost(int64, tag="2")]
+    pub waiting: i64,
+    /// In the state RUNNING.
+    #[prost(int64, tag="3")]
+    pub running: i64,
+    /// In the state SLEEPING.
+    #[prost(int64, tag="4")]
+    pub sleeping: i64,
+    /// In the state RETRYING.
+    #[prost(int64, tag="5")]
+    pub retrying: i64,
+    /// In the state COMPLETED.
+    #[prost(int64, tag="6")]
+    pub completed: i64,
+    /// In the state FAILED.
+    #[prost(int64, tag="7")]
+    pub failed: i64,
+    /// In the state CANCELED.
+    #[prost(int64, tag="8")]
+    pub canceled: i64,
+}
+/// The runs to cancel.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelRunsRequest {
+    /// A run that has left its states meanwhile is skipped.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<RunFilter>,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// What became of one page.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelRunsResponse {
+    /// Runs that were canceled.
+    #[prost(int32, tag="1")]
+    pub count: i32,
+    /// Runs that had changed meanwhile.
+    #[prost(int32, tag="2")]
+    pub skipped: i32,
+    /// Empty after the last page.
+    #[prost(string, tag="3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The runs to retry.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunsRequest {
+    /// Without states: the failed ones.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<RunFilter>,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// What became of one page.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunsResponse {
+    /// Runs that were retried.
+    #[prost(int32, tag="1")]
+    pub count: i32,
+    /// Runs that had changed meanwhile, or that RetryRun would refuse or leave as they are.
+    #[prost(int32, tag="2")]
+    pub skipped: i32,
+    /// Empty after the last page.
+    #[prost(string, tag="3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// Where a run stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum RunState {
+    /// No state.
+    Unspecified = 0,
+    /// Its time has not come.
+    Delayed = 1,
+    /// It waits for a worker, a limit, a resume, or the run before it.
+    Waiting = 2,
+    /// A worker has it.
+    Running = 3,
+    /// Its handler waits for a time, a message or a call.
+    Sleeping = 4,
+    /// An attempt has failed, and the next one is not due yet.
+    Retrying = 5,
+    /// It has a result.
+    Completed = 6,
+    /// It has ended as failed, or has an incident.
+    Failed = 7,
+    /// It was canceled or replaced.
+    Canceled = 8,
+}
+impl RunState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "RUN_STATE_UNSPECIFIED",
+            Self::Delayed => "RUN_STATE_DELAYED",
+            Self::Waiting => "RUN_STATE_WAITING",
+            Self::Running => "RUN_STATE_RUNNING",
+            Self::Sleeping => "RUN_STATE_SLEEPING",
+            Self::Retrying => "RUN_STATE_RETRYING",
+            Self::Completed => "RUN_STATE_COMPLETED",
+            Self::Failed => "RUN_STATE_FAILED",
+            Self::Canceled => "RUN_STATE_CANCELED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "RUN_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "RUN_STATE_DELAYED" => Some(Self::Delayed),
+            "RUN_STATE_WAITING" => Some(Self::Waiting),
+            "RUN_STATE_RUNNING" => Some(Self::Running),
+            "RUN_STATE_SLEEPING" => Some(Self::Sleeping),
+            "RUN_STATE_RETRYING" => Some(Self::Retrying),
+            "RUN_STATE_COMPLETED" => Some(Self::Completed),
+            "RUN_STATE_FAILED" => Some(Self::Failed),
+            "RUN_STATE_CANCELED" => Some(Self::Canceled),
             _ => None,
         }
     }

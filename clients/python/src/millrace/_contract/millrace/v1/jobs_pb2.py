@@ -25,33 +25,37 @@ _sym_db = _symbol_database.Default()
 from millrace._contract.millrace.v1 import position_pb2 as millrace_dot_v1_dot_position__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16millrace/v1/jobs.proto\x12\x0bmillrace.v1\x1a\x1amillrace/v1/position.proto\"\xd2\x01\n\nJobOptions\x12\x1f\n\x08\x61ttempts\x18\x01 \x01(\x05H\x00R\x08\x61ttempts\x88\x01\x01\x12+\n\x0f\x62\x61\x63koff_from_ms\x18\x02 \x01(\x03H\x01R\rbackoffFromMs\x88\x01\x01\x12\'\n\rbackoff_to_ms\x18\x03 \x01(\x03H\x02R\x0b\x62\x61\x63koffToMs\x88\x01\x01\x12\x1a\n\x08priority\x18\x04 \x01(\x05R\x08priorityB\x0b\n\t_attemptsB\x12\n\x10_backoff_from_msB\x10\n\x0e_backoff_to_ms\"\xd5\x02\n\x11\x45nqueueJobRequest\x12\x12\n\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n\tvariables\x18\x02 \x01(\tR\tvariables\x12\x1b\n\ttenant_id\x18\x03 \x01(\tR\x08tenantId\x12\x1d\n\nrequest_id\x18\x04 \x01(\tR\trequestId\x12\x0e\n\x02id\x18\x05 \x01(\tR\x02id\x12!\n\nkeep_id_ms\x18\x06 \x01(\x03H\x00R\x08keepIdMs\x88\x01\x01\x12\x19\n\x08\x64\x65lay_ms\x18\x07 \x01(\x03R\x07\x64\x65layMs\x12\x1f\n\x0b\x64\x65\x62ounce_ms\x18\x08 \x01(\x03R\ndebounceMs\x12\x31\n\x07options\x18\t \x01(\x0b\x32\x17.millrace.v1.JobOptionsR\x07options\x12!\n\x0crequest_part\x18\n \x01(\x05R\x0brequestPartB\r\n\x0b_keep_id_ms\"\x9c\x01\n\x12\x45nqueueJobResponse\x12\x30\n\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x1a\n\x08repeated\x18\x02 \x01(\x08R\x08repeated\x12\x38\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\tpositions\"J\n\x12\x45nqueueJobsRequest\x12\x34\n\x05items\x18\x01 \x03(\x0b\x32\x1e.millrace.v1.EnqueueJobRequestR\x05items\"\x89\x01\n\x13\x45nqueueJobsResponse\x12\x38\n\x07results\x18\x01 \x03(\x0b\x32\x1e.millrace.v1.EnqueueJobsResultR\x07results\x12\x38\n\tpositions\x18\x02 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\tpositions\"\xc0\x01\n\x11\x45nqueueJobsResult\x12\x12\n\x04\x63ode\x18\x01 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\x12\x36\n\x03run\x18\x03 \x01(\x0b\x32\x1f.millrace.v1.EnqueueJobResponseH\x00R\x03run\x88\x01\x01\x12*\n\x0estatus_details\x18\x04 \x01(\x0cH\x01R\rstatusDetails\x88\x01\x01\x42\x06\n\x04_runB\x11\n\x0f_status_details\"]\n\x10GetResultRequest\x12\x30\n\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x17\n\x07wait_ms\x18\x02 \x01(\x03R\x06waitMs\"\xd8\x01\n\x11GetResultResponse\x12\x30\n\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12.\n\x05state\x18\x02 \x01(\x0e\x32\x18.millrace.v1.ResultStateR\x05state\x12\x16\n\x06result\x18\x03 \x01(\tR\x06result\x12<\n\x08incident\x18\x04 \x01(\x0b\x32\x1b.millrace.v1.ResultIncidentH\x00R\x08incident\x88\x01\x01\x42\x0b\n\t_incident\"\xc8\x01\n\x0eResultIncident\x12!\n\x0cincident_key\x18\x01 \x01(\x03R\x0bincidentKey\x12\x30\n\x14process_instance_key\x18\x02 \x01(\x03R\x12processInstanceKey\x12\x1d\n\nelement_id\x18\x03 \x01(\tR\telementId\x12\x1d\n\nerror_type\x18\x04 \x01(\tR\terrorType\x12#\n\rerror_message\x18\x05 \x01(\tR\x0c\x65rrorMessage*\x97\x01\n\x0bResultState\x12\x1c\n\x18RESULT_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14RESULT_STATE_RUNNING\x10\x01\x12\x1a\n\x16RESULT_STATE_COMPLETED\x10\x02\x12\x19\n\x15RESULT_STATE_CANCELED\x10\x03\x12\x19\n\x15RESULT_STATE_INCIDENT\x10\x04\x32\xf3\x01\n\x04Jobs\x12M\n\nEnqueueJob\x12\x1e.millrace.v1.EnqueueJobRequest\x1a\x1f.millrace.v1.EnqueueJobResponse\x12P\n\x0b\x45nqueueJobs\x12\x1f.millrace.v1.EnqueueJobsRequest\x1a .millrace.v1.EnqueueJobsResponse\x12J\n\tGetResult\x12\x1d.millrace.v1.GetResultRequest\x1a\x1e.millrace.v1.GetResultResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16millrace/v1/jobs.proto\x12\x0bmillrace.v1\x1a\x1amillrace/v1/position.proto\"\xa4\x03\n\nJobOptions\x12\x1f\n\x08\x61ttempts\x18\x01 \x01(\x05H\x00R\x08\x61ttempts\x88\x01\x01\x12+\n\x0f\x62\x61\x63koff_from_ms\x18\x02 \x01(\x03H\x01R\rbackoffFromMs\x88\x01\x01\x12\'\n\rbackoff_to_ms\x18\x03 \x01(\x03H\x02R\x0b\x62\x61\x63koffToMs\x88\x01\x01\x12\x1a\n\x08priority\x18\x04 \x01(\x05R\x08priority\x12\x33\n\x13\x66\x61il_when_exhausted\x18\x05 \x01(\x08H\x03R\x11\x66\x61ilWhenExhausted\x88\x01\x01\x12/\n\x11keep_completed_ms\x18\x06 \x01(\x03H\x04R\x0fkeepCompletedMs\x88\x01\x01\x12)\n\x0ekeep_failed_ms\x18\x07 \x01(\x03H\x05R\x0ckeepFailedMs\x88\x01\x01\x42\x0b\n\t_attemptsB\x12\n\x10_backoff_from_msB\x10\n\x0e_backoff_to_msB\x16\n\x14_fail_when_exhaustedB\x14\n\x12_keep_completed_msB\x11\n\x0f_keep_failed_ms\"!\n\x07RunTags\x12\x16\n\x06values\x18\x01 \x03(\tR\x06values\"\xe7\x04\n\x11\x45nqueueJobRequest\x12\x12\n\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n\tvariables\x18\x02 \x01(\tR\tvariables\x12\x1b\n\ttenant_id\x18\x03 \x01(\tR\x08tenantId\x12\x1d\n\nrequest_id\x18\x04 \x01(\tR\trequestId\x12\x0e\n\x02id\x18\x05 \x01(\tR\x02id\x12!\n\nkeep_id_ms\x18\x06 \x01(\x03H\x00R\x08keepIdMs\x88\x01\x01\x12\x19\n\x08\x64\x65lay_ms\x18\x07 \x01(\x03R\x07\x64\x65layMs\x12\x1f\n\x0b\x64\x65\x62ounce_ms\x18\x08 \x01(\x03R\ndebounceMs\x12\x31\n\x07options\x18\t \x01(\x0b\x32\x17.millrace.v1.JobOptionsR\x07options\x12!\n\x0crequest_part\x18\n \x01(\x05R\x0brequestPart\x12\x37\n\tif_exists\x18\x0b \x01(\x0e\x32\x15.millrace.v1.IfExistsH\x01R\x08ifExists\x88\x01\x01\x12\x18\n\x05\x61t_ms\x18\x0c \x01(\x03H\x02R\x04\x61tMs\x88\x01\x01\x12-\n\x04tags\x18\r \x01(\x0b\x32\x14.millrace.v1.RunTagsH\x03R\x04tags\x88\x01\x01\x12\x1f\n\x08sequence\x18\x0e \x01(\tH\x04R\x08sequence\x88\x01\x01\x12+\n\x0f\x64\x65\x62ounce_max_ms\x18\x0f \x01(\x03H\x05R\rdebounceMaxMs\x88\x01\x01\x42\r\n\x0b_keep_id_msB\x0c\n\n_if_existsB\x08\n\x06_at_msB\x07\n\x05_tagsB\x0b\n\t_sequenceB\x12\n\x10_debounce_max_ms\"\xc7\x01\n\x12\x45nqueueJobResponse\x12\x30\n\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x1a\n\x08repeated\x18\x02 \x01(\x08R\x08repeated\x12\x38\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\tpositions\x12\x1d\n\x07stopped\x18\x04 \x01(\x08H\x00R\x07stopped\x88\x01\x01\x42\n\n\x08_stopped\"J\n\x12\x45nqueueJobsRequest\x12\x34\n\x05items\x18\x01 \x03(\x0b\x32\x1e.millrace.v1.EnqueueJobRequestR\x05items\"\x89\x01\n\x13\x45nqueueJobsResponse\x12\x38\n\x07results\x18\x01 \x03(\x0b\x32\x1e.millrace.v1.EnqueueJobsResultR\x07results\x12\x38\n\tpositions\x18\x02 \x03(\x0b\x32\x1a.millrace.v1.PositionTokenR\tpositions\"\xc0\x01\n\x11\x45nqueueJobsResult\x12\x12\n\x04\x63ode\x18\x01 \x01(\x05R\x04\x63ode\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\x12\x36\n\x03run\x18\x03 \x01(\x0b\x32\x1f.millrace.v1.EnqueueJobResponseH\x00R\x03run\x88\x01\x01\x12*\n\x0estatus_details\x18\x04 \x01(\x0cH\x01R\rstatusDetails\x88\x01\x01\x42\x06\n\x04_runB\x11\n\x0f_status_details\"]\n\x10GetResultRequest\x12\x30\n\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x17\n\x07wait_ms\x18\x02 \x01(\x03R\x06waitMs\"\x83\x02\n\x11GetResultResponse\x12\x30\n\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12.\n\x05state\x18\x02 \x01(\x0e\x32\x18.millrace.v1.ResultStateR\x05state\x12\x16\n\x06result\x18\x03 \x01(\tR\x06result\x12<\n\x08incident\x18\x04 \x01(\x0b\x32\x1b.millrace.v1.ResultIncidentH\x00R\x08incident\x88\x01\x01\x12\x1d\n\x07\x66\x61ilure\x18\x05 \x01(\tH\x01R\x07\x66\x61ilure\x88\x01\x01\x42\x0b\n\t_incidentB\n\n\x08_failure\"\xc8\x01\n\x0eResultIncident\x12!\n\x0cincident_key\x18\x01 \x01(\x03R\x0bincidentKey\x12\x30\n\x14process_instance_key\x18\x02 \x01(\x03R\x12processInstanceKey\x12\x1d\n\nelement_id\x18\x03 \x01(\tR\telementId\x12\x1d\n\nerror_type\x18\x04 \x01(\tR\terrorType\x12#\n\rerror_message\x18\x05 \x01(\tR\x0c\x65rrorMessage*y\n\x08IfExists\x12\x19\n\x15IF_EXISTS_UNSPECIFIED\x10\x00\x12\x12\n\x0eIF_EXISTS_KEEP\x10\x01\x12\x15\n\x11IF_EXISTS_REPLACE\x10\x02\x12\x12\n\x0eIF_EXISTS_FAIL\x10\x03\x12\x13\n\x0fIF_EXISTS_AFTER\x10\x04*\x97\x01\n\x0bResultState\x12\x1c\n\x18RESULT_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14RESULT_STATE_RUNNING\x10\x01\x12\x1a\n\x16RESULT_STATE_COMPLETED\x10\x02\x12\x19\n\x15RESULT_STATE_CANCELED\x10\x03\x12\x19\n\x15RESULT_STATE_INCIDENT\x10\x04\x32\xf3\x01\n\x04Jobs\x12M\n\nEnqueueJob\x12\x1e.millrace.v1.EnqueueJobRequest\x1a\x1f.millrace.v1.EnqueueJobResponse\x12P\n\x0b\x45nqueueJobs\x12\x1f.millrace.v1.EnqueueJobsRequest\x1a .millrace.v1.EnqueueJobsResponse\x12J\n\tGetResult\x12\x1d.millrace.v1.GetResultRequest\x1a\x1e.millrace.v1.GetResultResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.jobs_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_RESULTSTATE']._serialized_start=1712
-  _globals['_RESULTSTATE']._serialized_end=1863
+  _globals['_IFEXISTS']._serialized_start=2316
+  _globals['_IFEXISTS']._serialized_end=2437
+  _globals['_RESULTSTATE']._serialized_start=2440
+  _globals['_RESULTSTATE']._serialized_end=2591
   _globals['_JOBOPTIONS']._serialized_start=68
-  _globals['_JOBOPTIONS']._serialized_end=278
-  _globals['_ENQUEUEJOBREQUEST']._serialized_start=281
-  _globals['_ENQUEUEJOBREQUEST']._serialized_end=622
-  _globals['_ENQUEUEJOBRESPONSE']._serialized_start=625
-  _globals['_ENQUEUEJOBRESPONSE']._serialized_end=781
-  _globals['_ENQUEUEJOBSREQUEST']._serialized_start=783
-  _globals['_ENQUEUEJOBSREQUEST']._serialized_end=857
-  _globals['_ENQUEUEJOBSRESPONSE']._serialized_start=860
-  _globals['_ENQUEUEJOBSRESPONSE']._serialized_end=997
-  _globals['_ENQUEUEJOBSRESULT']._serialized_start=1000
-  _globals['_ENQUEUEJOBSRESULT']._serialized_end=1192
-  _globals['_GETRESULTREQUEST']._serialized_start=1194
-  _globals['_GETRESULTREQUEST']._serialized_end=1287
-  _globals['_GETRESULTRESPONSE']._serialized_start=1290
-  _globals['_GETRESULTRESPONSE']._serialized_end=1506
-  _globals['_RESULTINCIDENT']._serialized_start=1509
-  _globals['_RESULTINCIDENT']._serialized_end=1709
-  _globals['_JOBS']._serialized_start=1866
-  _globals['_JOBS']._serialized_end=2109
+  _globals['_JOBOPTIONS']._serialized_end=488
+  _globals['_RUNTAGS']._serialized_start=490
+  _globals['_RUNTAGS']._serialized_end=523
+  _globals['_ENQUEUEJOBREQUEST']._serialized_start=526
+  _globals['_ENQUEUEJOBREQUEST']._serialized_end=1141
+  _globals['_ENQUEUEJOBRESPONSE']._serialized_start=1144
+  _globals['_ENQUEUEJOBRESPONSE']._serialized_end=1343
+  _globals['_ENQUEUEJOBSREQUEST']._serialized_start=1345
+  _globals['_ENQUEUEJOBSREQUEST']._serialized_end=1419
+  _globals['_ENQUEUEJOBSRESPONSE']._serialized_start=1422
+  _globals['_ENQUEUEJOBSRESPONSE']._serialized_end=1559
+  _globals['_ENQUEUEJOBSRESULT']._serialized_start=1562
+  _globals['_ENQUEUEJOBSRESULT']._serialized_end=1754
+  _globals['_GETRESULTREQUEST']._serialized_start=1756
+  _globals['_GETRESULTREQUEST']._serialized_end=1849
+  _globals['_GETRESULTRESPONSE']._serialized_start=1852
+  _globals['_GETRESULTRESPONSE']._serialized_end=2111
+  _globals['_RESULTINCIDENT']._serialized_start=2114
+  _globals['_RESULTINCIDENT']._serialized_end=2314
+  _globals['_JOBS']._serialized_start=2594
+  _globals['_JOBS']._serialized_end=2837
 # @@protoc_insertion_point(module_scope)

@@ -7,6 +7,14 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class IfExists(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    IF_EXISTS_UNSPECIFIED: _ClassVar[IfExists]
+    IF_EXISTS_KEEP: _ClassVar[IfExists]
+    IF_EXISTS_REPLACE: _ClassVar[IfExists]
+    IF_EXISTS_FAIL: _ClassVar[IfExists]
+    IF_EXISTS_AFTER: _ClassVar[IfExists]
+
 class ResultState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     RESULT_STATE_UNSPECIFIED: _ClassVar[ResultState]
@@ -14,6 +22,11 @@ class ResultState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     RESULT_STATE_COMPLETED: _ClassVar[ResultState]
     RESULT_STATE_CANCELED: _ClassVar[ResultState]
     RESULT_STATE_INCIDENT: _ClassVar[ResultState]
+IF_EXISTS_UNSPECIFIED: IfExists
+IF_EXISTS_KEEP: IfExists
+IF_EXISTS_REPLACE: IfExists
+IF_EXISTS_FAIL: IfExists
+IF_EXISTS_AFTER: IfExists
 RESULT_STATE_UNSPECIFIED: ResultState
 RESULT_STATE_RUNNING: ResultState
 RESULT_STATE_COMPLETED: ResultState
@@ -21,19 +34,31 @@ RESULT_STATE_CANCELED: ResultState
 RESULT_STATE_INCIDENT: ResultState
 
 class JobOptions(_message.Message):
-    __slots__ = ("attempts", "backoff_from_ms", "backoff_to_ms", "priority")
+    __slots__ = ("attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "keep_completed_ms", "keep_failed_ms")
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     BACKOFF_FROM_MS_FIELD_NUMBER: _ClassVar[int]
     BACKOFF_TO_MS_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    FAIL_WHEN_EXHAUSTED_FIELD_NUMBER: _ClassVar[int]
+    KEEP_COMPLETED_MS_FIELD_NUMBER: _ClassVar[int]
+    KEEP_FAILED_MS_FIELD_NUMBER: _ClassVar[int]
     attempts: int
     backoff_from_ms: int
     backoff_to_ms: int
     priority: int
-    def __init__(self, attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ...) -> None: ...
+    fail_when_exhausted: bool
+    keep_completed_ms: int
+    keep_failed_ms: int
+    def __init__(self, attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ..., fail_when_exhausted: bool = ..., keep_completed_ms: _Optional[int] = ..., keep_failed_ms: _Optional[int] = ...) -> None: ...
+
+class RunTags(_message.Message):
+    __slots__ = ("values",)
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    values: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class EnqueueJobRequest(_message.Message):
-    __slots__ = ("type", "variables", "tenant_id", "request_id", "id", "keep_id_ms", "delay_ms", "debounce_ms", "options", "request_part")
+    __slots__ = ("type", "variables", "tenant_id", "request_id", "id", "keep_id_ms", "delay_ms", "debounce_ms", "options", "request_part", "if_exists", "at_ms", "tags", "sequence", "debounce_max_ms")
     TYPE_FIELD_NUMBER: _ClassVar[int]
     VARIABLES_FIELD_NUMBER: _ClassVar[int]
     TENANT_ID_FIELD_NUMBER: _ClassVar[int]
@@ -44,6 +69,11 @@ class EnqueueJobRequest(_message.Message):
     DEBOUNCE_MS_FIELD_NUMBER: _ClassVar[int]
     OPTIONS_FIELD_NUMBER: _ClassVar[int]
     REQUEST_PART_FIELD_NUMBER: _ClassVar[int]
+    IF_EXISTS_FIELD_NUMBER: _ClassVar[int]
+    AT_MS_FIELD_NUMBER: _ClassVar[int]
+    TAGS_FIELD_NUMBER: _ClassVar[int]
+    SEQUENCE_FIELD_NUMBER: _ClassVar[int]
+    DEBOUNCE_MAX_MS_FIELD_NUMBER: _ClassVar[int]
     type: str
     variables: str
     tenant_id: str
@@ -54,17 +84,24 @@ class EnqueueJobRequest(_message.Message):
     debounce_ms: int
     options: JobOptions
     request_part: int
-    def __init__(self, type: _Optional[str] = ..., variables: _Optional[str] = ..., tenant_id: _Optional[str] = ..., request_id: _Optional[str] = ..., id: _Optional[str] = ..., keep_id_ms: _Optional[int] = ..., delay_ms: _Optional[int] = ..., debounce_ms: _Optional[int] = ..., options: _Optional[_Union[JobOptions, _Mapping]] = ..., request_part: _Optional[int] = ...) -> None: ...
+    if_exists: IfExists
+    at_ms: int
+    tags: RunTags
+    sequence: str
+    debounce_max_ms: int
+    def __init__(self, type: _Optional[str] = ..., variables: _Optional[str] = ..., tenant_id: _Optional[str] = ..., request_id: _Optional[str] = ..., id: _Optional[str] = ..., keep_id_ms: _Optional[int] = ..., delay_ms: _Optional[int] = ..., debounce_ms: _Optional[int] = ..., options: _Optional[_Union[JobOptions, _Mapping]] = ..., request_part: _Optional[int] = ..., if_exists: _Optional[_Union[IfExists, str]] = ..., at_ms: _Optional[int] = ..., tags: _Optional[_Union[RunTags, _Mapping]] = ..., sequence: _Optional[str] = ..., debounce_max_ms: _Optional[int] = ...) -> None: ...
 
 class EnqueueJobResponse(_message.Message):
-    __slots__ = ("process_instance_key", "repeated", "positions")
+    __slots__ = ("process_instance_key", "repeated", "positions", "stopped")
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
     REPEATED_FIELD_NUMBER: _ClassVar[int]
     POSITIONS_FIELD_NUMBER: _ClassVar[int]
+    STOPPED_FIELD_NUMBER: _ClassVar[int]
     process_instance_key: int
     repeated: bool
     positions: _containers.RepeatedCompositeFieldContainer[_position_pb2.PositionToken]
-    def __init__(self, process_instance_key: _Optional[int] = ..., repeated: bool = ..., positions: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ...) -> None: ...
+    stopped: bool
+    def __init__(self, process_instance_key: _Optional[int] = ..., repeated: bool = ..., positions: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ..., stopped: bool = ...) -> None: ...
 
 class EnqueueJobsRequest(_message.Message):
     __slots__ = ("items",)
@@ -101,16 +138,18 @@ class GetResultRequest(_message.Message):
     def __init__(self, process_instance_key: _Optional[int] = ..., wait_ms: _Optional[int] = ...) -> None: ...
 
 class GetResultResponse(_message.Message):
-    __slots__ = ("process_instance_key", "state", "result", "incident")
+    __slots__ = ("process_instance_key", "state", "result", "incident", "failure")
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
     INCIDENT_FIELD_NUMBER: _ClassVar[int]
+    FAILURE_FIELD_NUMBER: _ClassVar[int]
     process_instance_key: int
     state: ResultState
     result: str
     incident: ResultIncident
-    def __init__(self, process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ResultState, str]] = ..., result: _Optional[str] = ..., incident: _Optional[_Union[ResultIncident, _Mapping]] = ...) -> None: ...
+    failure: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ResultState, str]] = ..., result: _Optional[str] = ..., incident: _Optional[_Union[ResultIncident, _Mapping]] = ..., failure: _Optional[str] = ...) -> None: ...
 
 class ResultIncident(_message.Message):
     __slots__ = ("incident_key", "process_instance_key", "element_id", "error_type", "error_message")

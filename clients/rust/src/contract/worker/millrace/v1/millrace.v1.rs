@@ -209,6 +209,9 @@ pub struct CallEntry {
     /// Of a job: higher ones are served first. Default: 0.
     #[prost(int32, tag="7")]
     pub priority: i32,
+    /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
+    #[prost(bool, optional, tag="8")]
+    pub fail_when_exhausted: ::core::option::Option<bool>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,

@@ -1,0 +1,26 @@
+/** The flags for the end of a run, which `millrace enqueue` and `millrace schedule set` share. */
+import type { Duration, JobDefaults } from '@millrace/client';
+import type { CommandOptions } from './rpc-command.ts';
+
+export const END_FLAGS = [
+  ['--on-exhausted <rule>', "after a job's last attempt: incident (default), or fail, which ends the run"],
+  ['--keep-completed <duration>', "how long the history keeps a job that has completed; at most the broker's --keep"],
+  ['--keep-failed <duration>', 'the same for one that has ended as failed'],
+] as const;
+
+/** The client checks the values. */
+export function endOptionsOf(options: CommandOptions): Pick<JobDefaults, 'onExhausted' | 'keep'> {
+  const [completed, failed] = ['keepCompleted', 'keepFailed'].map((name) => options.text(name) as Duration | undefined);
+  return {
+    onExhausted: options.text('onExhausted') as JobDefaults['onExhausted'],
+    keep: (completed ?? failed) === undefined ? undefined : { completed, failed },
+  };
+}
+
+/** The values of a flag that takes several, with commas between them. */
+export function listOf(options: CommandOptions, name: string): string[] | undefined {
+  return options
+    .text(name)
+    ?.split(',')
+    .map((value) => value.trim());
+}

@@ -1,0 +1,141 @@
+/** `millrace runs`: the verbs of `client.runs`. */
+import type { RunFilter, RunRef, RunState, RunSummary } from '@millrace/client';
+import { keyOf, positiveNumber } from './arguments.ts';
+import type { ClientCommand, CommandCall } from './client-command.ts';
+import { isConfirmed } from './confirmation.ts';
+import { UsageError } from './exit.ts';
+import { print, printError, printResult, printTable } from './output.ts';
+import { clockTime, count } from './questions/text.ts';
+import { listOf } from './run-flags.ts';
+
+const LISTED_DEFAULT = 20;
+/** Characters of an error in a table. */
+const ERROR_LENGTH_MAX = 80;
+
+const ONE = ['key', 'job', 'id'];
+const MANY = ['job', 'state', 'tags', 'before'];
+
+function refOf({ positional: [, key], options }: CommandCall): RunRef {
+  const [job, id] = [options.text('job'), options.text('id')];
+  if (key !== undefined && (job ?? id) === undefined) return keyOf(key);
+  if (key === undefined && job !== undefined && id !== undefined) return { job, id };
+  throw new UsageError('name the run by its key, or by --job and --id');
+}
+
+function filterOf({ options }: CommandCall): RunFilter {
+  return {
+    job: options.text('job'),
+    state: listOf(options, 'state') as RunState[] | undefined,
+    tags: listOf(options, 'tags'),
+    before: options.text('before'),
+  };
+}
+
+function rowOf({ key, job, id, state, hasIncident, attempt, times, error = '', progress }: RunSummary): string[] {
+  const reported =
+    progress && [[progress.done, progress.of].filter((part) => part !== undefined).join('/'), progress.message].join(' ').trim();
+  const note = (state === 'running' && reported) || error;
+  return [
+    key,
+    job,
+    id ?? '-',
+    hasIncident ? 'failed (incident)' : state,
+    String(attempt),
+    clockTime(times.enqueuedAt ?? null),
+    note.replace(/\s+/g, ' ').slice(0, ERROR_LENGTH_MAX),
+  ];
+}
+
+async function list(call: CommandCall): Promise<boolean> {
+  const limit = positiveNumber(call.options.text('limit'), '--limit') ?? LISTED_DEFAULT;
+  const runs: RunSummary[] = [];
+  for await (const run of call.client.runs.list(filterOf(call))) if (runs.push(run) > limit) break;
+  const shown = runs.slice(0, limit);
+  if (call.json) for (const run of shown) printResult(run, true);
+  else if (shown.length === 0) print('No run matches.');
+  else printTable(['KEY', 'JOB', 'ID', 'STATE', 'ATTEMPT', 'ENQUEUED', 'PROGRESS OR ERROR'], shown.map(rowOf), { isCompact: true });
+  if (runs.length > limit) printError(`There are more than ${limit}: use --limit, or a filter.`);
+  return true;
+}
+
+async function watch(call: CommandCall): Promise<boolean> {
+  for await (const run of call.client.runs.watch(filterOf(call)))
+    if (call.json) printResult(run, true);
+    else print(rowOf(run).join('  '));
+  return true;
+}
+
+function printRun(run: RunSummary | undefined, { json }: CommandCall, missing = 'There is no such run.'): boolean {
+  if (run === undefined) printError(missing);
+  else printResult(run, json);
+  return run !== undefined;
+}
+
+async function countAll(call: CommandCall): Promise<boolean> {
+  printResult(await call.client.runs.count(filterOf(call)), call.json);
+  return true;
+}
+
+async function changeAll(verb: 'cancel' | 'retry', call: CommandCall): Promise<boolean> {
+  const { client, options, json } = call;
+  const filter = filterOf(call);
+  if (!options.isSet('yes')) {
+    const counts = await client.runs.count(verb === 'retry' ? { ...filter, state: filter.state ?? 'failed' } : filter);
+    const total = Object.values(counts).reduce((sum, some) => sum + some, verb === 'cancel' ? -counts.completed - counts.canceled : 0);
+    const effect = `This would ${verb} up to ${count(total, 'run')}`;
+    if (!(await isConfirmed(`${effect}. Go on?`, json))) {
+      printError(`${effect}. Nothing was changed: add --yes to do it.`);
+      return false;
+    }
+  }
+  const done = await client.runs[`${verb}All`](filter);
+  if (json) printResult(done, true);
+  else
+    print(
+      `${verb === 'cancel' ? 'Canceled' : 'Retried'} ${count(done.count, 'run')}${done.skipped > 0 ? `, and skipped ${done.skipped}` : ''}.`,
+    );
+  return true;
+}
+
+/** Each with what it takes. A condition that was ignored would widen what is canceled. */
+const ACTIONS: Readonly<Record<string, readonly [takes: readonly string[], run: ClientCommand['run']]>> = {
+  list: [[...MANY, 'limit'], list],
+  count: [MANY, countAll],
+  watch: [MANY, watch],
+  get: [ONE, async (call) => printRun(await call.client.runs.get(refOf(call)), call)],
+  cancel: [ONE, async (call) => printRun(await call.client.runs.cancel(refOf(call)), call, 'There is no such run, or it has ended.')],
+  retry: [
+    [...ONE, 'fromStep'],
+    async (call) => printRun(await call.client.runs.retry(refOf(call), { fromStep: call.options.text('fromStep') }), call),
+  ],
+  'cancel-all': [MANY, (call) => changeAll('cancel', call)],
+  'retry-all': [MANY, (call) => changeAll('retry', call)],
+};
+
+export const runsCommand: ClientCommand = {
+  name: 'runs',
+  description: 'list (default), count, watch, get, cancel, retry, cancel-all or retry-all runs of jobs',
+  arguments: '[action] [key]',
+  options: [
+    ['--job <type>', 'only runs of this job type'],
+    ['--id <id>', 'with --job: the run with this id, in place of a key'],
+    ['--state <list>', 'any of delayed, waiting, running, sleeping, retrying, completed, failed, canceled'],
+    ['--tags <list>', 'only runs with all of these tags, with commas between them'],
+    ['--before <time>', 'only runs that were enqueued before, such as 2030-03-01T08:00:00Z'],
+    ['--limit <n>', `most runs of a list; default ${LISTED_DEFAULT}`],
+    ['--from-step <name>', 'of retry: run this step and all later ones again'],
+    ['--yes', 'of cancel-all and retry-all: do not ask'],
+  ],
+  run(call) {
+    const [name = 'list', key] = call.positional;
+    const [takes, run] = (Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined) ?? [];
+    if (takes === undefined || run === undefined)
+      throw new UsageError(`'${name}' is not an action: use ${Object.keys(ACTIONS).join(', ')}`);
+    if (key !== undefined && !takes.includes('key')) throw new UsageError(`${name} takes no key: use get, cancel or retry for one run`);
+    const unused = [...MANY, 'id', 'limit', 'fromStep'].find(
+      (option) => !takes.includes(option) && call.options.text(option) !== undefined,
+    );
+    if (unused !== undefined) throw new UsageError(`--${unused.replace(/[A-Z]/, '-$&').toLowerCase()} is not an option of ${name}`);
+    return run(call);
+  },
+};

@@ -1,0 +1,58 @@
+/** Reads a run that has not ended from the state. `read-model/questions/run-sql.ts` tells the same states from the history. */
+import { documentOfVariables } from '../../protocol/document.ts';
+import { isJobDefinition, JOB_TASK_ID, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
+import { type RunState, type RunView, runView } from '../../protocol/values/run.ts';
+import type { Processing } from '../processing.ts';
+import type { BusinessId } from '../state/creations.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
+
+export interface OpenRun {
+  readonly instance: ElementInstanceRow;
+  readonly jobKey: number;
+  /** Undefined between the completion of the job and that of the instance. */
+  readonly job: JobRow | undefined;
+}
+
+/** Undefined if the key is not that of a run, or that has ended or is being terminated. */
+export function openRun({ state: { elements, jobs }, models }: Processing, key: number): OpenRun | undefined {
+  const instance = elements.get(key);
+  if (instance?.elementType !== 'PROCESS' || instance.state === 'TERMINATING') return undefined;
+  if (!isJobDefinition(models.process(instance.processDefinitionKey))) return undefined;
+  const [taskKey = -1] = elements.children(key);
+  const jobKey = elements.get(taskKey)?.jobKey ?? -1;
+  return { instance, jobKey, job: jobs.get(jobKey) };
+}
+
+/** The oldest first. There are several after a debounce, with `ifExists: 'after'`, and when the runs of a schedule overlap. */
+export function openRunsWith(p: Processing, id: BusinessId): readonly OpenRun[] {
+  return p.state.creations.runningWith(id).flatMap((key) => openRun(p, key) ?? []);
+}
+
+export function waitsForTurn(run: OpenRun | undefined): boolean {
+  return run?.job !== undefined && isBlocked(run.job);
+}
+
+export function stateOfRun(p: Processing, { job, jobKey }: OpenRun): RunState {
+  if (job === undefined || job.state === 'ACTIVATED' || job.state === 'REPORTED') return 'RUNNING';
+  if (job.state === 'ACTIVATABLE' || job.state === 'SUSPENDED' || isBlocked(job)) return 'WAITING';
+  if (job.state === 'PARKED') return 'SLEEPING';
+  if (p.state.incidents.ofJob(jobKey) !== undefined) return 'FAILED';
+  return isDelayed(job) ? 'DELAYED' : 'RETRYING';
+}
+
+export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunView {
+  const { creations, variables, incidents } = p.state;
+  const { key, tenantId, processDefinitionKey, parentProcessInstanceKey: callerKey } = run.instance;
+  const [state, job, creation] = [stateOfRun(p, run), run.job?.value, creations.get(key)?.value];
+  const incident = state === 'FAILED' ? incidents.get(incidents.ofJob(run.jobKey) ?? -1)?.value : undefined;
+  return runView.complete({
+    type: p.models.element(processDefinitionKey, JOB_TASK_ID).name,
+    tenantId,
+    state,
+    callerKey,
+    input: hasInput ? documentOfVariables([...variables.of(key).values()].filter(({ name }) => name !== RESULT_VARIABLE)) : '',
+    ...(creation && { businessId: creation.businessId, tags: creation.tags }),
+    ...(job && { attempt: job.attempt, error: (incident ?? job).errorMessage, enqueuedAt: job.enqueuedAt, dueAt: job.recurringTime }),
+  });
+}

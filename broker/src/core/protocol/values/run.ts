@@ -1,0 +1,62 @@
+/** Records of runs. `engine/enqueue/README.md` explains them. */
+import { type Field, type FieldValue, flag, int, key, list, longText, remoteKey, type ShapeValues, shape, text, word } from '../field.ts';
+import { RUNS_LEVEL } from '../job-definition.ts';
+import { valueType } from '../value-type.ts';
+import { claimFields } from './claim-fields.ts';
+import { scopes } from './schedule.ts';
+
+/** In the order of their numbers in the contract, which begin at 1. */
+export const RUN_STATES = ['DELAYED', 'WAITING', 'RUNNING', 'SLEEPING', 'RETRYING', 'COMPLETED', 'FAILED', 'CANCELED'] as const;
+export type RunState = (typeof RUN_STATES)[number];
+
+const view = shape({
+  type: text(),
+  businessId: text(),
+  tenantId: text('<default>'),
+  state: word(RUN_STATES, 'WAITING'),
+  attempt: int(1),
+  tags: list(text()),
+  /** Empty: the caller may not read it. */
+  input: longText(),
+  error: text(),
+  enqueuedAt: int(-1),
+  dueAt: int(-1),
+  callerKey: key(),
+});
+export interface RunView extends FieldValue<typeof view> {}
+export const runView: Field<RunView> & ShapeValues<RunView> = view;
+
+/**
+ * RUN: GET, CANCEL and RETRY name a run by their key or by its id, and get ANSWERED, which is not written. FREE frees an id if the run
+ * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a line begin.
+ * FAILED precedes the termination of a run that ends as failed.
+ */
+export const run = valueType({
+  number: 247,
+  level: RUNS_LEVEL,
+  intents: { GET: 0, CANCEL: 1, RETRY: 2, FREE: 3, LINK: 4, ADVANCE: 5, ANSWERED: 6, LINKED: 7, FAILED: 8 },
+  fields: {
+    processInstanceKey: key(),
+    tenantId: text('<default>'),
+    bpmnProcessId: text(),
+    businessId: text(),
+    /** If there are any, a run in another state is not found. */
+    states: list(word(RUN_STATES, 'WAITING')),
+    fromStep: text(),
+    /** Of an answer without a key: the run that holds the id. Of ADVANCE: the key in the hold of its sequence. */
+    otherKey: remoteKey(),
+    scopes,
+    /** The runs whose input the caller may see. */
+    readScopes: scopes,
+    view: runView,
+    /** Of ADVANCE. */
+    isSequence: flag(),
+    /** The following are of FAILED. */
+    jobKey: key(),
+    errorMessage: text(),
+    keepMs: int(-1),
+    /** The entries of its journal that the history has cut, and that a retry needs whole. */
+    longEntries: list(shape({ entryKey: key(), value: longText(), failureMessage: text() })),
+    ...claimFields,
+  },
+});

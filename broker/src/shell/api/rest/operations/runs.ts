@@ -1,0 +1,193 @@
+/** Runs. An id can be any text, so it is in no path. */
+import type { CancelRunsResponse, Run, RunFilter, RunRef, RunState } from '@millrace/proto/v1/runs';
+import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
+import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
+import type { OperationName } from '../../../gateway/service/operations.ts';
+import { cancelRuns, countRuns, listRuns, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
+import { cancelRun, getRun, retryRun } from '../../../gateway/service/runs/one-run.ts';
+import type { Requester } from '../../../gateway/service/submit.ts';
+import { accepted, RequestError } from '../../http/problem-document.ts';
+import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
+import { date, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
+
+const STATES = RUN_STATES.map((state) => state.toLowerCase());
+
+const [someText, someInteger, someDate] = [optional(text), optional(integer), optional(date)];
+const named = { key: optional(key), type: someText, id: someText, tenantId: someText };
+const ref = object(named);
+const filter = optional(
+  object({
+    types: optional(list(text)),
+    states: optional(list(word(STATES))),
+    tags: optional(list(text)),
+    before: someDate,
+    tenantId: someText,
+  }),
+);
+const run = object({
+  key,
+  type: text,
+  id: someText,
+  tenantId: text,
+  state: word(STATES),
+  attempt: integer,
+  tags: list(text),
+  sequence: someText,
+  input: optional(document),
+  result: optional(document),
+  error: someText,
+  hasIncident: flag,
+  progress: optional(object({ done: someInteger, of: someInteger, message: someText })),
+  enqueuedAt: someDate,
+  dueAt: someDate,
+  endedAt: someDate,
+  changedAt: someDate,
+  callerKey: optional(key),
+});
+const onePage = object({ filter, pageToken: someText });
+const changed = object({ count: integer, skipped: integer, nextPageToken: someText }).schema;
+
+const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value));
+const dateOf = (ms: bigint | undefined): string | undefined => (ms === undefined ? undefined : new Date(Number(ms)).toISOString());
+const msOf = (time: string | undefined): bigint | undefined => (time === undefined ? undefined : BigInt(Date.parse(time)));
+
+function refOf({ key: given = 0n, type = '', id = '', tenantId = '' }: ReturnType<typeof ref.read>): RunRef {
+  return { key: given, type, id, tenantId };
+}
+
+function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
+  const { types = [], states = [], tags = [], before, tenantId = '' } = given ?? {};
+  return {
+    types: [...types],
+    states: states.map((state) => (STATES.indexOf(state) + 1) as RunState),
+    tags: [...tags],
+    beforeMs: msOf(before),
+    tenantId,
+  };
+}
+
+function runToJson(found: Run | undefined): object {
+  if (found === undefined)
+    throw new RequestError(404, 'NOT_FOUND', 'there is no such run: there never was one, or it has ended and was deleted');
+  const { input, result, progress, enqueuedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
+  return {
+    ...others,
+    id: found.id || undefined,
+    sequence: found.sequence || undefined,
+    state: STATES[found.state - 1],
+    input: input && new JsonText(input),
+    result: result && new JsonText(result),
+    progress: progress && { done: numberOf(progress.done), of: numberOf(progress.of), message: progress.message },
+    enqueuedAt: dateOf(enqueuedAtMs),
+    dueAt: dateOf(dueAtMs),
+    endedAt: dateOf(endedAtMs),
+    changedAt: dateOf(changedAtMs),
+  };
+}
+
+function changedToJson({ count, skipped, nextPageToken }: CancelRunsResponse): object {
+  return { count, skipped, nextPageToken: nextPageToken || undefined };
+}
+
+function post<Body>(
+  described: Pick<Operation, 'path' | 'summary' | 'answer'> & { readonly id: OperationName },
+  body: Shape<Body>,
+  answer: (body: Body, gateway: ServiceContext, requester: Requester) => Promise<object>,
+): Operation {
+  return {
+    ...described,
+    method: 'POST',
+    body: body.schema,
+    run: async (request, bytes, { gateway }) => ({ body: writeJson(await answer(readBody(body, bytes), gateway, requesterOf(request))) }),
+  };
+}
+
+export const runOperations: readonly Operation[] = [
+  {
+    id: 'getRun',
+    method: 'GET',
+    path: '/runs/item',
+    summary: 'Returns a run by its key, or by its type and id.',
+    query: { key: key.schema, type: text.schema, id: text.schema, tenantId: text.schema },
+    answer: run.schema,
+    async run(request, _body, { gateway }) {
+      const asked = refOf(ref.read(JSON.stringify(Object.fromEntries(request.query)), ''));
+      return { body: writeJson(runToJson(accepted(await getRun({ ref: asked }, gateway, requesterOf(request))).run)) };
+    },
+  },
+  post(
+    {
+      id: 'cancelRun',
+      path: '/runs/cancellation',
+      summary: 'Cancels a run and frees its id. The answer has no run if none was open.',
+      answer: object({ run: optional(run) }).schema,
+    },
+    ref,
+    async (body, ...call) => {
+      const canceled = accepted(await cancelRun({ ref: refOf(body) }, ...call)).run;
+      return { run: canceled && runToJson(canceled) };
+    },
+  ),
+  post(
+    {
+      id: 'retryRun',
+      path: '/runs/retry',
+      summary: 'Offers a run now, or starts it again if it has ended.',
+      answer: object({ run }).schema,
+    },
+    object({ ...named, fromStep: someText }),
+    async (body, ...call) => ({
+      run: runToJson(accepted(await retryRun({ ref: refOf(body), fromStep: body.fromStep ?? '' }, ...call)).run),
+    }),
+  ),
+  post(
+    {
+      id: 'listRuns',
+      path: '/runs/search',
+      summary: 'Lists one page of runs, the newest first.',
+      answer: object({ items: list(run), nextPageToken: someText }).schema,
+    },
+    object({ filter, pageSize: someInteger, pageToken: someText, changedSince: someDate }),
+    async ({ pageSize = 0, pageToken = '', ...body }, ...call) => {
+      const page = accepted(
+        await listRuns({ filter: filterOf(body.filter), pageSize, pageToken, changedSinceMs: msOf(body.changedSince) }, ...call),
+      );
+      return { items: page.runs.map(runToJson), nextPageToken: page.nextPageToken || undefined };
+    },
+  ),
+  post(
+    {
+      id: 'countRuns',
+      path: '/runs/count',
+      summary: 'Counts runs by state.',
+      answer: object(Object.fromEntries(STATES.map((state) => [state, integer]))).schema,
+    },
+    object({ filter }),
+    async (body, ...call) => {
+      const counts = accepted(await countRuns({ filter: filterOf(body.filter) }, ...call));
+      return Object.fromEntries(Object.entries(counts).map(([state, count]) => [state, Number(count)]));
+    },
+  ),
+  post(
+    {
+      id: 'cancelRuns',
+      path: '/runs/batch/cancellation',
+      summary: 'Cancels one page of the runs that match. Repeat it with nextPageToken.',
+      answer: changed,
+    },
+    onePage,
+    async (body, ...call) =>
+      changedToJson(accepted(await cancelRuns({ filter: filterOf(body.filter), pageToken: body.pageToken ?? '' }, ...call))),
+  ),
+  post(
+    {
+      id: 'retryRuns',
+      path: '/runs/batch/retry',
+      summary: 'Retries one page of the runs that match, by default the failed ones. Repeat it with nextPageToken.',
+      answer: changed,
+    },
+    onePage,
+    async (body, ...call) =>
+      changedToJson(accepted(await retryRuns({ filter: filterOf(body.filter), pageToken: body.pageToken ?? '' }, ...call))),
+  ),
+];

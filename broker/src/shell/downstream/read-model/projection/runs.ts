@@ -1,0 +1,63 @@
+/** Projects what a run has beyond its instance and its job. Nothing is written for one with the default options. */
+import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
+import type { RecordOf } from '../../../../core/protocol/record.ts';
+import { hasRunDefaults, jobOptions } from '../../../../core/protocol/values/job-options.ts';
+import { HAS_RUNS } from '../meta.ts';
+import type { StoredRunOptions } from '../run-collection.ts';
+import { change } from '../statements.ts';
+import type { Projection } from './projection.ts';
+import type { Tables } from './tables.ts';
+
+type Job = RecordOf<'JOB'>;
+
+const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
+  ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
+
+export const runs: Projection<'RUN'> = {
+  FAILED(tables, { key, value, timestampMs }) {
+    tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + value.keepMs });
+    tables.jobs.change(value.jobKey, { error_message: value.errorMessage });
+    for (const { entryKey, value: whole, failureMessage } of value.longEntries)
+      tables.journalEntries.change(entryKey, { value: whole || null, is_cut: 0, failure_message: failureMessage || null });
+  },
+  LINKED(tables, { key, value }) {
+    needTable(tables);
+    tables.add(change(LINK, [String(value.otherKey), key]));
+  },
+};
+
+export function runBegan(tables: Tables, { value }: Job): void {
+  const { backoffFromMs, backoffToMs } = jobOptions.initial;
+  if (value.enqueuedAt >= 0 && !(hasRunDefaults(value.run) && value.backoffFromMs === backoffFromMs && value.backoffToMs === backoffToMs))
+    keepOptions(tables, value);
+}
+
+/** A debounce replaces the options, also with the defaults. */
+export function runDelayed(tables: Tables, { value, timestampMs }: Job): void {
+  if (value.enqueuedAt >= 0 && value.run.id !== '' && (timestampMs > value.enqueuedAt || !hasRunDefaults(value.run)))
+    keepOptions(tables, value);
+}
+
+export function runCompleted(tables: Tables, { value, timestampMs }: Job): void {
+  if (value.run.keepCompletedMs >= 0) tables.runs.change(value.processInstanceKey, { expires: timestampMs + value.run.keepCompletedMs });
+}
+
+function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFromMs, backoffToMs }: Job['value']): void {
+  needTable(tables);
+  const options: StoredRunOptions = [
+    run.attempts,
+    backoffFromMs,
+    backoffToMs,
+    run.failsWhenExhausted,
+    run.keepIdMs,
+    run.keepCompletedMs,
+    run.keepFailedMs,
+  ];
+  tables.runs.create(key, { key, instance: key, expires: null, options: JSON.stringify(options), failed: 0 });
+}
+
+/** The record that raised the level may be in this transaction. */
+function needTable(tables: Tables): void {
+  if (!tables.marks.has(HAS_RUNS)) tables.level = Math.max(tables.level ?? 0, RUNS_LEVEL);
+  tables.marks.add(HAS_RUNS);
+}

@@ -1,0 +1,45 @@
+/** The collection of runs: the instances of generated processes. `collections.ts` explains how a collection is declared. */
+import { RUN_STATES } from '../../../core/protocol/values/run.ts';
+import { date, flag, integer, key, nullable, text, textList, word } from './field.ts';
+
+/** The JSON of the field `options`. It has no names, because each run of a definition with options stores it. */
+export type StoredRunOptions = readonly [
+  attempts: number,
+  backoffFromMs: number,
+  backoffToMs: number,
+  failsWhenExhausted: boolean,
+  keepIdMs: number,
+  keepCompletedMs: number,
+  keepFailedMs: number,
+];
+
+export const runs = {
+  processInstanceKey: key,
+  processDefinitionId: text,
+  type: text,
+  /** Its id, or its sequence behind a prefix. A called run has that of its caller. */
+  businessId: nullable(text),
+  state: word(RUN_STATES),
+  /** It has not ended. A failed run with an incident is open. Unlike `state`, it has an index. */
+  isOpen: flag,
+  /** It ended while the history was off. */
+  isEndUnknown: flag,
+  attempt: integer,
+  tags: textList,
+  errorMessage: nullable(text),
+  done: nullable(integer),
+  of: nullable(integer),
+  progressMessage: nullable(text),
+  startDate: date,
+  dueDate: nullable(date),
+  endDate: nullable(date),
+  /** The last change of its state or progress. */
+  changeDate: date,
+  parentProcessInstanceKey: nullable(key),
+  /** The key with which it goes on after a move or a retry. */
+  nextKey: nullable(key),
+  /** See {@link StoredRunOptions}. Null: it has the defaults, or is from before feature level 4. */
+  options: nullable(text),
+  jobKey: nullable(key),
+  tenantId: text,
+} as const;

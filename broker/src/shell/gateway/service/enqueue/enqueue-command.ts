@@ -1,0 +1,158 @@
+/** Converts between the contract's request to enqueue a job and its records. */
+import type { EnqueueJobRequest, EnqueueJobResponse, JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
+import type { PositionToken } from '@millrace/proto/v1/position';
+import { tagProblem } from '../../../../core/engine/commands/process-instance-creation.ts';
+import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
+import { isInSequence } from '../../../../core/engine/state/creations.ts';
+import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
+import type { Partition } from '../../../partition/replica/partition.ts';
+import { expectRecord } from '../command-rpc.ts';
+import { requestIdRefusal } from '../commands/request-id.ts';
+import type { GatewayContext } from '../gateway-context.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { checkedTenant, checkedVariables, durationMs } from '../request-fields.ts';
+
+/** Most jobs that share a request id. They all go to one partition. */
+const PARTS_MAX = 100;
+/** Is added to the request part of a job with options of feature level 4, so that an older gateway refuses it. */
+export const NEWER_PARTS = 1_000;
+const SEQUENCE_LENGTH_MAX = 200;
+/** The end of the year 9999. */
+export const TIME_MS_MAX = 253_402_300_799_999n;
+
+type Enqueue = Extract<AnyCommand, { readonly valueType: 'PROCESS_INSTANCE_CREATION' }>;
+
+function businessIdOf({ id, sequence }: EnqueueJobRequest): string {
+  return sequence === undefined ? id : SEQUENCE_PREFIX + sequence;
+}
+
+/** The text that chooses the partition and the cluster. */
+export function textOf(request: EnqueueJobRequest): string {
+  return businessIdOf(request) || request.requestId;
+}
+
+function partOf({ requestPart }: EnqueueJobRequest): number {
+  return requestPart < NEWER_PARTS ? requestPart : requestPart - NEWER_PARTS;
+}
+
+/** Completes the options with their defaults. `jobOptionsProblem` checks them. */
+export function jobOptionsOf(options: WireOptions | undefined): JobOptions {
+  const { initial } = jobOptions;
+  if (options === undefined) return initial;
+  const { attempts = initial.attempts, priority } = options;
+  const [from, to] = [options.backoffFromMs, options.backoffToMs].map((ms) => (ms === undefined ? undefined : durationMs(ms)));
+  const backoffFromMs = from ?? Math.min(initial.backoffFromMs, to ?? initial.backoffFromMs);
+  return jobOptions.complete({
+    attempts,
+    priority,
+    backoffFromMs,
+    backoffToMs: to ?? Math.max(initial.backoffToMs, backoffFromMs),
+    failsWhenExhausted: options.failWhenExhausted === true,
+    keepCompletedMs: keptMs(options.keepCompletedMs),
+    keepFailedMs: keptMs(options.keepFailedMs),
+  });
+}
+
+/** A negative time must not become -1, which stands for none. */
+function keptMs(given: bigint | undefined): number {
+  return given === undefined ? -1 : durationMs(given < 0n ? given - 1n : given);
+}
+
+/** The opposite of {@link jobOptionsOf}. */
+export function jobOptionsToWire(options: JobOptions): WireOptions {
+  const { attempts, priority, backoffFromMs, backoffToMs, keepCompletedMs, keepFailedMs } = options;
+  return {
+    attempts,
+    priority,
+    backoffFromMs: BigInt(backoffFromMs),
+    backoffToMs: BigInt(backoffToMs),
+    failWhenExhausted: options.failsWhenExhausted || undefined,
+    keepCompletedMs: keepCompletedMs < 0 ? undefined : BigInt(keepCompletedMs),
+    keepFailedMs: keepFailedMs < 0 ? undefined : BigInt(keepFailedMs),
+  };
+}
+
+export function enqueueCommand(request: EnqueueJobRequest, context: GatewayContext): Enqueue | Refusal {
+  const { type } = request;
+  const id = businessIdOf(request);
+  const typeProblem = jobTypeProblem(type);
+  if (typeProblem !== undefined) return refuse(status.INVALID_ARGUMENT, typeProblem);
+  // Jobs with an id go to many partitions, so each has a row of its own.
+  const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${partOf(request)}`;
+  const bpmnProcessId = jobProcessId(type);
+  const enqueued = optionsOf(request, bpmnProcessId);
+  const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request);
+  if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
+  const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
+  if (isProblem(variables)) return variables;
+  const tenantId = checkedTenant('EnqueueJob', request.tenantId, context);
+  if (isProblem(tenantId)) return tenantId;
+  const tags = request.tags?.values ?? processInstanceCreation.codec.initial.tags;
+  const value = processInstanceCreation.codec.complete({ bpmnProcessId, variables, tenantId, businessId: id, requestId, enqueued, tags });
+  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value };
+}
+
+function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
+  const { id, delayMs, debounceMs, keepIdMs } = request;
+  const all = jobOptions.copy(jobOptionsOf(request.options));
+  if (delayMs !== 0n) all.delayMs = durationMs(delayMs);
+  if (debounceMs !== 0n) all.debounceMs = durationMs(debounceMs);
+  if (keepIdMs !== undefined) all.keepIdMs = durationMs(keepIdMs);
+  if (request.ifExists) all.ifExists = IF_EXISTS[request.ifExists - 1] ?? 'KEEP';
+  if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
+  if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
+  if (request.sequence !== undefined) Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: 0 });
+  else if (id !== '') all.idScope = processId;
+  else if (request.requestId !== '') all.requestPart = partOf(request) + 1;
+  return all;
+}
+
+function idProblem(request: EnqueueJobRequest): string | undefined {
+  const { id, debounceMs, requestPart } = request;
+  if (requestPart < 0 || partOf(request) >= PARTS_MAX)
+    return `Expected a request part from 0 to ${PARTS_MAX - 1}, but it is ${requestPart}`;
+  if (id.length > BUSINESS_ID_MAX) return `Expected an id of at most ${BUSINESS_ID_MAX} characters, but it has ${id.length}`;
+  return id === '' && debounceMs > 0n ? 'Expected an id that says which calls the debounce joins, but there is none' : undefined;
+}
+
+function runProblem(request: EnqueueJobRequest): string | undefined {
+  const { id, debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
+  if (atMs > TIME_MS_MAX) return `Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`;
+  if (debounceMaxMs !== undefined && (debounceMs <= 0n || debounceMaxMs < debounceMs))
+    return `Expected a debounce of at most its longest wait of ${debounceMaxMs} ms, but it is ${debounceMs > 0n ? `${debounceMs} ms` : 'missing'}`;
+  if (sequence !== undefined && (sequence === '' || sequence.length > SEQUENCE_LENGTH_MAX))
+    return `Expected a sequence of 1 to ${SEQUENCE_LENGTH_MAX} characters, but it has ${sequence.length}`;
+  if (sequence !== undefined && id !== '')
+    return 'Expected an id or a sequence, but there are both, and each chooses the partition: use a tag in place of the id';
+  return ifExistsProblem(request) ?? (tags && tagProblem(tags.values));
+}
+
+function ifExistsProblem({ id, debounceMs, ifExists }: EnqueueJobRequest): string | undefined {
+  const rule = IF_EXISTS[(ifExists || 1) - 1];
+  if (rule === 'KEEP') return undefined;
+  if (rule === undefined || rule === 'RESTART') return "Expected a known value in 'ifExists', but it is of a newer contract";
+  if (id === '') return "Expected an id to which 'ifExists' applies, but there is none";
+  return debounceMs > 0n
+    ? "Expected 'ifExists' or a debounce, but there are both: a debounce says itself what becomes of a second call"
+    : undefined;
+}
+
+export function responseOf(record: AnyRecord, partition: Partition, positions: PositionToken[]): EnqueueJobResponse | Refusal {
+  const creation = expectRecord(record, 'PROCESS_INSTANCE_CREATION');
+  if (isProblem(creation)) return creation;
+  const { intent, value } = creation;
+  const repeated = intent === 'JOINED' && value.processInstanceKey < 0;
+  return {
+    processInstanceKey:
+      value.enqueued.runKey >= 0n && !isInSequence(value) ? value.enqueued.runKey : wireKey(partition.number, value.processInstanceKey),
+    repeated,
+    positions,
+    stopped: value.isStopped || undefined,
+  };
+}

@@ -1,0 +1,154 @@
+/** Starts a run again that has ended. Only the history has it, so it is enqueued anew, and its old key then leads to the new one. */
+import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
+import { EntryKind, type JournalEntry } from '@millrace/proto/v1/journal';
+import { entriesBefore, withoutFinalFailures } from '../../../../core/engine/enqueue/kept-entries.ts';
+import { ATTEMPTS_DEFAULT, namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
+import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
+import { ENTRY_KINDS, keptEntry } from '../../../../core/protocol/values/journal.ts';
+import { RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
+import { commandCodec } from '../command-codec.ts';
+import type { CommandRpc } from '../command-rpc.ts';
+import { enqueueCommand, jobOptionsToWire, responseOf, textOf } from '../enqueue/enqueue-command.ts';
+import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { askEngine, clearHolder, isHeldElsewhere } from './run-commands.ts';
+import { RunHistory } from './run-history.ts';
+
+const NO_JOB = EnqueueJobRequest.create();
+
+export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
+  name: 'RestartRun',
+  operation: operations.restartRun,
+  codec: commandCodec(RunToRestart, EnqueueJobResponse),
+  textOf: ({ job = NO_JOB }) => textOf(job),
+  prepare({ job = NO_JOB, journal, checkpoint, jobId }, context) {
+    const command = enqueueCommand(job, context);
+    if (isProblem(command)) return command;
+    const entries = journal.map(({ kind, failure, ...entry }) =>
+      keptEntry.complete({
+        ...entry,
+        kind: ENTRY_KINDS[kind - 1] ?? 'STEP',
+        ...(failure && { isFailed: true, failureType: failure.type, failureMessage: failure.message, failureCode: failure.code }),
+      }),
+    );
+    const enqueued = { ...command.value.enqueued, ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER' } as const;
+    return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
+  },
+  respond: (record, partition) => responseOf(record, partition, []),
+};
+
+/** Resolves with the new key. Calls for one run share a request id, so they start one run even if they overlap or are cut short. */
+export async function restart(
+  run: Item<'runs'>,
+  fromStep: string,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<bigint | Refusal> {
+  const { processInstanceKey: key, parentProcessInstanceKey: caller, type, tenantId } = run;
+  if (caller !== null)
+    return refuse(
+      status.FAILED_PRECONDITION,
+      `Expected to retry run ${key}, but ${caller} has called it and no longer waits for it: retry that one`,
+    );
+  const request = await requestOf(run, fromStep, new RunHistory(context, operations.retryRun, requester));
+  if (isProblem(request)) return request;
+  const send = (): Promise<EnqueueJobResponse | Refusal> => submitCommand(restartRun, request, context, requester);
+  let started = await send();
+  if (isHeldElsewhere(started)) started = (await clearHolder(started, request.job ?? NO_JOB, context, requester)) ?? (await send());
+  if (lacksJobDefinition(started)) started = (await ensureJobDefinition(context, type, tenantId)) ?? (await send());
+  if (isProblem(started)) return started;
+  const linked = await askEngine(
+    'LINK',
+    { processInstanceKey: BigInt(key), type, tenantId, otherKey: started.processInstanceKey },
+    context,
+    requester,
+  );
+  return isProblem(linked) ? linked : started.processInstanceKey;
+}
+
+async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistory): Promise<RunToRestart | Refusal> {
+  const goesOn = run.state === 'FAILED' || fromStep !== '';
+  const entries = goesOn ? await history.partsOf('journalEntries', run) : [];
+  const journal = isProblem<Refusal>(entries) ? entries : journalOf(run, entries, fromStep);
+  if (isProblem<Refusal>(journal)) return journal;
+  const data = await history.dataOf(run);
+  if (isProblem(data)) return data;
+  const jobs = await history.partsOf('jobs', run);
+  if (isProblem<Refusal>(jobs)) return jobs;
+  const job = jobs.at(-1);
+  if (job === undefined) return refuse(status.NOT_FOUND, `Expected to retry run ${run.processInstanceKey}, but the history has deleted it`);
+  const options = optionsOf(run, job);
+  const { id, sequence } = namesOfRun(run.businessId ?? '');
+  return {
+    job: {
+      ...NO_JOB,
+      type: run.type,
+      tenantId: run.tenantId,
+      id,
+      sequence: sequence || undefined,
+      variables: data.input,
+      tags: { values: [...run.tags] },
+      options: jobOptionsToWire(options),
+      keepIdMs: BigInt(options.keepIdMs),
+      requestId: `millrace:retry:${run.processInstanceKey}`,
+    },
+    journal,
+    checkpoint: goesOn && fromStep === '' ? data.checkpoint : '',
+    jobId: goesOn ? (job.customHeaders[JOB_ID_HEADER] ?? job.jobKey) : '',
+  };
+}
+
+function optionsOf({ options, attempt }: Item<'runs'>, { priority, retries }: Item<'jobs'>): JobOptions {
+  // Of a run from before feature level 4, only the count of its attempts tells that it had fewer than the default.
+  if (options === null) return jobOptions.complete({ priority, attempts: Math.max(1, Math.min(ATTEMPTS_DEFAULT, retries + attempt - 1)) });
+  const [attempts, backoffFromMs, backoffToMs, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs] = JSON.parse(
+    options,
+  ) as StoredRunOptions;
+  return jobOptions.complete({
+    priority,
+    attempts,
+    backoffFromMs,
+    backoffToMs,
+    failsWhenExhausted,
+    keepIdMs,
+    keepCompletedMs,
+    keepFailedMs,
+  });
+}
+
+function journalOf(run: Item<'runs'>, entries: readonly Item<'journalEntries'>[], fromStep: string): JournalEntry[] | Refusal {
+  const settled = entries
+    .filter(({ jobKey, state }) => jobKey === run.jobKey && state !== 'OPEN' && state !== 'WITHDRAWN')
+    .sort((one, other) => (one.order ?? 0) - (other.order ?? 0))
+    .map((entry) => ({
+      ...entry,
+      isFailed: entry.state === 'FAILED',
+      startTime: Date.parse(entry.startTime),
+      endTime: Date.parse(entry.endTime ?? ''),
+    }));
+  const kept = fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
+  if (isProblem(kept)) return refuse(status.FAILED_PRECONDITION, kept.problem);
+  const cut = kept.find(({ isValueCut }) => isValueCut);
+  if (cut !== undefined)
+    return refuse(
+      status.FAILED_PRECONDITION,
+      `Expected the whole result of the step '${cut.name}', but the history keeps long ones only of failed runs: retry from that step`,
+    );
+  return kept.map((entry) => ({
+    kind: EntryKind[`ENTRY_KIND_${entry.kind}`],
+    name: entry.name,
+    occurrence: entry.occurrence,
+    value: entry.value ?? '',
+    failure: entry.isFailed
+      ? { type: entry.failureType ?? '', message: entry.failureMessage ?? '', code: entry.failureCode ?? '' }
+      : undefined,
+  }));
+}

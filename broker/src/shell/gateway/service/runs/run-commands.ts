@@ -1,0 +1,115 @@
+/** The commands with which a gateway asks the engine about one run. */
+import { type EnqueueJobRequest, IfExists } from '@millrace/proto/v1/jobs';
+import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { run } from '../../../../core/protocol/values/run.ts';
+import { RunAnswer, RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import { scopesOf } from '../authorization/command-limits.ts';
+import { commandCodec } from '../command-codec.ts';
+import { type CommandRpc, type CommandSteps, expectRecord } from '../command-rpc.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { checkedTenant } from '../request-fields.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { runOfView, stateWords } from './run-messages.ts';
+
+const INTENTS = ['GET', 'CANCEL', 'RETRY', 'FREE', 'LINK'] as const;
+
+/** A run by its key, or by its type and id. */
+export type Target = Partial<Omit<RunCommand, 'intent'>>;
+
+const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
+  // Whoever may replace a run must be able to find it. GetRun itself needs the permission to read, and so does the input.
+  permissionOf: ({ intent }) => (intent === 'GET' ? operations.runByKey : operations.cancelRun),
+  prepare(request, context) {
+    const { type, id, fromStep } = request;
+    const intent = INTENTS.find((known) => known === request.intent);
+    if (intent === undefined) return refuse(status.UNIMPLEMENTED, `this cluster does not know RUN ${request.intent}: upgrade it`);
+    const [tenantId, states] = [checkedTenant('Runs', request.tenantId, context), stateWords(request.states)];
+    if (isProblem(tenantId)) return tenantId;
+    if (isProblem(states)) return states;
+    const key = id === '' ? counterOfKey(request.processInstanceKey) : -1;
+    const named = { processInstanceKey: key, tenantId, bpmnProcessId: type && jobProcessId(type), businessId: id };
+    return { valueType: 'RUN', intent, key, value: run.codec.complete({ ...named, states, fromStep, otherKey: request.otherKey || -1n }) };
+  },
+  authorize(command, caller) {
+    const { limits } = caller.grant(operations.getRun);
+    if (limits === undefined || command.valueType !== 'RUN') return command;
+    // An empty list would allow everything.
+    return { ...command, value: { ...command.value, readScopes: scopesOf([...limits, { tenantIds: [] }]) } };
+  },
+  respond(record, partition) {
+    const answer = expectRecord(record, 'RUN');
+    if (isProblem(answer)) return answer;
+    const { key, value } = answer;
+    return {
+      run: value.view.type === '' ? undefined : runOfView(partition.number, key, value.view),
+      holderKey: value.otherKey < 0n ? undefined : value.otherKey,
+    };
+  },
+};
+
+const codec = commandCodec(RunCommand, RunAnswer);
+
+export const runByKey: CommandRpc<RunCommand, RunAnswer> = {
+  ...steps,
+  name: 'RunByKey',
+  operation: operations.runByKey,
+  codec,
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+};
+export const runById: CommandRpc<RunCommand, RunAnswer> = {
+  ...steps,
+  name: 'RunById',
+  operation: operations.runById,
+  codec,
+  textOf: ({ id }) => id,
+};
+
+/** Gives a command, and follows an id to the key that holds it. The answer has no run if the engine has none. */
+export async function askEngine(
+  intent: (typeof INTENTS)[number],
+  target: Target,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<RunAnswer | Refusal> {
+  const answer = await submitCommand(target.id ? runById : runByKey, RunCommand.fromPartial({ ...target, intent }), context, requester);
+  if (isProblem(answer)) return answer.code === status.NOT_FOUND ? { run: undefined } : answer;
+  const { holderKey } = answer;
+  if (!target.id || holderKey === undefined) return answer;
+  const held = await askEngine(intent, { ...target, id: '', processInstanceKey: holderKey }, context, requester);
+  return isProblem(held) ? held : { ...held, holderKey };
+}
+
+/** Frees an id that a run holds which has ended. */
+export async function freeHolder(
+  target: Target,
+  { holderKey }: RunAnswer,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Refusal | undefined> {
+  const freed = holderKey === undefined ? undefined : await askEngine('FREE', { ...target, otherKey: holderKey }, context, requester);
+  return isProblem<Refusal>(freed) ? freed : undefined;
+}
+
+/** Whether an ENQUEUE has met the hold of runs that its partition does not have, or may not follow. */
+export function isHeldElsewhere(result: unknown): result is Refusal & { readonly reason: { readonly name: 'HELD_ELSEWHERE' } } {
+  return isProblem<Refusal>(result) && result.reason?.name === 'HELD_ELSEWHERE';
+}
+
+/** Makes way for a job that was refused with HELD_ELSEWHERE. Returns that refusal if it has to wait for the end of a run. */
+export async function clearHolder(
+  refusal: Refusal,
+  { type, id, tenantId, ifExists }: EnqueueJobRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Refusal | undefined> {
+  if (id === '') return refusal;
+  const replaces = ifExists === IfExists.IF_EXISTS_REPLACE;
+  const answer = await askEngine(replaces ? 'CANCEL' : 'GET', { type, id, tenantId }, context, requester);
+  if (isProblem(answer)) return answer;
+  return replaces || answer.run === undefined ? await freeHolder({ type, id, tenantId }, answer, context, requester) : refusal;
+}

@@ -1,0 +1,137 @@
+/** Reads runs from the history for one call, as far as its caller may see them, and with all that was confirmed before. */
+import { documentOfVariables } from '../../../../core/protocol/document.ts';
+import { RESULT_VARIABLE, RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
+import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { FIRST_LEVEL, levelProblem } from '../../../../core/protocol/levels.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type {
+  Filter,
+  Page,
+  PositionToken,
+  QuestionOptions,
+  QuestionProblem,
+  ReadModel,
+  Search,
+  Statistics,
+} from '../../../downstream/read-model/questions.ts';
+import { allItems } from '../../../downstream/read-model/whole-searches.ts';
+import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import type { Operation } from '../operations.ts';
+import { NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { Requester } from '../submit.ts';
+
+/** Longest wait until the history has what the partitions have processed, ms. Clients wait for 10 s by default. */
+const WAIT_MS = 8_000;
+/** Most variables, or entries of a journal, that are read of one run. No run has so many. */
+const PARTS_MAX = 1_000_000;
+
+/** What a run has in its variables, each as JSON text of an object. */
+export interface RunVariables {
+  readonly input: string;
+  readonly result: string;
+  readonly checkpoint: string;
+}
+
+export class RunHistory {
+  readonly #context: ServiceContext;
+  readonly #scope: QuestionOptions;
+
+  constructor(context: ServiceContext, operation: Operation, { caller }: Requester) {
+    this.#context = context;
+    this.#scope = scopeOf(operation, caller);
+  }
+
+  /** Undefined if there is none, also if its partition is gone. */
+  async byKey(key: bigint, timeoutMs = WAIT_MS): Promise<Item<'runs'> | Refusal | undefined> {
+    const position = await this.#positionOf(key);
+    if (isProblem<Refusal>(position)) return position.code === status.NOT_FOUND ? undefined : position;
+    const found = await this.#ask({ after: [position], partitions: [position.partitionId], timeoutMs }, (model, options) =>
+      model.get('runs', String(key), options),
+    );
+    return isProblem<Refusal>(found) ? found : found.item;
+  }
+
+  /** Only a first page waits for the latest writes. */
+  async search(search: Search<'runs'>): Promise<Page<'runs'> | Refusal> {
+    const after = search.page?.after === undefined ? await this.#allPositions() : [];
+    return isProblem<Refusal>(after)
+      ? after
+      : await this.#ask({ after }, (model, options) => model.search('runs', { ...search, mayShorten: true }, options));
+  }
+
+  /** The key of the newest run of each partition. */
+  async lastKeys(): Promise<readonly string[] | Refusal> {
+    const positions = await this.#allPositions();
+    if (isProblem<Refusal>(positions)) return positions;
+    const search = { sort: [{ field: 'processInstanceKey', order: 'DESC' }], page: { limit: 1 } } as const;
+    const keys: string[] = [];
+    for (const position of positions) {
+      const page = await this.#ask({ after: [position], partitions: [position.partitionId] }, (model, options) =>
+        model.search('runs', search, options),
+      );
+      if (isProblem<Refusal>(page)) return page;
+      keys.push(...page.items.map(({ processInstanceKey }) => processInstanceKey));
+    }
+    return keys;
+  }
+
+  async count(filter: Filter<'runs'>): Promise<readonly Statistics['runs']['item'][] | Refusal> {
+    const after = await this.#allPositions();
+    const found = isProblem<Refusal>(after)
+      ? after
+      : await this.#ask({ after }, (model, options) => model.statistics('runs', { filter }, options));
+    return isProblem<Refusal>(found) ? found : found.items;
+  }
+
+  async dataOf(run: Item<'runs'>): Promise<RunVariables | Refusal> {
+    const variables = await this.partsOf('variables', run);
+    if (isProblem<Refusal>(variables)) return variables;
+    const own = variables.filter(({ scopeKey }) => scopeKey === run.processInstanceKey);
+    return {
+      input: documentOfVariables(own.filter(({ name }) => name !== RESULT_VARIABLE)),
+      result: own.find(({ name }) => name === RESULT_VARIABLE)?.value ?? '{}',
+      checkpoint: documentOfVariables(variables.filter(({ scopeKey }) => scopeKey !== run.processInstanceKey)),
+    };
+  }
+
+  /** They are empty once the history has deleted the run. So read its jobs last: it has at least one. */
+  partsOf<C extends 'variables' | 'journalEntries' | 'jobs'>(
+    collection: C,
+    { processInstanceKey }: Item<'runs'>,
+  ): Promise<readonly Item<C>[] | Refusal> {
+    const search = { filter: { processInstanceKey } as Filter<C>, fullValues: true };
+    return this.#ask({ partitions: [partitionOfKey(BigInt(processInstanceKey))] }, (model, options) =>
+      allItems(model, collection, search, PARTS_MAX, options),
+    );
+  }
+
+  async #ask<T extends object>(
+    place: QuestionOptions,
+    question: (model: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
+  ): Promise<T | Refusal> {
+    const level = this.#context.cluster.upgrade?.level ?? RUNS_LEVEL;
+    // Older brokers do not know the collection. A new cluster names the first level until its first command.
+    if (level > FIRST_LEVEL && level < RUNS_LEVEL)
+      return refuse(status.FAILED_PRECONDITION, levelProblem({ name: 'runs', level: RUNS_LEVEL }, level));
+    const model = this.#context.readModel?.();
+    if (model === undefined) return NO_HISTORY;
+    const answer = await question(model, { timeoutMs: WAIT_MS, ...place, ...this.#scope });
+    return isProblem<QuestionProblem>(answer) ? refusalOfQuery(answer) : answer;
+  }
+
+  #positionOf(key: bigint): Promise<PositionToken | Refusal> {
+    return this.#context.repairs.processedPosition(key).catch((error: unknown) => {
+      if (error instanceof SilentLeader) return refuse(status.UNAVAILABLE, error.message);
+      throw error;
+    });
+  }
+
+  async #allPositions(): Promise<readonly PositionToken[] | Refusal> {
+    const positions = await Promise.all(this.#context.repairs.partitionNumbers().map((number) => this.#positionOf(wireKey(number, 0))));
+    return positions.find((one) => isProblem<Refusal>(one)) ?? (positions as readonly PositionToken[]);
+  }
+}

@@ -1,0 +1,68 @@
+/** Makes the contract's `Run` of what the engine or the history knows. */
+import { type Run, type RunProgress, RunState } from '@millrace/proto/v1/runs';
+import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { wireKey } from '../../../../core/protocol/key.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { RUN_STATES, type RunView } from '../../../../core/protocol/values/run.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+
+/** The states in which a retry changes a run that has not ended. */
+export const RETRIABLE: readonly RunState[] = [RunState.RUN_STATE_DELAYED, RunState.RUN_STATE_RETRYING, RunState.RUN_STATE_FAILED];
+
+/** The words of records for the states of a request. */
+export function stateWords(states: readonly RunState[]): readonly RunView['state'][] | Refusal {
+  const words = states.flatMap((state) => RUN_STATES[state - 1] ?? []);
+  return words.length === states.length
+    ? words
+    : refuse(status.INVALID_ARGUMENT, `Expected states out of ${RUN_STATES.join(', ')}, but one is unknown`);
+}
+
+function common(
+  { type, tenantId, state, attempt, tags }: Pick<RunView, 'type' | 'tenantId' | 'state' | 'attempt' | 'tags'>,
+  businessId: string,
+): Omit<Run, 'key' | 'hasIncident'> {
+  // A job counts its next attempt as soon as one has failed.
+  const counted = state === 'FAILED' ? Math.max(1, attempt - 1) : attempt;
+  return { type, ...namesOfRun(businessId), tenantId, state: RunState[`RUN_STATE_${state}`], attempt: counted, tags: [...tags] };
+}
+
+/** `partition`: its number in keys. */
+export function runOfView(partition: number, key: number, view: RunView): Run {
+  const { state, callerKey, enqueuedAt } = view;
+  return {
+    key: wireKey(partition, key),
+    ...common(view, callerKey < 0 ? view.businessId : ''),
+    input: view.input || undefined,
+    error: view.error || undefined,
+    hasIncident: state === 'FAILED',
+    enqueuedAtMs: enqueuedAt < 0 ? undefined : BigInt(enqueuedAt),
+    dueAtMs: state === 'DELAYED' || state === 'RETRYING' ? BigInt(view.dueAt) : undefined,
+    callerKey: callerKey < 0 ? undefined : wireKey(partition, callerKey),
+  };
+}
+
+export function runOfItem(item: Item<'runs'>): Run {
+  const { state, parentProcessInstanceKey: caller } = item;
+  const msOf = (date: string | null): bigint | undefined => (date === null ? undefined : BigInt(Date.parse(date)));
+  return {
+    key: BigInt(item.processInstanceKey),
+    ...common(item, caller === null ? (item.businessId ?? '') : ''),
+    error: state === 'COMPLETED' ? undefined : (item.errorMessage ?? undefined),
+    hasIncident: state === 'FAILED' && item.isOpen,
+    progress: progressOf(item),
+    enqueuedAtMs: msOf(item.startDate),
+    dueAtMs: msOf(item.dueDate),
+    endedAtMs: msOf(item.endDate),
+    callerKey: caller === null ? undefined : BigInt(caller),
+  };
+}
+
+export function progressOf({ done, of, progressMessage }: Item<'runs'>): RunProgress | undefined {
+  if ((done ?? of ?? progressMessage) === null) return undefined;
+  return {
+    done: done === null ? undefined : BigInt(done),
+    of: of === null ? undefined : BigInt(of),
+    message: progressMessage ?? undefined,
+  };
+}

@@ -1,0 +1,130 @@
+/** Sends the calls of `client.runs`. */
+import * as wire from '@millrace/proto/v1/runs';
+import { invalidArgument } from './errors.ts';
+import { keyFromWire, keyToWire } from './keys.ts';
+import { checkNames, type NamesOf } from './known-names.ts';
+import type { CallOptions } from './options.ts';
+import { CALL_OPTION_NAMES } from './request-fields.ts';
+import { watchRuns } from './run-watch.ts';
+import type { ChangedRuns, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
+import type { Method, Transport } from './transport.ts';
+import { decodeVariables } from './variables.ts';
+import { numberOf, textsOf, timeToWire } from './wire-values.ts';
+
+const { RunsService: service } = wire;
+
+/** In the order of the contract. */
+const STATES: readonly RunState[] = ['delayed', 'waiting', 'running', 'sleeping', 'retrying', 'completed', 'failed', 'canceled'];
+const FILTER_NAMES: NamesOf<RunFilter> = { job: true, state: true, tags: true, before: true, tenantId: true };
+const PAGE_SIZE = 250;
+
+export function runCalls(transport: Transport): Runs {
+  // After an unknown outcome, a second cancellation could hit the next run with the id, and a second retry run it twice.
+  const call = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined, idempotent = false): Promise<A> => {
+    checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
+    return transport.unary(method, request, { idempotent }, options);
+  };
+  async function* pages(request: Partial<wire.ListRunsRequest>, options: CallOptions | undefined): AsyncGenerator<wire.Run> {
+    let pageToken = '';
+    do {
+      const page = await call(service.listRuns, { filter: undefined, pageSize: PAGE_SIZE, ...request, pageToken }, options, true);
+      yield* page.runs;
+      pageToken = page.nextPageToken;
+    } while (pageToken !== '');
+  }
+  const changeAll =
+    (method: Method<wire.CancelRunsRequest, wire.CancelRunsResponse>) =>
+    async (given: RunFilter, options?: CallOptions): Promise<ChangedRuns> => {
+      const filter = filterToWire(given, transport);
+      let [count, skipped, pageToken] = [0, 0, ''];
+      do {
+        const page = await call(method, { filter, pageToken }, options);
+        [count, skipped, pageToken] = [count + page.count, skipped + page.skipped, page.nextPageToken];
+      } while (pageToken !== '');
+      return { count, skipped };
+    };
+  return {
+    get: async (ref, options) => runOf(await call(service.getRun, { ref: refToWire(ref, transport) }, options, true)) as never,
+    cancel: async (ref, options) => runOf(await call(service.cancelRun, { ref: refToWire(ref, transport) }, options)) as never,
+    async retry(ref, { fromStep, ...options } = {}) {
+      if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
+        throw invalidArgument("Expected the name of a step in 'fromStep'");
+      return runOf(await call(service.retryRun, { ref: refToWire(ref, transport), fromStep: fromStep ?? '' }, options)) as never;
+    },
+    async *list(filter = {}, options) {
+      for await (const run of pages({ filter: filterToWire(filter, transport) }, options)) yield summaryOf(run);
+    },
+    async count(filter = {}, options) {
+      const counts = await call(service.countRuns, { filter: filterToWire(filter, transport) }, options, true);
+      return Object.fromEntries(STATES.map((state) => [state, Number(counts[state])])) as Record<RunState, number>;
+    },
+    async *watch(filter = {}, options) {
+      for await (const run of watchRuns(filterToWire(filter, transport), (request) => pages(request, options), options?.signal))
+        yield summaryOf(run);
+    },
+    cancelAll: changeAll(service.cancelRuns),
+    retryAll: changeAll(service.retryRuns),
+  };
+}
+
+function refToWire(ref: RunRef<unknown, unknown>, transport: Transport): wire.RunRef {
+  if (typeof ref !== 'object' || ref === null) return wire.RunRef.create({ key: keyToWire(ref) });
+  if ('key' in ref) return refToWire(ref.key, transport);
+  checkNames('fields that name a run', ref, { job: true, id: true, tenantId: true });
+  const { types, tenantId } = filterToWire({ job: ref.job, tenantId: ref.tenantId }, transport);
+  if (types.length !== 1 || typeof ref.id !== 'string')
+    throw invalidArgument('Expected the key of a run, or { job, id } with a text as the id');
+  return { key: 0n, type: types[0] ?? '', id: ref.id, tenantId };
+}
+
+function filterToWire(filter: RunFilter, transport: Transport): wire.RunFilter {
+  if (typeof filter !== 'object' || filter === null)
+    throw invalidArgument(`Expected a filter such as { job, state }, but got ${typeof filter}`);
+  checkNames('fields of a filter of runs', filter, FILTER_NAMES);
+  // On the wire an empty list is no condition, and would select all.
+  const empty = (['job', 'state', 'tags'] as const).find((name) => [filter[name]].flat().length === 0);
+  if (empty !== undefined) throw invalidArgument(`Expected at least one value in '${empty}', but the list is empty`);
+  const { job = [], state = [], tags = [], before } = filter;
+  const jobs = [job].flat();
+  const tenants = new Set(
+    jobs.map((one) => filter.tenantId ?? (typeof one === 'string' ? undefined : one?.defaults?.tenantId) ?? transport.tenantId),
+  );
+  if (tenants.size > 1) throw invalidArgument("Expected jobs of one tenant, but their definitions name several: set 'tenantId'");
+  const [tenantId = filter.tenantId ?? transport.tenantId] = tenants;
+  return {
+    types: textsOf(
+      'job',
+      jobs.map((one) => (typeof one === 'string' ? one : one?.type)),
+    ),
+    states: [state].flat().map((one) => numberOf('state', STATES, one) as wire.RunState),
+    tags: textsOf('tags', tags),
+    beforeMs: before === undefined ? undefined : timeToWire(before, 'before'),
+    tenantId,
+  };
+}
+
+function summaryOf(run: wire.Run): RunSummary {
+  const { tenantId, attempt, tags, error, hasIncident, progress, callerKey } = run;
+  const countOf = (count: bigint | undefined): number | undefined => (count === undefined ? undefined : Number(count));
+  const timeOf = (ms: bigint | undefined): string | undefined => (ms === undefined ? undefined : new Date(Number(ms)).toISOString());
+  return {
+    key: keyFromWire<'processInstance'>(run.key),
+    job: run.type,
+    id: run.id || undefined,
+    tenantId,
+    state: STATES[run.state - 1] as RunState,
+    attempt,
+    tags,
+    sequence: run.sequence || undefined,
+    error,
+    hasIncident,
+    progress: progress && { done: countOf(progress.done), of: countOf(progress.of), message: progress.message },
+    times: { enqueuedAt: timeOf(run.enqueuedAtMs), dueAt: timeOf(run.dueAtMs), endedAt: timeOf(run.endedAtMs) },
+    callerKey: callerKey === undefined ? undefined : keyFromWire<'processInstance'>(callerKey),
+  };
+}
+
+function runOf({ run }: wire.GetRunResponse): Run | undefined {
+  const [input, result] = [run?.input, run?.result].map((json) => (json === undefined ? undefined : decodeVariables(json)));
+  return run && { ...summaryOf(run), input, result };
+}

@@ -1,0 +1,144 @@
+/** Tests runs through a proxy with access rules and tenants, by client, REST and command, and after partitions were added. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import type { Broker } from '../../broker/src/app/broker.ts';
+import { runCommand } from '../../broker/src/cli/run-command.ts';
+import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
+import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
+import { startCluster } from '../cluster/cluster.ts';
+import { connect } from '../cluster/connect.ts';
+import { Fleet } from '../cluster/fleet.ts';
+import { inProcess } from '../cluster/in-process.ts';
+import { until } from '../cluster/until.ts';
+import { all, codeOf, offered } from './calls.ts';
+
+const IDS = 'abcdef'.split('');
+
+describe('through a proxy', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-runs-'));
+  const authOf = (username: string) => ({ kind: 'basic', username, password: 'secret' }) as const;
+  const as = (username: string, tenantId = '') => connect(fleet.proxy, { auth: authOf(username), tenantId, deadline: '1m' });
+  let fleet: Fleet<Broker>;
+
+  beforeAll(async () => {
+    const [access, credentials, hash] = [join(folder, 'access'), join(folder, 'credentials'), await hashPassword('secret')];
+    const rules = [
+      { who: ['ada'], may: ['read', 'operate', 'work', 'administer'] },
+      { who: ['bo'], may: ['operate'], processes: ['job.mail'], tenants: ['t'] },
+      { who: ['bo'], may: ['read'], processes: ['job.shown'] },
+      { who: ['fleet'], may: ['forward'] },
+    ];
+    writeFileSync(access, JSON.stringify({ users: { ada: hash, bo: hash, fleet: hash }, rules }));
+    writeFileSync(credentials, 'fleet:secret');
+    const flags = { access, 'fleet-credentials-file': credentials, 'multi-tenancy': 'true' };
+    fleet = await Fleet.start(inProcess(), 2, flags, flags);
+  });
+  afterAll(async () => {
+    await fleet.stop();
+    rmSync(folder, { recursive: true });
+  });
+
+  test('runs of all clusters are replaced, fail, and are retried', async () => {
+    const ada = as('ada');
+    for (const n of [1, 2])
+      await ada.enqueueAll(IDS.map((id) => ({ job: 'sync', variables: { n }, id, ifExists: 'replace', onExhausted: 'fail' })));
+    const ids: unknown[] = [];
+    while (ids.length < IDS.length)
+      for await (const { key: jobKey, leaseToken, run } of ada.activateJobs({ type: 'sync', lease: '1h', max: 6, maxLostLeases: 1 })) {
+        ids.push(run?.id);
+        await ada.failJob({ jobKey, leaseToken, retries: 0 });
+      }
+    expect(new Set(ids)).toEqual(new Set(IDS));
+    expect(await ada.runs.count({ job: 'sync' })).toMatchObject({ canceled: 6, failed: 6 });
+    expect(await ada.runs.retryAll({ job: 'sync' })).toEqual({ count: 6, skipped: 0 });
+    for (const id of IDS) expect(await ada.runs.cancel({ job: 'sync', id })).toMatchObject({ input: { n: 2 } });
+  });
+
+  test('a caller changes only what it may operate, and sees only what it may read', async () => {
+    const [ada, bo] = [as('ada', 't'), as('bo', 't')];
+    const [own, shown, foreign] = [
+      await ada.enqueue('mail', { n: 1 }),
+      await ada.enqueue('shown', { n: 2 }, { id: 'a' }),
+      await as('ada').enqueue('mail'),
+    ];
+    expect([await bo.runs.get(own), await bo.runs.cancel(shown), await bo.runs.cancel(foreign)]).toEqual([undefined, undefined, undefined]);
+    expect(await codeOf(bo.runs.cancel({ job: 'shown', id: 'a' }))).toBe('PERMISSION_DENIED');
+    expect(await bo.runs.get(shown)).toMatchObject({ input: { n: 2 } });
+    expect(await all(bo.runs.list())).toMatchObject([{ key: shown.key }]);
+    expect(await bo.runs.cancel(own)).toMatchObject({ state: 'canceled', input: undefined });
+    expect(await bo.runs.get(own)).toBeUndefined();
+    expect(await bo.runs.retry(own)).toMatchObject({ state: 'waiting', input: undefined, tenantId: 't' });
+    expect(await bo.runs.cancelAll({ state: 'waiting' })).toEqual({ count: 1, skipped: 0 });
+    await ada.runs.cancel(shown);
+    expect(await codeOf(bo.runs.retry(shown))).toBe('NOT_FOUND');
+  });
+
+  test('REST and the command have the same verbs', async () => {
+    const rest = async (path: string, body?: object): Promise<unknown> => {
+      const request = {
+        headers: { authorization: `Basic ${btoa('ada:secret')}` },
+        ...(body && { method: 'POST', body: JSON.stringify(body) }),
+      };
+      return (await fetch(`http://${fleet.proxy.restAddress}/millrace/v1${path}`, request)).json();
+    };
+    const command = async (action: string, options = {}): Promise<string> =>
+      JSON.stringify(
+        await runCommand(
+          { name: 'runs', arguments: [action], options: { job: 'rest', ...options } },
+          { addresses: [fleet.proxy.gatewayAddress], auth: authOf('ada'), env: {} },
+        ),
+      );
+    const [ref, filter, dueAt] = [{ type: 'rest', id: 'a/b' }, { types: ['rest'], tags: ['x'] }, '2099-01-01T00:00:00.000Z'];
+    await rest('/enqueued-jobs', { ...ref, variables: { n: 1 }, at: dueAt, tags: ['x'], ifExists: 'replace', onExhausted: 'fail' });
+    expect(await rest('/runs/item?type=rest&id=a%2Fb')).toMatchObject({ ...ref, state: 'delayed', dueAt, input: { n: 1 } });
+    expect(await rest('/runs/retry', ref)).toMatchObject({ run: { state: 'waiting' } });
+    expect(await command('cancel-all')).toContain('up to 1 run. Nothing was changed');
+    expect(await command('cancel-all', { id: 'other', yes: true })).toContain('--id is not an option');
+    expect(await command('list')).toMatch(/rest +a\/b +waiting/);
+    expect(await rest('/runs/batch/cancellation', { filter })).toEqual({ count: 1, skipped: 0 });
+    expect(await command('retry-all', { state: 'canceled', yes: true })).toContain('Retried 1 run.');
+    expect(await rest('/runs/cancellation', ref)).toMatchObject({ run: { state: 'canceled' } });
+    expect(await rest('/runs/count', { filter })).toMatchObject({ canceled: 1 });
+    expect(await rest('/runs/search', { filter })).toMatchObject({ items: [ref] });
+  });
+});
+
+test('ids and sequences hold when a partition is added, and a repeated request starts no second run after a cancellation', async () => {
+  const cluster = await startCluster(inProcess(), { flags: { partitions: 1 } });
+  onTestFinished(() => cluster.stop());
+  const client = connect(cluster.broker(0), { deadline: '1m' });
+  const moving = (prefix: string): string[] => 'abcdefghijklmnop'.split('').filter((text) => partitionOfMessage(prefix + text, 2) === 2);
+  const [[a = '', b = '', c = ''], [sequence]] = [moving(''), moving('millrace:sequence:')];
+  const [first] = [await client.enqueue('x', {}, { id: a }), await client.enqueue('x', {}, { id: b })];
+  await client.cancelInstance({ processInstanceKey: (await client.enqueue('x', {}, { id: c })).key });
+  for (const n of [1, 2]) await client.enqueue('ordered', { n }, { sequence });
+  await client.addPartitions({ partitionCount: 2 });
+  await until(async () => BigInt((await client.enqueue('probe', {}, { id: a, keepId: 0, ifExists: 'replace' })).key) >> 51n === 2n, 60_000);
+  expect(await client.runs.get({ job: 'x', id: a })).toMatchObject({ key: first.key, state: 'waiting' });
+  await client.enqueue('x', {}, { id: a, ifExists: 'replace' });
+  await client.enqueue('x', {}, { id: c, ifExists: 'after' });
+  expect(await client.runs.get(first)).toMatchObject({ state: 'canceled' });
+  await expect(client.enqueue('x', {}, { id: b, ifExists: 'after', retry: false })).rejects.toThrow('when they have ended');
+  await client.runs.cancel({ job: 'x', id: b });
+  expect(await client.enqueue('x', {}, { id: b })).toMatchObject({ repeated: false });
+  for (const n of [1, 2]) {
+    expect(await codeOf(client.enqueue('ordered', {}, { sequence, retry: false }))).toBe('UNAVAILABLE');
+    const jobs = await offered(client, 'ordered');
+    expect(jobs.map(({ variables }) => variables)).toEqual([{ n }]);
+    for (const { key: jobKey, leaseToken } of jobs) await client.completeJob({ jobKey, leaseToken });
+  }
+  await until(() => client.enqueue('ordered', {}, { sequence }).catch(() => undefined), 60_000);
+  const twice = connect(cluster.broker(0), {
+    interceptors: [
+      async (call, next) => {
+        await next(call);
+        await client.runs.cancel({ job: 'once', id: a });
+        return next(call);
+      },
+    ],
+  });
+  expect(await twice.enqueue('once', {}, { id: a })).toMatchObject({ repeated: false });
+  expect(await client.runs.count({ job: 'once' })).toMatchObject({ waiting: 0, canceled: 1 });
+});

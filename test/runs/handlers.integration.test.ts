@@ -1,0 +1,213 @@
+/** Tests runs with real handlers on the broker of the test kit: failures, retries with steps, times, and the commands for many. */
+// Compiling the broker takes long on a busy machine, and must not count as the test's time.
+import '@millrace/broker/in-process';
+import { defineJob, type RunSummary } from '@millrace/client';
+import { BpmnError, type StepFailed } from '@millrace/worker';
+import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { connect } from '../cluster/connect.ts';
+import { until } from '../cluster/until.ts';
+import { all, codeOf, offered } from './calls.ts';
+
+const ONCE = { attempts: 1, onExhausted: 'fail' } as const;
+
+let broker: TestBroker;
+let client: TestBroker['client'];
+beforeAll(async () => {
+  broker = await createTestBroker({ history: true, partitions: 2, timeout: '1m' });
+  client = broker.client.with({ deadline: '1m' });
+});
+afterAll(() => broker.close());
+
+function serve(builder: { run(): { drain(): Promise<unknown> } }): void {
+  const running = builder.run();
+  onTestFinished(async () => void (await running.drain()));
+}
+
+function broken(): never {
+  throw new Error('storage is down');
+}
+
+test('a run that fails for good ends, frees its id, and tells the handler and the hook about itself', async () => {
+  const sync = defineJob('sync', { attempts: 2, onExhausted: 'fail' });
+  const onFailure = vi.fn<() => void>();
+  serve(broker.worker({ onFailure }).task(sync, broken));
+  const run = { id: 'p7', enqueuedAt: broker.nowMs(), attempts: 2, tags: ['org:7'] };
+  const { key } = await client.enqueue(sync, { n: 1 }, { id: 'p7', tags: ['org:7'] });
+  await broker.advance('1m');
+  const error = expect.stringContaining('storage is down');
+  await expect(client.result(key)).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', details: { failure: error } });
+  expect(await client.runs.get({ job: sync, id: 'p7' })).toMatchObject({ key, state: 'failed', attempt: 2, error, hasIncident: false });
+  await until(() => onFailure.mock.calls.length === 2);
+  expect(onFailure.mock.calls).toMatchObject([false, true].map((final) => [{ run, variables: { n: 1 } }, { message: error }, { final }]));
+  expect(await client.enqueue(sync, {}, { id: 'p7', delay: '30d' })).toMatchObject({ repeated: false });
+});
+
+test('a lost lease and an uncaught error end a run too, and a schedule goes on after it', async () => {
+  const lost = await client.enqueue('lost', {}, ONCE);
+  await offered(client, 'lost');
+  serve(broker.worker().task('nightly', () => Promise.reject(new BpmnError('NO'))));
+  const settings = { id: 'nightly', job: 'nightly', every: '1h', ...ONCE, keep: { failed: 864e6 } } as const;
+  expect(await client.schedules.set(settings)).toMatchObject({ onExhausted: 'fail', keep: { failed: 864e6 } });
+  await broker.advance('3h', { ignore: ['lost'] });
+  await client.schedules.set({ ...settings, pauseOnFailure: true });
+  await broker.advance('3h');
+  expect(await client.schedules.get('nightly')).toMatchObject({ isPaused: true });
+  await client.schedules.remove('nightly');
+  expect(await client.runs.get(lost)).toMatchObject({ state: 'failed', hasIncident: false, error: expect.stringContaining('lease') });
+  expect(await all(client.runs.list({ job: 'nightly' }))).toMatchObject(Array(4).fill({ state: 'failed', hasIncident: false }));
+});
+
+test('a caller catches the failure of a called job', async () => {
+  serve(
+    broker
+      .worker()
+      .task('part', broken)
+      .task('split', (_job, ctx) => ctx.call('part', { job: 'part' }, {}, ONCE).catch(({ name }: StepFailed) => ({ name }))),
+  );
+  const { key } = await client.enqueue('split', {}, { id: 'split' });
+  expect(await client.result(key)).toEqual({ name: 'StepFailed' });
+  const [part] = await all(client.runs.list({ job: 'part' }));
+  expect(part).toMatchObject({ state: 'failed', callerKey: key, id: undefined });
+  await expect(client.runs.retry(part as RunSummary)).rejects.toThrow('retry that one');
+});
+
+test.each(['fail', 'incident'] as const)(
+  'with %s, a retry keeps the finished steps and the idempotency key, and calls again what has failed',
+  async (onExhausted) => {
+    const [parent, child] = [`order-${onExhausted}`, `ship-${onExhausted}`];
+    const [ran, ids] = [[] as string[], new Set<unknown>()];
+    let isBroken = true;
+    serve(
+      broker
+        .worker()
+        .task(child, () => (isBroken ? broken() : {}))
+        .task(parent, async (job, ctx) => {
+          ids.add(job.id);
+          const text = await ctx.step('load', () => ran.push('load') && 'x'.repeat(5_000));
+          await ctx.sleep('pause', '1s');
+          await ctx.step('pay', () => ran.push('pay'));
+          await ctx.call('ship', { job: child }, {}, ONCE);
+          return { length: String(text).length };
+        }),
+    );
+    const { key } = await client.enqueue(parent, {}, { attempts: 1, onExhausted });
+    await broker.untilIdle();
+    expect(await all(client.runs.list({ job: parent }))).toMatchObject([{ state: 'sleeping' }]);
+    await broker.advance('1s');
+    await expect(client.runs.retry(key, { fromStep: 'typo' })).rejects.toThrow("step 'typo'");
+    await client.runs.retry(key, { fromStep: 'pay' });
+    await expect(client.result(key)).rejects.toThrow('storage is down');
+    isBroken = false;
+    await client.runs.retry(key);
+    expect(await client.result(key)).toEqual({ length: 5_000 });
+    expect([ran, ids.size]).toEqual([['load', 'pay', 'pay'], 1]);
+    expect(await client.runs.count({ job: parent })).toMatchObject({ failed: 0, completed: 1 });
+    await expect(client.runs.retry(key, { fromStep: 'pay' })).rejects.toThrow("whole result of the step 'load'");
+  },
+);
+
+test('a job runs at its time, at once if that is over, and at the latest when its debounce ends', async () => {
+  const inMinutes = (minutes: number): string => new Date(broker.nowMs() + minutes * 60_000).toISOString();
+  const dueAt = inMinutes(15);
+  expect(await client.runs.get(await client.enqueue('timed', {}, { at: new Date(0) }))).toMatchObject({ state: 'waiting' });
+  expect(await client.runs.get(await client.enqueue('timed', {}, { at: dueAt }))).toMatchObject({ state: 'delayed', times: { dueAt } });
+  const save = () => client.enqueue('timed', {}, { id: 'doc', debounce: '10m', maxDebounce: '15m' });
+  await save();
+  await broker.advance('9m');
+  expect(await client.runs.get(await save())).toMatchObject({ times: { dueAt } });
+});
+
+test('a handler continues itself with after, and the broker says when an id has dropped new work', async () => {
+  serve(
+    broker.worker().task<{ round: number }>('digest', async ({ variables: { round } }) => {
+      await client.enqueue('digest', { round: round + 1 }, { id: 'team', ifExists: round < 3 ? 'after' : 'keep' });
+    }),
+  );
+  await client.enqueue('digest', { round: 1 }, { id: 'team' });
+  await broker.untilIdle();
+  const answers: unknown[] = [];
+  await connect(
+    { gatewayAddress: broker.address },
+    { interceptors: [(call, next) => next(call).then((answer) => (answers[0] = answer))] },
+  ).enqueue('digest', {}, { id: 'team', ifExists: 'keep' });
+  expect(answers).toMatchObject([{ repeated: true, stopped: true }]);
+  expect(await client.runs.count({ job: 'digest' })).toMatchObject({ completed: 3 });
+});
+
+test('retryAll takes each run once although it fails again, and cancelAll leaves other states and tags', async () => {
+  const handler = vi.fn<() => never>(broken);
+  serve(broker.worker().task('many', handler));
+  await client.enqueueAll(Array.from({ length: 105 }, () => ({ job: 'many', ...ONCE })));
+  await client.enqueueAll(['a', 'a', 'b'].map((tag) => ({ job: 'many', tags: [tag], delay: '30d' })));
+  await broker.untilIdle();
+  expect(await client.runs.retryAll({ job: 'many' })).toEqual({ count: 105, skipped: 0 });
+  await broker.untilIdle();
+  expect(handler).toHaveBeenCalledTimes(210);
+  expect(await client.runs.cancelAll({ job: 'many', state: 'waiting' })).toEqual({ count: 0, skipped: 0 });
+  expect(await client.runs.cancelAll({ job: 'many', tags: ['a'] })).toEqual({ count: 2, skipped: 0 });
+  expect(await client.runs.count({ job: 'many' })).toMatchObject({ failed: 105, canceled: 2, delayed: 1 });
+});
+
+test('a watch yields the open runs and each change, until its signal aborts', async () => {
+  await client.runs.cancel(await client.enqueue('watched'));
+  const { key } = await client.enqueue('watched');
+  const [stop, seen] = [new AbortController(), [] as unknown[]];
+  for await (const run of client.runs.watch({ job: 'watched' }, { signal: stop.signal })) {
+    seen.push([run.state, run.progress?.done]);
+    if (run.state === 'canceled') stop.abort();
+    for (const { key: jobKey, leaseToken = '' } of await offered(client, 'watched'))
+      await client.reportProgress({ jobKey, leaseToken, progress: { done: 3 } });
+    if (run.state === 'running') await client.runs.cancel(key);
+  }
+  expect(seen).toEqual([
+    ['waiting', undefined],
+    ['running', 3],
+    ['canceled', 3],
+  ]);
+});
+
+test('a client with a codec opens the input and the result, also after a retry, and so does the hook', async () => {
+  const { codec } = temporaryCodec();
+  const [secret, onFailure] = [{ customerId: 17, iban: IBAN }, vi.fn<() => void>()];
+  let tries = 0;
+  serve(
+    broker.worker({ codec, onFailure }).task('sealed', async (_job, ctx) => {
+      const found = await ctx.step('find', () => secret);
+      return tries++ === 0 ? broken() : found;
+    }),
+  );
+  const sealing = connect(broker.address, { codec, deadline: '1m' });
+  const { key } = await sealing.enqueue('sealed', secret, ONCE);
+  await until(() => onFailure.mock.calls.length > 0, 60_000);
+  await client.result((await client.runs.retry(key)).key);
+  expect(onFailure.mock.calls).toMatchObject([[{ variables: secret }, {}, { final: true }]]);
+  expect(await sealing.runs.get(key)).toMatchObject({ input: secret, result: secret });
+  expect(JSON.stringify(await client.runs.get(key))).not.toContain(IBAN);
+});
+
+test('options and filters that cannot work are refused', async () => {
+  const options = [
+    { ifExists: 'replace' },
+    { id: 'a', ifExists: 'x' },
+    { id: 'a', ifExists: 'after', debounce: 1 },
+    { id: 'a', sequence: 's' },
+    { sequence: '' },
+    { at: 'soon' },
+    { at: 1e15 },
+    { tags: ['7'] },
+    { tags: 'a' },
+    { maxDebounce: 1 },
+    { keep: { failed: -1 } },
+    { keep: '1h' },
+    { onExhausted: 'x' },
+  ];
+  const filters = [{}, { job: [] }, { state: 'open' }, { queue: 'q' }, { job: 'a', tags: [] }];
+  const calls = [
+    ...options.map((one) => client.enqueue('bad', {}, one as never)),
+    ...filters.map((one) => client.runs.cancelAll(one as never)),
+    client.runs.get({ job: 'bad', id: '' }),
+  ];
+  expect(await Promise.all(calls.map(codeOf))).toEqual(calls.map(() => 'INVALID_ARGUMENT'));
+});
