@@ -10,7 +10,7 @@ const LOOK_MS = 250;
 const LOOK_SHARE = 1 / 20;
 const PROGRESS_MS = 60_000;
 /** A start or a count that stands still for so long has failed, in milliseconds. The history can be minutes behind. */
-const STALL_MS_MAX = 1_200_000;
+const STALL_MS_MAX = 300_000;
 
 export interface PhaseCost {
   readonly seconds: number;
