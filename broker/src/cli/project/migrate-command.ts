@@ -11,6 +11,7 @@ import { UsageError } from '../exit.ts';
 import { print, printResult } from '../output.ts';
 import { checkProcess } from '../questions/known-processes.ts';
 import { count } from '../questions/text.ts';
+import { startBatch } from '../start-batch.ts';
 import { activeElements, countRunning, modelOf, untilHistoryIsCurrent, versionsOf } from './deployed-versions.ts';
 import { strandingJoins } from './stranding-joins.ts';
 
@@ -42,7 +43,7 @@ async function migrate(call: CommandCall): Promise<boolean> {
     return !isStopped;
   }
   const mappingInstructions = [...mapping].map(([sourceElementId, targetElementId]) => ({ sourceElementId, targetElementId }));
-  const started = await client.batchOperations.start({
+  const started = await startBatch(client, {
     type: 'MIGRATE_PROCESS_INSTANCE',
     instances: { processDefinitionKey: from.processDefinitionKey },
     plan: { targetProcessDefinitionKey: to.processDefinitionKey, mappingInstructions },

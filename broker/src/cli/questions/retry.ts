@@ -20,6 +20,7 @@ import { isProxy } from '../clusters/proxy-status.ts';
 import { isConfirmed } from '../confirmation.ts';
 import { UsageError } from '../exit.ts';
 import { print, printError, printResult, printTable } from '../output.ts';
+import { startBatch } from '../start-batch.ts';
 import { withClient } from '../with-client.ts';
 import { INCIDENT_OPTIONS, incidentFilter, noneMatches } from './incidents.ts';
 import { findInstance } from './instances.ts';
@@ -126,7 +127,7 @@ async function startOperations(client: Client, all: readonly Incident[], rate: n
   for (let first = 0; first < all.length; first += BATCH_ITEMS_MAX) {
     const incidents = all.slice(first, first + BATCH_ITEMS_MAX);
     const share = rate === undefined ? {} : { rate: Math.max(1, Math.floor((rate * incidents.length) / all.length)) };
-    const { batchOperationKey } = await client.batchOperations.start({
+    const { batchOperationKey } = await startBatch(client, {
       type: 'RESOLVE_INCIDENT',
       // Others may have got an incident since the preview. They are not meant.
       incidentKeys: incidents.map(({ incidentKey }) => incidentKey),

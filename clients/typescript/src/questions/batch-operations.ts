@@ -1,7 +1,8 @@
 /** Actions with many instances or incidents, which the broker works on by itself. */
 import { type IncidentKey, type Key, type KeyInput, keyToWire, type ProcessInstanceKey } from '../keys.ts';
+import type { CallOptions } from '../options.ts';
 import type { Incident, ProcessInstance } from './items.ts';
-import { askRest, type RestQuestion, type RestSettings } from './rest-calls.ts';
+import { askRest, type RestQuestion, type RestSettings, withQuestionDefaults } from './rest-calls.ts';
 import type { FieldFilter, SearchRequest, SearchResult } from './search.ts';
 
 /** What to do with everything that matches. Use one of `instances`, `incidents` and `incidentKeys`. */
@@ -88,7 +89,7 @@ export interface BatchOperations {
   /**
    * Lets the broker act on everything that matches now. It goes on when this program ends, and after a
    * restart of the broker. The answer comes when all items are found and written. For 100,000 or more, that can exceed the
-   * default deadline of 10 s: call it through `client.with({ deadline: '10m' })`.
+   * default deadline of 10 s: pass `{ deadline: '10m' }`.
    *
    * @example
    * const { batchOperationKey, total } = await client.batchOperations.start({
@@ -96,7 +97,7 @@ export interface BatchOperations {
    *   incidents: { processDefinitionId: 'order', errorMessage: 'the bank is down' },
    * });
    */
-  start(request: BatchRequest): Promise<{ readonly batchOperationKey: Key; readonly total: number }>;
+  start(request: BatchRequest, options?: CallOptions): Promise<{ readonly batchOperationKey: Key; readonly total: number }>;
   /** Returns how many items `start` would have now, or rejects as it would. It changes nothing. */
   count(request: BatchRequest): Promise<number>;
   /** Returns how far an operation is. */
@@ -111,18 +112,21 @@ export interface BatchOperations {
 export function createBatchOperations(settings: RestSettings, items: BatchOperations['items']): BatchOperations {
   /** Where the latest command of this client was written: the next question waits until the gateway knows it. */
   let after: Readonly<Record<string, string>> = {};
-  const ask = async (question: Pick<RestQuestion, 'method' | 'path' | 'body' | 'headers'>): Promise<unknown> => {
+  const ask = async (question: Pick<RestQuestion, 'method' | 'path' | 'body' | 'headers'>, own = settings): Promise<unknown> => {
     const isCommand = question.method === 'POST';
-    const answer = await askRest({ ...question, headers: { ...after, ...question.headers }, isCommand }, settings);
+    const answer = await askRest({ ...question, headers: { ...after, ...question.headers }, isCommand }, own);
     const position = answer.headers.get('millrace-position');
     if (position !== null) after = { 'millrace-after': position };
     return answer.body;
   };
   const pathOf = (key: KeyInput): string => `/v2/batch-operations/${keyToWire(key)}`;
   return {
-    async start({ actor, ...request }) {
+    async start({ actor, ...request }, options = {}) {
       const headers = actor === undefined ? {} : { 'millrace-actor': encodeURIComponent(actor) };
-      const answer = await ask({ method: 'POST', path: '/millrace/v1/batch-operations', body: bodyOf(request), headers });
+      const answer = await ask(
+        { method: 'POST', path: '/millrace/v1/batch-operations', body: bodyOf(request), headers },
+        withQuestionDefaults(settings, options),
+      );
       return answer as { readonly batchOperationKey: Key; readonly total: number };
     },
     async count({ actor: _actor, ...request }) {
