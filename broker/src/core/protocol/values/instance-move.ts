@@ -1,7 +1,9 @@
 /** Records of process instances that move to another partition. The README of the engine explains the protocol. */
-import { definitionKey, flag, int, key, list, remoteKey, shape, since, text, word } from '../field.ts';
+import { definitionKey, type Field, flag, int, key, list, remoteKey, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
-import { instanceRows, keyPair, newerRows } from './instance-rows.ts';
+import { instanceRows, keyPair, type NewerRows } from './instance-rows.ts';
+
+const newerRows: Field<NewerRows> = instanceRows;
 
 /**
  * Why an instance does not move.

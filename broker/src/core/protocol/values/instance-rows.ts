@@ -5,7 +5,6 @@
 import {
   definitionKey,
   documentText,
-  type Field,
   type FieldValue,
   flag,
   int,
@@ -95,7 +94,6 @@ export type InstanceRows = FieldValue<typeof instanceRows>;
 
 /** Declarations name an interface. They would spell out each copy of the shape, which exceeds a limit of the compiler. */
 export interface NewerRows extends InstanceRows {}
-export const newerRows: Field<NewerRows> = instanceRows;
 
 /** Whether a move has nothing in it. */
 export function isEmpty({ elements, schedules }: InstanceRows): boolean {
