@@ -4,6 +4,7 @@ import { ControlledCluster } from '../../../core/engine/testing/suspension.suite
 import { between, file, serviceTask } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
 import type { Value } from '../../../core/protocol/value-types.ts';
+import { withLevelOf } from './journal-history.suite.ts';
 import { PartitionQuestions } from './questions/partition-questions.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { UPGRADES } from './schema.ts';
@@ -20,7 +21,7 @@ async function started(upgrades = UPGRADES) {
   let written = 0;
   const found = async (collection: 'jobs' | 'jobProgress' | 'jobLogs', visible?: readonly { processIds: string[] }[]) => {
     const out = new BatchWriter();
-    for (const { record } of cluster.records.slice(written)) out.add({ ...record, position: ++written }, '');
+    for (const { record } of cluster.records.slice(written)) out.add({ ...withLevelOf(upgrades, record), position: ++written }, '');
     const range = { term: 1, firstPosition: writer.position + 1, lastPosition: written };
     if (written > writer.position)
       await writer.write({ ...range, snapshot: 'no', packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });

@@ -32,6 +32,13 @@ interface History {
   readonly skipToSnapshot: () => Promise<void>;
 }
 
+/** A build never gets a log with a higher level than its tables have. */
+export function withLevelOf(upgrades: typeof UPGRADES, record: AnyRecord): AnyRecord {
+  if (record.valueType !== 'PARTITION') return record;
+  const level = Math.min(record.value.level, Math.max(...upgrades.map((upgrade) => upgrade.level)));
+  return { ...record, value: { ...record.value, level } };
+}
+
 /** Returns a function that starts the history of one partition. */
 export function journalHistory(): (options?: Options) => Promise<History> {
   const databases = testDatabase();
@@ -47,7 +54,8 @@ async function started({ open }: ReturnType<typeof testDatabase>, options: Optio
   const write = async (records: readonly AnyRecord[], snapshot: 'no' | 'end'): Promise<void> => {
     const out = new BatchWriter();
     const range = { term: 1, firstPosition: writer.position + 1, lastPosition: cluster.records.length };
-    for (const [index, record] of records.entries()) out.add({ ...record, position: range.firstPosition + index }, '');
+    for (const [index, record] of records.entries())
+      out.add({ ...withLevelOf(upgrades, record), position: range.firstPosition + index }, '');
     if (records.length > 0) await writer.write({ ...range, snapshot, packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
   };
   const ask: History['ask'] = async (question, visible) => {
