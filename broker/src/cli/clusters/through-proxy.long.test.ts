@@ -182,6 +182,7 @@ test('a job is enqueued and its result fetched, and a schedule is set, listed an
   for await (const job of client.activateJobs({ type: 'mail', lease: '5m', max: 1, requestTimeout: '30s' }))
     await client.completeJob({ jobKey: job.key, variables: { sentTo: job.variables['to'] } });
   expect(await millrace('result', key, '--json')).toBe('0 {"sentTo":"ada"}\n');
+  expect(await millrace('runs', 'get', key, '--json')).toMatch(/^0 .*"state":"completed"/s);
   expect(await millrace('schedule', 'set', 'leap-day', '--job', 'mail', '--cron', '0 0 29 2 *')).toMatch(/^0 /);
   expect(await millrace('schedules')).toMatch(/^0 .*leap-day .* 29 Feb \d{4} 00:00/s);
   expect(await millrace('schedule', 'remove', 'leap-day')).toMatch(/^0 /);

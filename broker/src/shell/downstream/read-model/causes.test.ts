@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { ControlledCluster } from '../../../core/engine/testing/suspension.suite.ts';
 import { file, flow, path, serviceTask, tag } from '../../../core/model/testing/bpmn-xml.ts';
 import { BatchWriter } from '../../../core/protocol/batch-codec.ts';
+import { withLevelOf } from './journal-history.suite.ts';
 import { PartitionQuestions } from './questions/partition-questions.ts';
 import { ReadModelWriter } from './read-model-writer.ts';
 import { UPGRADES } from './schema.ts';
@@ -25,7 +26,7 @@ test('a history from before the columns answers without causes, and then with th
   const write = async (upgrades = UPGRADES): Promise<void> => {
     const writer = await ReadModelWriter.open(database, 1, upgrades);
     const out = new BatchWriter();
-    for (const { record } of cluster.records.slice(written)) out.add({ ...record, position: ++written }, '');
+    for (const { record } of cluster.records.slice(written)) out.add({ ...withLevelOf(upgrades, record), position: ++written }, '');
     const range = { term: 1, firstPosition: (writer?.position ?? 0) + 1, lastPosition: written };
     await writer?.write({ ...range, snapshot: 'no', packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] });
   };
@@ -37,11 +38,12 @@ test('a history from before the columns answers without causes, and then with th
   const fail = (stackTrace: string) => cluster.ask('JOB', 'FAIL', cluster.take('work'), { retries: 1, stackTrace });
 
   cluster.create();
-  // No job fails yet: at the level of this log, a failure needs later tables than these.
+  // No job fails until the history hears of the full level: a failure needs later tables than these.
   const causes = UPGRADES.findIndex(({ script }) => script.includes('stack_trace'));
   await write(UPGRADES.slice(0, causes));
   expect([await found('stackTraces'), await found('gatewayConditions')]).toEqual([[], []]);
 
+  cluster.records.push(...cluster.records.filter(({ record }) => record.valueType === 'PARTITION'));
   fail('at first');
   fail('at second');
   await write();

@@ -39,6 +39,9 @@ const values = fc.record({
   jobListenerEventType: fc.constantFrom(...LISTENER_EVENT_TYPES),
   tags: fc.array(text),
   leaseToken: text,
+  lostLeasesMax: fc.integer({ min: -1, max: 3 }),
+  enqueuedAt: fc.oneof(fc.constant(-1), counter),
+  run: fc.record({ id: text, attempts: fc.nat() }).map((run) => ({ ...valueTypes.JOB.codec.initial.run, ...run })),
 });
 
 test('the generated decoder reads each field of a job, and the contract has no field that is never written', () => {
@@ -50,7 +53,10 @@ test('the generated decoder reads each field of a job, and the contract has no f
       const job = { key, value: valueTypes.JOB.codec.complete(value) };
       const { priority: _, ...expected } = source.detailsOf(job);
       const decoded = ActivatedJob.decode(source.bytesOf(job));
-      expect(decoded).toEqual(expected);
+      // Only our own workers, which fence their attempts, hear of the run.
+      const hasRun = value.leaseToken !== '' && value.lostLeasesMax >= 0 && value.enqueuedAt >= 0;
+      const run = { runEnqueuedAt: BigInt(value.enqueuedAt), runId: value.run.id || undefined, runAttempts: value.run.attempts };
+      expect(decoded).toEqual({ ...expected, ...(hasRun && run) });
       for (const [field, read] of Object.entries(decoded)) if (String(read) !== String(unwritten.get(field))) unwritten.delete(field);
     }),
     { numRuns: 200 },

@@ -39,14 +39,14 @@ export async function getRun(
   if (isProblem(reached)) return reached;
   const { open, ended } = reached;
   const history = new RunHistory(context, operations.getRun, requester);
-  if (ended !== undefined) return await withData(ended, history);
+  if (ended !== undefined) return await withInputAndResult(ended, history);
   // The engine also tells of a run that the caller may only operate.
   if (open?.input === undefined) return {};
   const item = open.state === wire.RunState.RUN_STATE_DELAYED ? undefined : await history.byKey(open.key, PROGRESS_WAIT_MS);
   return { run: { ...open, progress: item === undefined || isProblem<Refusal>(item) ? undefined : progressOf(item) } };
 }
 
-async function withData(ended: Item<'runs'>, history: RunHistory): Promise<wire.GetRunResponse | Refusal> {
+async function withInputAndResult(ended: Item<'runs'>, history: RunHistory): Promise<wire.GetRunResponse | Refusal> {
   const data = await history.dataOf(ended);
   if (isProblem(data)) return data;
   const jobs = await history.partsOf('jobs', ended);
