@@ -69,10 +69,28 @@ type LaterField =
   | 'formerWeights'
   | 'strayWeights'
   | 'isFree'
+  | 'backlog'
+  | 'debounceMaxMs'
+  | 'deferred'
+  | 'endAtMs'
+  | 'failedAttempts'
+  | 'failsWhenExhausted'
+  | 'ifExists'
+  | 'isFromDate'
+  | 'isToDate'
+  | 'keepCompletedMs'
+  | 'keepFailedMs'
+  | 'lagMs'
+  | 'pausedByKey'
+  | 'pausesOnFailure'
+  | 'startAtMs'
   | 'isAsking';
 
-/** Moves and timelines had an `attempt` before jobs got one. */
-type LaterFieldOf<T> = LaterField | (T extends { readonly retries: number } ? 'attempt' : never);
+/** Moves and timelines had an `attempt` before jobs got one, and other values an `atMs` before the options of jobs. */
+type LaterFieldOf<T> =
+  | LaterField
+  | (T extends { readonly retries: number } ? 'attempt' : never)
+  | (T extends { readonly ifExists: unknown } ? 'atMs' : never);
 
 /** A value as a program of that release writes it. */
 type Released<T> = T extends Uint8Array
