@@ -292,9 +292,10 @@ func (w *Worker) tenants() []string {
 
 // Metrics returns the figures of the worker.
 func (w *Worker) Metrics() Metrics {
+	// Held to the end, because a session that began meanwhile would change the counts of the tasks.
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	s := w.session
-	w.mu.Unlock()
 	metrics := Metrics{Max: w.options.Max, Types: map[string]TypeMetrics{}}
 	if s != nil {
 		s.pool.mu.Lock()
