@@ -2,6 +2,7 @@
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
+import { sleep } from '../../platform/timers.ts';
 import { lastResort } from '../fleet/cures.ts';
 import type { ServiceContext } from '../service/gateway-context.ts';
 import type { Merge } from '../service/merge.ts';
@@ -15,6 +16,10 @@ import { isPlainCreate } from './foreign/plain-create.ts';
 import { subjectOf } from './texts/subject.ts';
 import { TextCall } from './texts/text-call.ts';
 
+/** A proxy can learn of a new home before that cluster does. It then waits for up to 5 s, which is below the time-out of a command. */
+const HOME_PAUSE_MS = 200;
+const HOME_PAUSES_MAX = 25;
+
 interface ProxyContext extends ServiceContext {
   readonly clusters: Clusters;
 }
@@ -23,6 +28,7 @@ interface ProxyContext extends ServiceContext {
 export class ClusterSubmission<Request, Response> extends Submission<Request, Response, ProxiedCluster, ProxyContext> {
   #isListNew = false;
   #mayBeForeign = false;
+  #homePauses = 0;
 
   protected submit(): void {
     this.startTimeout();
@@ -100,10 +106,20 @@ export class ClusterSubmission<Request, Response> extends Submission<Request, Re
     cluster.forward(this.rpc, this.request, this, (result, written) => {
       if (!isProblem<Refusal>(result)) return this.end(result, written);
       if (result.reason?.name !== 'NOT_HOME') return this.end(this.#withRemedy(result, cluster), written);
-      if (this.#isListNew) return this.end(refuse(status.UNAVAILABLE, 'the home of the fleet is changing; repeat the call'), undefined);
-      this.#isListNew = true;
-      void clusters.refresh().then(() => this.isOver || this.#sendBound(find));
+      void this.#followHome(find);
     });
+  }
+
+  /** Sends the command again, after a cluster has said that it is not the home. */
+  async #followHome(find: () => ProxiedCluster | Refusal): Promise<void> {
+    if (this.#isListNew) {
+      if (this.#homePauses++ === HOME_PAUSES_MAX)
+        return this.end(refuse(status.UNAVAILABLE, 'the home of the fleet is changing; repeat the call'), undefined);
+      await sleep(this.context.timers, HOME_PAUSE_MS);
+    }
+    this.#isListNew = true;
+    await this.context.clusters.refresh();
+    if (!this.isOver) this.#sendBound(find);
   }
 
   /** Looks for the instance of a key in the other clusters. `refusal` is the answer if none has it. */

@@ -82,3 +82,17 @@ test('a deployment that fails because the home is down says how to go on', async
     problem: expect.stringMatching(/^cluster 0 is unavailable.*It is the home.*force-home/),
   });
 });
+
+test.each([
+  [2_000, { code: status.INVALID_ARGUMENT, problem: 'no resources' }],
+  [8_000, { code: status.UNAVAILABLE, problem: 'the home of the fleet is changing; repeat the call' }],
+])('a deployment waits a while for a home that learns of its role after %i ms', async (lateMs, expected) => {
+  const fleet = new ScriptedFleet([{}, {}]);
+  await fleet.scheduler.runFor(2_000);
+  fleet.cluster(0).refusal = { code: status.FAILED_PRECONDITION, problem: 'not the home', reason: { name: 'NOT_HOME' } };
+  const answer = submitCommand(deployResource, DeployResourceRequest.create(), fleet.context);
+  await fleet.scheduler.runFor(lateMs);
+  fleet.cluster(0).refusal = { code: status.INVALID_ARGUMENT, problem: 'no resources' };
+  await fleet.scheduler.runFor(1_000);
+  expect(await answer).toMatchObject(expected);
+});
