@@ -50,6 +50,15 @@ test('without access to the allocator, it warns once and still collects', () => 
   expect(log.warn).toHaveBeenCalledOnce();
 });
 
+test('a process that stays near its limit warns once, and again after it had room', () => {
+  const { callsAt, log } = start();
+  const warnings = [{ used: 400, free: 100 }, { used: 470 }, { used: 500 }, { used: 300 }, { used: 470 }].map((sizes) => {
+    callsAt(sizes);
+    return log.warn.mock.calls.length;
+  });
+  expect(warnings).toEqual([0, 1, 1, 1, 2]);
+});
+
 test.each([
   [128, Number.POSITIVE_INFINITY, 1, 512],
   [4096, Number.POSITIVE_INFINITY, 4, 8192],

@@ -12,7 +12,11 @@ import type { Timers } from './timers.ts';
 /** Shares of the limit from which the allocator is trimmed, and from which dead buffers are collected. */
 const TRIMMED_FROM = 1 / 2;
 const COLLECTED_FROM = 3 / 4;
-/** Either is repeated only after a growth by this share of the limit, so memory that is really in use causes no work. */
+/** A process that keeps this share after a trim warns, and again only after it was below {@link COLLECTED_FROM}. */
+const WARNED_FROM = 0.9;
+const NEAR_LIMIT =
+  "the process is near its memory limit, and may be killed. Each partition's store takes up to 64 MiB beside the memory budget: raise the container's memory and --max-old-space-size, or spread the partitions over more brokers";
+/** A trim or a collection is repeated only after a growth by this share of the limit, so memory that is really in use causes no work. */
 const GROWTH_MIN = 1 / 24;
 /** Time between two looks, in milliseconds. */
 const LOOK_MS = { withRoom: 1_000, nearLimit: 50 };
@@ -43,15 +47,22 @@ const ownMemory: ProcessMemory = {
 export function reclaimMemory(limitBytes: number, timers: Pick<Timers, 'schedule'>, log: Logger, memory = ownMemory): void {
   const [resident, buffers] = [new Growth(GROWTH_MIN * limitBytes), new Growth(GROWTH_MIN * limitBytes)];
   let allocator: ReturnType<typeof tightenAllocator>;
+  let hasWarned = false;
   const trim = (): void => {
     if (allocator === undefined) {
       allocator = memory.tightenAllocator();
       if (isProblem(allocator)) log.warn({ limitBytes }, allocator.problem);
     }
     if (!isProblem(allocator)) allocator?.trim();
+    const residentBytes = memory.residentBytes();
+    resident.beginAt(residentBytes);
+    if (hasWarned || residentBytes < WARNED_FROM * limitBytes) return;
+    hasWarned = true;
+    log.warn({ residentBytes, limitBytes }, NEAR_LIMIT);
   };
   const look = (): boolean => {
     const bytes = memory.residentBytes();
+    if (bytes < COLLECTED_FROM * limitBytes) hasWarned = false;
     if (bytes < TRIMMED_FROM * limitBytes) return false;
     const collects = buffers.isLarge(memory.bufferBytes()) && bytes >= COLLECTED_FROM * limitBytes;
     if (collects) {
@@ -59,10 +70,7 @@ export function reclaimMemory(limitBytes: number, timers: Pick<Timers, 'schedule
       buffers.beginAt(memory.bufferBytes());
       // Another thread frees the buffers, so the next look trims.
       resident.beginAt(0);
-    } else if (resident.isLarge(bytes)) {
-      trim();
-      resident.beginAt(memory.residentBytes());
-    }
+    } else if (resident.isLarge(bytes)) trim();
     return true;
   };
   const lookLater = (isNearLimit: boolean): void => {
