@@ -75,6 +75,11 @@ test('the verification finds a damaged state, and changes no file', async () => 
   writeFileSync(table, Buffer.from(sound).fill(1, 20, 30));
   expect(await verification(2)).toMatch(/^false .*DAMAGED: the state store/s);
   writeFileSync(table, sound);
+  const histories = filesIn(cluster.dataDir(2)).filter((file) => file.includes('.sqlite'));
+  const contents = new Map(histories.map((file) => [file, readFileSync(file)]));
+  for (const file of histories) writeFileSync(file, '');
+  expect(await verification(2)).toMatch(/^false .*DAMAGED: the history .* has no tables/s);
+  for (const [file, bytes] of contents) writeFileSync(file, bytes);
 });
 
 test('a running replica that finds damage keeps its vote while the others need it, and then gets a new copy', async () => {

@@ -30,6 +30,6 @@ export async function verifyStores(dataDir: string, partitionId: number, log: Lo
   const first = log.segments[0]?.firstPosition ?? log.flushedPosition + 1;
   if (first > needed) return { problem: `the log begins at position ${first}, but the state in ${folder} needs it from ${needed}` };
   const path = databasePath(historyFolder(dataDir), partitionId);
-  const history = existsSync(path) ? await verifyHistory(path) : null;
+  const history = existsSync(path) ? await verifyHistory(path, state.position === 0) : null;
   return isProblem(history) ? history : { state, history };
 }

@@ -11,7 +11,8 @@ import { CHECKED_PACKED_VARIABLES } from './variable-packs.ts';
 /** A value may have megabytes. */
 const ROWS_PER_READ = 64;
 
-export async function verifyHistory(path: string): Promise<{ readonly checkedVariables: number } | Problem> {
+/** `mayBeEmpty`: the broker may have been killed before it made the tables. */
+export async function verifyHistory(path: string, mayBeEmpty = false): Promise<{ readonly checkedVariables: number } | Problem> {
   let database: SqlDatabase | undefined;
   try {
     database = new SqlDatabase(path, { isReadOnly: true });
@@ -19,6 +20,7 @@ export async function verifyHistory(path: string): Promise<{ readonly checkedVar
     if (finding !== 'ok') return { problem: `the history in ${path} is damaged: ${finding.replaceAll('\n', ' ')}` };
     for (const { name } of database.all("SELECT name FROM sqlite_schema WHERE type = 'table'")) checkTable(database, String(name));
     const isEmpty = database.get(database.dialect.version)?.['version'] === 0;
+    if (isEmpty && !mayBeEmpty) return { problem: `the history in ${path} is damaged: the file has no tables` };
     if (isEmpty || !hasChecksums(database.dialect, await database.read(remembered()))) return { checkedVariables: 0 };
     await database.read(checkOutcomes({ text: 'TRUE', parameters: [] }));
     const single = checkVariables(database, 'variable', 'variable', 'key');
