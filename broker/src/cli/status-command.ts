@@ -60,7 +60,7 @@ export async function printStatus(
   const stopped = Array.from({ length: topology.partitionsCount }, (_, index) => index + 1).filter((id) => !led.has(id));
   if (stopped.length > 0)
     process.stderr.write(
-      `without a healthy leader, so they do not work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state, stopped)}\n`,
+      `without a healthy leader, so they take no new work: partitions ${stopped.join(', ')}. ${state === undefined ? START_BROKERS : cureFor(state, stopped)}\n`,
     );
   const faults = faultsOf(state);
   for (const line of [...faults, ...warningsOf(state)]) printError(line);
@@ -92,6 +92,7 @@ function cureFor({ clusterSize, brokers }: ClusterState, stopped: readonly numbe
   const leaders = brokers.flatMap(({ alive, replicas }) => (alive ? replicas.filter(({ role }) => role === 'leader') : []));
   if (stopped.every((id) => leaders.some((leader) => leader.partitionId === id && leader.health === 'unhealthy')))
     return 'Their leaders run, and name the cause, such as a full disk';
+  if (clusterSize === 1) return "The partition's line above and the broker's log name the cause";
   if (isBrokerDown(brokers, clusterSize))
     return `${START_BROKERS}. If more than half of the replicas have lost their data for good, empty data folders do not help: see 'millrace help recover'`;
   return "All brokers run. If it stays so, they do not reach each other, or more than half of the replicas have lost their data: see their logs, and 'millrace help recover'";
