@@ -113,7 +113,8 @@ const rows = {
   enqueueJobs: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   getResult: { permission: ['read', 'operate'], routing: 'key', fleet: 'proxy', askedBy: 'client' },
   // Steps of these, which a proxy takes in its own name.
-  deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client' },
+  // Only an admitted command leads to it. On a full disk, that is a job that cannot end without its call.
+  deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client', endsWork: true },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
   // Runs. The last three are steps of the others, which a proxy takes in the name of the caller.

@@ -31,7 +31,7 @@ const HANG_MS_MIN = 5_000;
 
 /** What clients read. It says what to do and names no folder. */
 export const DISK_FULL_REASON =
-  'the disk of the broker is nearly full; retry later. Let workers finish jobs, add space, or let the broker delete old history with --keep-free-percent';
+  'the disk of the broker is nearly full; retry later. Let workers finish jobs, add space, or let the broker delete old history with --keep-free-percent. A handler can still start a job as a step, with call';
 
 /** What the monitor needs of its partition. */
 export interface DiskMonitorParts {
