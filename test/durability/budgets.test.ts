@@ -6,7 +6,7 @@ import { type ValueTypeName, valueTypes } from '../../broker/src/core/protocol/v
 import { DiskClaims } from '../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
 import { MemoryBudget, memoryBudgetBytes } from '../../broker/src/shell/partition/replica/budgets/memory-budget.ts';
 import { oldGenerationBytes } from '../../broker/src/shell/platform/memory-limits.ts';
-import { activateCommand, completeCommand, deployCommand, newRemains, SimulatedPartition } from './simulated-partition.ts';
+import { activateCommand, completeCommand, deployCommand, jobsOf, newRemains, SimulatedPartition } from './simulated-partition.ts';
 
 const MIB = 1024 * 1024;
 const BUDGET_BYTES = MIB;
@@ -58,6 +58,17 @@ test('a backlog of three times the budget is paged out, and every job of it runs
   expect(labels.size).toBe(150);
   await partition.pass(6_000);
   expect(metrics['memoryBytes']).toBeLessThan(body.length);
+});
+
+test('workers that return together get no more of a backlog than fits, and the rest later', async () => {
+  const { partition, pile } = await start();
+  await pile(150, create);
+  const activate = () => partition.partition.submit(activateCommand(5, LEASE_MS), { exempt: true });
+  const held = (await partition.all(Array.from({ length: 30 }, activate))).flatMap(jobsOf);
+  expect(held.length * body.length).toBeLessThan(1.5 * BUDGET_BYTES);
+  for (const job of held) await partition.submit(completeCommand(job), { exempt: true });
+  await partition.pass(6_000);
+  expect(held.length + (await completeAll(partition))).toBe(150);
 });
 
 test('instances that wait in memory make room for messages, and the state stays the same', async () => {

@@ -32,6 +32,8 @@ const ROWS_KEPT = 3 / 4;
 const RUNNING_SHARE = 1 / 4;
 /** From this share of the budget on, jobs are also held back by the rows that earlier ones have left, such as subscriptions to signals. */
 const OVERFULL_FROM = 1.5;
+/** An activation brings up to 4 MiB of jobs, and their answer is copied several times. */
+const ACTIVATION_BYTES = 32 * MIB;
 /** A warning is repeated only after the use was this far below its limit. */
 const RECOVERED_SHARE = 0.9;
 
@@ -72,6 +74,11 @@ export class MemoryBudget {
   /** Number of replicas that share the budget. */
   get replicas(): number {
     return Math.max(1, this.#uses.size);
+  }
+
+  /** How many activations of one replica may read jobs from the disk at a time. */
+  get activationsMax(): number {
+    return Math.ceil(this.bytes / this.replicas / ACTIVATION_BYTES);
   }
 
   /** Whether process instances must leave the memory. */

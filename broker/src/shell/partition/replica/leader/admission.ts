@@ -6,6 +6,7 @@ import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { effectOf } from '../budgets/command-effect.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
+import { ActivationQueue } from './activation-queue.ts';
 import { estimateBytes, LATE_REASON, type WaitingCommand } from './inbox.ts';
 import { count, type PartitionLoopParts } from './loop-parts.ts';
 import type { LoopQueues, Pacer } from './pacer.ts';
@@ -30,11 +31,13 @@ export class Admission {
   readonly #parts: PartitionLoopParts;
   readonly #queues: LoopQueues;
   readonly #pacer: Pacer;
+  readonly #activations: ActivationQueue | undefined;
 
   constructor(parts: PartitionLoopParts, queues: LoopQueues, pacer: Pacer) {
     this.#parts = parts;
     this.#queues = queues;
     this.#pacer = pacer;
+    this.#activations = parts.pages.memory && new ActivationQueue(parts.pages.memory.budget);
   }
 
   /** See {@link Partition.isFull}. */
@@ -50,6 +53,11 @@ export class Admission {
 
   /** See {@link Partition.submit}. */
   submit(command: AnyCommand, options: SubmitOptions): Promise<Answer> {
+    if (this.#activations === undefined || !this.#readsJobs(command)) return this.#admit(command, options);
+    return this.#activations.run(() => this.#admit(command, options));
+  }
+
+  #admit(command: AnyCommand, options: SubmitOptions): Promise<Answer> {
     const { engine, metrics } = this.#parts;
     const { phase } = this.#queues;
     if (!phase.isOpen) return Promise.resolve(phase.unavailable('no'));
@@ -60,7 +68,7 @@ export class Admission {
     }
     const rejection = engine.refusalOf(command, this.comingLevel);
     const plain = rejection && withoutDispensable(command);
-    if (plain !== undefined) return this.submit(plain, options);
+    if (plain !== undefined) return this.#admit(plain, options);
     if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
     const exempt = options.exempt === true;
     const reason = this.#exhaustion(command, bytes, exempt);
@@ -126,10 +134,17 @@ export class Admission {
   /** Workers could otherwise bring a whole backlog into memory. Their demand is tried again. */
   #activationRefusal(command: AnyCommand): string | undefined {
     const budget = this.#parts.pages.memory?.budget;
-    if (command.valueType !== 'JOB_BATCH' || budget?.holdsJobsBack !== true) return undefined;
-    const { queue } = this.#parts.engine.state.jobs;
+    return this.#readsJobs(command) && budget?.holdsJobsBack === true ? budget.refused() : undefined;
+  }
+
+  /** Whether a command may activate jobs that are paged out. */
+  #readsJobs(command: AnyCommand): boolean {
+    if (command.valueType !== 'JOB_BATCH') return false;
+    const { jobs, residency } = this.#parts.engine.state;
+    if (!residency.isUsed) return false;
     const { tenantIds, type } = command.value;
-    return tenantIds.some((tenantId) => queue.paged.count(queueName(tenantId, type)) > 0) ? budget.refused() : undefined;
+    // A type with a limit can have too many lanes to look at each.
+    return tenantIds.some((id) => jobs.queue.paged.count(queueName(id, type)) > 0 || jobs.lanes.turnsOf(id, type).length > 0);
   }
 
   #refuse(waiting: readonly WaitingCommand[], answer: Answer): void {
