@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import type { AnyCommand } from '../../broker/src/core/protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../broker/src/core/protocol/value-types.ts';
+import { newEntry } from '../../broker/src/core/protocol/values/journal.ts';
 import { DiskClaims } from '../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
 import { MemoryBudget, memoryBudgetBytes } from '../../broker/src/shell/partition/replica/budgets/memory-budget.ts';
 import { oldGenerationBytes } from '../../broker/src/shell/platform/memory-limits.ts';
@@ -255,6 +256,25 @@ test('jobs stay on the disk while subscriptions to a signal fill the memory, and
   await partition.pass(6_000);
   // Each instance has one job now: its second, or the first that was held back.
   expect(await completeAll(partition)).toBe(450);
+});
+
+test('large calls wait when they have used up a part of the reserve, and steps and small calls go on', async () => {
+  const { partition } = await start(newRemains(32 * MIB));
+  const files = { tableBytes: 0, temporaryBytes: () => 0 };
+  Object.assign(partition.store, { files });
+  const write = (kind: 'CALL' | 'STEP', value: string) =>
+    commandOf('JOURNAL', 'WRITE', { entries: [{ ...newEntry.initial, kind, value }] });
+  const refusedAt = async (tableMib: number): Promise<boolean[]> => {
+    files.tableBytes = tableMib * MIB;
+    await partition.pass(6_000);
+    const answers = [await partition.submit(create(0))];
+    for (const command of [write('CALL', body), write('CALL', '{}'), write('STEP', body)])
+      answers.push(await partition.submit(command, { exempt: true }));
+    return answers.map(({ kind }) => kind === 'exhausted');
+  };
+  expect(await refusedAt(21)).toEqual([true, false, false, false]);
+  expect(await refusedAt(28)).toEqual([true, true, false, false]);
+  expect(await refusedAt(21)).toEqual([true, false, false, false]);
 });
 
 test('the disk keeps room to compact the store, accepts the cures, and takes work again when the store has shrunk', async () => {

@@ -32,12 +32,16 @@ const HANG_MS_MIN = 5_000;
 /** What clients read. It says what to do and names no folder. */
 export const DISK_FULL_REASON =
   'the disk of the broker is nearly full; retry later. Let workers finish jobs, add space, or let the broker delete old history with --keep-free-percent. A handler can still start a job as a step, with call';
+const CALL_REASON =
+  'the disk of the broker is too full for a call with a large input; retry later. Let workers finish the jobs that were called before, cancel jobs, or add space';
 
 /** What the monitor needs of its partition. */
 export interface DiskMonitorParts {
   log(): Pick<Log, 'checkSpace' | 'hasNextSegment' | 'syncTimes'>;
   /** Returns this replica's part of the free bytes that accepted work does not need. Default: it needs none. */
   readonly room?: ((freeBytes: number) => number) | undefined;
+  /** See `DiskClaims.isOverdrawn`. Default: never. */
+  readonly isOverdrawn?: ((freeBytes: number) => boolean) | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   /** `diskFull` is set to 1 while commands that create work are refused. `syncs` and `syncMilliseconds` are sums. */
@@ -102,6 +106,12 @@ export class DiskMonitor {
     if (this.#uncheckedBytes > this.stepBytes || this.#isForEvents || !this.#parts.log().hasNextSegment) this.check();
     const lacksRoom = this.#isFull || queuedBytes > this.#commandBytes;
     return this.#isForEvents || (lacksRoom && !exempt) ? DISK_FULL_REASON : undefined;
+  }
+
+  /** Returns why a running job may not start others with so many bytes of input; undefined if it may. */
+  callRefusal(bytes: number): string | undefined {
+    const reason = this.refusal(true, bytes);
+    return this.#isFull && this.#parts.isOverdrawn?.(this.#freeBytes) === true ? CALL_REASON : reason;
   }
 
   /** Measures the free space now. */

@@ -47,3 +47,9 @@ export function effectOf(command: AnyCommand, state: State): CommandEffect {
   const isReplaced = command.intent === 'SET' && state.schedules.keyOf(nameOfSchedule(command.value)) !== undefined;
   return isReplaced || command.intent === 'GET' ? 'relieves' : 'begins';
 }
+
+/** The size of the inputs with which a running job starts others. */
+export function calledBytes(command: AnyCommand): number {
+  if (command.valueType !== 'JOURNAL') return 0;
+  return command.value.entries.reduce((sum, { kind, value }) => (kind === 'CALL' ? sum + value.length : sum), 0);
+}

@@ -15,6 +15,8 @@ const TABLE_FILE_BYTES = 64 * MIB;
 const STORED_COPIES = 2;
 /** The most that is claimed for a history that lags. While it writes more, the log behind it is deleted. */
 const HISTORY_BYTES_MAX = 128 * MIB;
+/** With less than this share of the claims free, the next compaction may not fit. */
+const OVERDRAWN_BELOW = 3 / 4;
 
 /** What a replica has on the disk. */
 export interface DiskUser {
@@ -57,6 +59,11 @@ export class DiskClaims {
     if (files !== undefined && freeBytes < 2 * this.#sum())
       this.#claims.set(partitionId, Math.max(0, ofStore - files.temporaryBytes()) + ofHistory);
     return freeBytes - this.#sum();
+  }
+
+  /** Whether accepted work has grown so much that it endangers its own end. */
+  isOverdrawn(freeBytes: number): boolean {
+    return freeBytes < OVERDRAWN_BELOW * this.#sum();
   }
 
   release(partitionId: number): void {

@@ -3,7 +3,7 @@
 import { queueName } from '../../../../core/engine/state/jobs.ts';
 import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
-import { effectOf } from '../budgets/command-effect.ts';
+import { calledBytes, effectOf } from '../budgets/command-effect.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
 import { ActivationQueue } from './activation-queue.ts';
@@ -17,6 +17,8 @@ const COMMANDS_BYTES_MAX = 1024 * 1024;
 const COMMAND_BYTES_MAX = 4 * 1024 * 1024;
 /** Heap of a call that waits for its answer, such as the result of an instance, in bytes. */
 const REQUEST_BYTES = 2 * 1024;
+/** Calls with smaller inputs go on however full the disk is, as steps do. In bytes. */
+const LARGE_CALL_BYTES = 4 * 1024;
 
 const QUIESCENT: Answer = {
   kind: 'unavailable',
@@ -115,6 +117,8 @@ export class Admission {
 
   #diskRefusal(command: AnyCommand, bytes: number, exempt: boolean): string | undefined {
     const { disk, engine } = this.#parts;
+    const inputBytes = calledBytes(command);
+    if (inputBytes >= LARGE_CALL_BYTES) return disk.callRefusal(inputBytes);
     const reason = disk.refusal(exempt, bytes, this.#queues.inbox.bytes);
     if (reason === undefined || exempt) return reason;
     const effect = effectOf(command, engine.state);

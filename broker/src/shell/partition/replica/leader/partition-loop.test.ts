@@ -54,7 +54,7 @@ async function openLoop(
       metrics: {},
       requests: new Requests(),
       isOnlyPartition: () => isOnlyPartition,
-      disk: { refusal: () => undefined },
+      disk: { refusal: () => undefined, callRefusal: () => undefined },
       effects: { execute: () => {}, isLedHere: () => false, expectJobs: () => {} },
       owner: { eventsCommitted, fail: (reason) => expect.unreachable(reason) },
     },
