@@ -37,6 +37,11 @@ export function jobProcessId(type: string): string {
   return `job.${type.replace(/[^\w.-]|_(?=x[\dA-F]{4})/g, (unit) => `_x${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}_`)}`;
 }
 
+/** The reverse of {@link jobProcessId}. */
+export function jobTypeOfProcess(processId: string): string {
+  return processId.slice('job.'.length).replace(/_x([\dA-F]{4})_/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
+}
+
 /** The feature level of runs that can fail, be replaced, wait for each other, and be addressed. */
 export const RUNS_LEVEL = 4;
 

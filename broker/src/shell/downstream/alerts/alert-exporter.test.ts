@@ -160,3 +160,15 @@ test('a job type that keeps failing is reported again only after it has recovere
   const lines = ['down', 'down again'].map((error) => `\`mail\` keeps failing, with 2 jobs to retry: \`${error}\``);
   expect(chat.texts.join().split('\n• ')).toEqual(['Millrace', ...lines]);
 });
+
+test('runs that have ended as failed are one line for each outage', async () => {
+  const { chat, exporter } = await begin();
+  const run = (intent: string, to: string) => ({
+    valueType: 'RUN',
+    intent,
+    value: { bpmnProcessId: 'job.send_x0020_mail', errorMessage: `503 for ${to}` },
+  });
+  await exporter.export(testBatch([run('FAILED', 'ada@a.org'), run('FAILED', 'ben@b.org'), run('LINKED', '')]));
+  await exporter.close?.();
+  expect(chat.texts).toEqual(['Millrace\n• 2 runs of `send mail` failed: `503 for #`']);
+});

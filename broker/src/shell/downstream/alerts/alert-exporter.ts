@@ -1,4 +1,6 @@
 /** The exporter `webhook`. It confirms records at once and posts later, so a dead URL never holds the log. */
+
+import { jobTypeOfProcess } from '../../../core/protocol/job-definition.ts';
 import { parseDurationMs } from '../../platform/duration.ts';
 import { type Platform, systemPlatform } from '../../platform/platform.ts';
 import type { ExportedRecord, Exporter, ExporterContext } from '../exporters/exporter.ts';
@@ -6,7 +8,7 @@ import type { FailingJobs, UnservedJobs } from '../exporters/thread-messages.ts'
 import { AlertPoster } from './alert-poster.ts';
 import { AlertQueue } from './alert-queue.ts';
 
-const KINDS = ['incident', 'no-worker', 'schedule', 'failing'];
+const KINDS = ['incident', 'no-worker', 'schedule', 'failing', 'failed'];
 /** A job type is reported again only after it has not been failing for so long, because its jobs run between their failures. */
 const RECOVERY_MS = 15 * 60_000;
 /** Schedules whose last failure is remembered. Beyond it, one may be reported twice. */
@@ -21,6 +23,7 @@ export interface AlertExporter extends Exporter {
 }
 
 type IncidentValue = Readonly<Record<'bpmnProcessId' | 'elementId' | 'errorType' | 'errorMessage' | 'tenantId', string>>;
+type RunValue = Readonly<Record<'bpmnProcessId' | 'errorMessage' | 'tenantId', string>>;
 interface ScheduleValue {
   readonly scheduleId: string;
   readonly tenantId: string;
@@ -44,6 +47,7 @@ export function createExporter(
       for (const record of batch.records()) {
         if (record.recordType !== 'EVENT') continue;
         if (record.valueType === 'INCIDENT' && kinds.includes('incident')) noteIncident(queue, record);
+        if (record.valueType === 'RUN' && kinds.includes('failed')) noteFailedRun(queue, record);
         if (record.valueType === 'SCHEDULE' && kinds.includes('schedule')) noteSchedule(queue, record, failedRuns);
       }
       poster.wake();
@@ -78,6 +82,12 @@ function noteIncident(queue: AlertQueue, { intent, json }: ExportedRecord): void
   if (intent !== 'CREATED') return;
   const { bpmnProcessId: name, elementId, errorType, errorMessage, tenantId } = (JSON.parse(json) as { value: IncidentValue }).value;
   queue.add({ kind: 'incident', name, tenantId, elementId, error: errorMessage || errorType, count: 1 }, errorType);
+}
+
+function noteFailedRun(queue: AlertQueue, { intent, json }: ExportedRecord): void {
+  if (intent !== 'FAILED') return;
+  const { bpmnProcessId, errorMessage: error, tenantId } = (JSON.parse(json) as { value: RunValue }).value;
+  queue.add({ kind: 'failed', name: jobTypeOfProcess(bpmnProcessId), tenantId, error, count: 1 });
 }
 
 /** Each record of a schedule repeats its last run. */

@@ -9,13 +9,13 @@ const LOOKALIKES: Readonly<Record<string, string>> = { '<': '‹', '>': '›', '
 
 /** Things of one kind that have gone wrong in the same way. */
 export interface Alert {
-  readonly kind: 'incident' | 'no-worker' | 'schedule' | 'failing';
+  readonly kind: 'incident' | 'no-worker' | 'schedule' | 'failing' | 'failed';
   /** The process, the job type or the schedule. */
   readonly name: string;
   readonly tenantId: string;
   readonly elementId?: string;
   readonly error?: string;
-  /** Incidents, waiting or retrying jobs, or runs that did not start. */
+  /** Incidents, waiting or retrying jobs, or runs that failed or did not start. */
   readonly count: number;
 }
 
@@ -57,6 +57,7 @@ function lineOf({ kind, name, tenantId, elementId = '', error = '', count }: Ale
   if (kind === 'no-worker') return `No worker for ${subject}: ${counted('job')} waiting`;
   const cause = quoted(error, ERROR_LENGTH_MAX);
   if (kind === 'failing') return `${subject} keeps failing, with ${counted('job')} to retry: ${cause}`;
+  if (kind === 'failed') return `${counted('run')} of ${subject} failed: ${cause}`;
   if (kind === 'schedule') return `${counted('run')} of the schedule ${subject} did not start: ${cause}`;
   return `${counted('incident')} in ${subject} at ${quoted(elementId, NAME_LENGTH_MAX)}: ${cause}`;
 }
