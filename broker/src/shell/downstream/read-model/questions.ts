@@ -169,7 +169,7 @@ type FieldFilters<C extends CollectionName> = {
 } & VariableFilters<C>;
 
 /** Conditions on variables. All of them must be true. */
-type VariableFilters<C extends CollectionName> = C extends 'processInstances'
+type VariableFilters<C extends CollectionName> = C extends 'processInstances' | 'runs'
   ? { readonly variables?: readonly VariableFilter[] | undefined }
   : C extends 'userTasks'
     ? {
@@ -356,6 +356,44 @@ export interface Statistics {
   readonly runs: {
     readonly about: { readonly filter?: Filter<'runs'> | undefined };
     readonly item: Pick<Item<'runs'>, 'type' | 'state'> & { readonly count: number };
+  };
+  /** Each type of enqueued jobs, with the counts of runs that `jobs` lacks. Unlike `runs`, it does not read each run. */
+  readonly runTypes: {
+    readonly about: Readonly<Record<string, never>>;
+    readonly item: Pick<Item<'runs'>, 'type' | 'tenantId'> & {
+      /** These three are the `parked` of `jobs`, of which a partition tells 20,000 apart. `inLine`: waiting for another run. */
+      readonly delayed: number;
+      readonly sleeping: number;
+      readonly inLine: number;
+      readonly hasMoreParked: boolean;
+      /** Includes those that the history has deleted. */
+      readonly completed: number;
+      /** Those that have ended as failed, and were not retried. */
+      readonly failed: number;
+      /** Among the newest 20,000 terminated instances of each partition. */
+      readonly canceled: number;
+      readonly hasMoreCanceled: boolean;
+    };
+  };
+  /** Failed runs that were not retried, grouped by job type and error. See `errors` for what one error is. */
+  readonly runErrors: {
+    readonly about: { readonly type?: string | undefined; readonly tenantId?: string | undefined };
+    readonly item: Pick<Item<'runs'>, 'type' | 'tenantId'> & {
+      /** Null: the errors beyond the ten most frequent of the type in a partition. */
+      readonly errorHashCode: number | null;
+      readonly errorPattern: string;
+      /** What a sample of the messages has in common. */
+      readonly commonErrorMessage: string;
+      readonly count: number;
+      /** Those of them that have not ended. */
+      readonly incidentCount: number;
+      /** False if the latest that ended were all called, so that only their callers can be retried. */
+      readonly isRetriable: boolean;
+      readonly firstFailureTime: string;
+      readonly lastFailureTime: string;
+      /** When a run of the type completed last. */
+      readonly lastCompletionTime: string | null;
+    };
   };
   /** The instances that were items of some batch operations, or whose incidents were. */
   readonly batchInstances: {

@@ -27,6 +27,8 @@ export const runs = {
   attempt: integer,
   tags: textList,
   errorMessage: nullable(text),
+  /** Of a failed run: equal for messages that differ only in numbers and addresses. */
+  errorHashCode: nullable(integer),
   done: nullable(integer),
   of: nullable(integer),
   progressMessage: nullable(text),

@@ -1,11 +1,16 @@
 /** Tests runs in the history: their states, also from a snapshot, and how long they are kept. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { directReadModel } from '../../../../../test/history/direct-read-model.ts';
 import { JournalCluster, ONE_TASK } from '../../../core/engine/testing/journal.suite.ts';
-import { jobResource } from '../../../core/protocol/job-definition.ts';
+import { JOB_VERSION_TAG, jobResource, RUNS_LEVEL } from '../../../core/protocol/job-definition.ts';
 import { type JobOptions, jobOptions } from '../../../core/protocol/values/job-options.ts';
 import { journalHistory } from './journal-history.suite.ts';
 import { KEEP_DEFAULT } from './keep.ts';
+import { prepareSchema } from './schema.ts';
+import { change } from './statements.ts';
+import { inOrder, testDatabase } from './test-database.suite.ts';
 
+const databases = testDatabase();
 const start = journalHistory();
 
 async function begin() {
@@ -50,4 +55,47 @@ test('a history that begins with a snapshot knows the states and options of runs
   cluster.ask('JOB', 'FAIL', cluster.take('mail'), { retries: 0, errorMessage: 'down' });
   cluster.ask('RUN', 'LINK', cluster.records.find(({ record }) => record.valueType === 'RUN')?.record.key ?? -1, { otherKey: 7n });
   expect(await found('runs')).toMatchObject([{ state: 'FAILED', errorMessage: 'down', nextKey: '7' }, { state: 'DELAYED' }]);
+});
+
+test('failed runs are grouped by error and counted, whether they have ended or have an incident, until they are retried', async () => {
+  const { cluster, enqueue, ask } = await begin();
+  for (const [at, errorMessage] of ['retried', '503 for ada@a.org', '503 for ben@b.org', '503 for cleo@c.org'].entries()) {
+    enqueue(String(at), { failsWhenExhausted: at < 3 });
+    cluster.ask('JOB', 'FAIL', cluster.take('mail'), { retries: 0, errorMessage });
+  }
+  cluster.ask('RUN', 'LINK', cluster.records.find(({ record }) => record.valueType === 'RUN')?.record.key ?? -1, { otherKey: 7n });
+  for (const ifExists of ['REPLACE', 'REPLACE', 'AFTER'] as const) enqueue('later', { ifExists, delayMs: 60_000 });
+  const errors = { kind: 'statistics', name: 'runErrors', about: {} } as const;
+  expect(await ask(errors)).toMatchObject([{ type: 'mail', commonErrorMessage: '503 for #', count: 3, incidentCount: 1 }]);
+  expect(await ask(errors, [{ processIds: ['other'] }])).toEqual([]);
+  const counts = { type: 'mail', delayed: 1, sleeping: 0, inLine: 1, completed: 0, failed: 2, canceled: 1 };
+  expect(await ask({ kind: 'statistics', name: 'runTypes', about: {} })).toMatchObject([counts]);
+  for (const letter of 'ghijklmnopq') {
+    enqueue(letter, { failsWhenExhausted: true });
+    cluster.ask('JOB', 'FAIL', cluster.take('mail'), { retries: 0, errorMessage: letter });
+  }
+  expect(((await ask(errors)) as object[]).slice(10)).toMatchObject([{ errorHashCode: null, count: 2 }]);
+});
+
+test.each([10, 2_001])('a search by state finds exactly its runs among %i candidates', async (n) => {
+  const database = await databases.open();
+  onTestFinished(() => database.close());
+  await database.transaction(prepareSchema(database.dialect, RUNS_LEVEL));
+  const rows = [
+    `INSERT INTO definition (key, name, version_tag) VALUES (1, 'mail', '${JOB_VERSION_TAG}')`,
+    `INSERT INTO instance (key, definition, started, state, incidents, tags) WITH RECURSIVE n (k) AS (SELECT 1 UNION ALL SELECT k + 1 FROM n
+      WHERE k < ${n + 3}) SELECT k, 1, k, 2, 0, '["org:' || k || '"]' FROM n`,
+    'INSERT INTO run (key, instance, failed) SELECT key, key, 1 FROM instance WHERE key > 3',
+  ];
+  await database.transaction(inOrder(...rows.map((text) => change(text))));
+  const history = directReadModel(new Map([[1, database]]));
+  for (const [filter, totalItems] of [
+    [{ state: 'FAILED' }, n],
+    [{ state: { $in: ['CANCELED', 'DELAYED', 'RUNNING', 'RETRYING', 'SLEEPING'] } }, 3],
+    [{ state: { $neq: 'FAILED' } }, 3],
+    [{ tags: ['org:1'] }, 1],
+  ] as const)
+    expect(await history.search('runs', { filter: { ...filter, nextKey: { $exists: false } }, page: { limit: 0 } })).toMatchObject({
+      totalItems,
+    });
 });

@@ -265,6 +265,14 @@ CREATE INDEX run_expires ON run (expires) WHERE expires IS NOT NULL;
 INSERT INTO meta VALUES ('${HAS_RUNS}', '1');
 `;
 
+/** Only a run that has ended as failed has these values. The index has all columns that their groups need. */
+const FAILED_RUNS_SCRIPT = `
+ALTER TABLE run ADD COLUMN definition INTEGER;
+ALTER TABLE run ADD COLUMN error_hash INTEGER;
+ALTER TABLE run ADD COLUMN ended INTEGER;
+CREATE INDEX run_failed ON run (failed, retried_as, definition, error_hash, ended) WHERE failed = 1;
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -292,6 +300,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 4, script: REFERENCES_SCRIPT },
   { level: 4, script: 'ALTER TABLE instance ADD COLUMN has_result INTEGER;' },
   { level: 4, script: RUNS_SCRIPT },
+  { level: 4, script: FAILED_RUNS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */

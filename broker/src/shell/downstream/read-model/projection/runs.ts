@@ -1,10 +1,13 @@
 /** Projects what a run has beyond its instance and its job. Nothing is written for one with the default options. */
+
+import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { hasRunDefaults, jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import { HAS_RUNS } from '../meta.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
+import { textHash } from '../text-hash.ts';
 import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
 
@@ -13,9 +16,13 @@ type Job = RecordOf<'JOB'>;
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
 
+const NOTE_FAILURE =
+  'UPDATE run SET definition = (SELECT i.definition FROM instance i WHERE i.key = run.key), error_hash = ?, ended = ? WHERE key = ?';
+
 export const runs: Projection<'RUN'> = {
   FAILED(tables, { key, value, timestampMs }) {
     tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + value.keepMs });
+    tables.add(change(NOTE_FAILURE, [textHash(errorPattern(value.errorMessage)), timestampMs, key]));
     tables.jobs.change(value.jobKey, { error_message: value.errorMessage });
     for (const { entryKey, value: whole, failureMessage } of value.longEntries)
       tables.journalEntries.change(entryKey, { value: whole || null, is_cut: 0, failure_message: failureMessage || null });

@@ -79,6 +79,12 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
   },
   jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'], highest: ['repeatedError'] },
   runs: { group: ['type', 'state'] },
+  runTypes: { group: ['type', 'tenantId'] },
+  runErrors: {
+    group: ['type', 'tenantId', 'errorHashCode'],
+    lowest: ['firstFailureTime'],
+    highest: ['lastFailureTime', 'lastCompletionTime'],
+  },
   retries: { group: [] },
   batchInstances: { group: ['processInstanceKey'] },
   instancesByError: {

@@ -17,6 +17,7 @@ import type { Condition } from './grouped-counts.ts';
 import { withLaterColumns } from './later-columns.ts';
 import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor, selectedOrderSql } from './order.ts';
 import { packsFrom, packsOfFilter, packsWithKeys } from './pack-sql.ts';
+import { withRunCandidates } from './run-candidates.ts';
 import { statistics } from './statistics.ts';
 import { withSuspensions } from './suspension-sql.ts';
 import type { Answers, Question } from './thread-messages.ts';
@@ -176,7 +177,9 @@ export class PartitionQuestions {
     const { needsFrequentValues } = this.#dialect;
     const frequent = needsFrequentValues ? yield* frequentValues(hasPacks, filter) : new Set<string>();
     const own = filterSql({ collection, numbers: this.#numbers, dialect: this.#dialect, frequent, hasPacks }, filter);
-    return visible === undefined ? own : joined('AND', [own, visibleSql(collection, visible)]);
+    if (isProblem<QuestionProblem>(own)) return own;
+    const narrowed = collection === 'runs' ? yield* withRunCandidates(this.#dialect, own, filter) : own;
+    return visible === undefined ? narrowed : joined('AND', [narrowed, visibleSql(collection, visible)]);
   }
 
   *#select(collection: CollectionName, order: Order, condition: Sql, limit: number, selection: Selection): Statements<PlacedItem[]> {

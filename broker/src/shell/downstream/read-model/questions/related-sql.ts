@@ -37,6 +37,7 @@ export const relatedFields: { readonly [C in CollectionName]?: RelatedFields } =
     names: ['variables', 'errorMessage', 'incidentErrorHashCode', 'elementId', 'elementInstanceState', 'hasElementInstanceIncident'],
     sql: instanceSql,
   },
+  runs: { names: ['variables'], sql: (context, { variables }) => variablesSql(context, 'x.key', 'instance', variables) },
   userTasks: {
     names: ['candidateGroup', 'candidateUser', 'processInstanceVariables', 'localVariables'],
     sql: (context, { candidateGroup, candidateUser, processInstanceVariables, localVariables }) => [

@@ -8,7 +8,12 @@ const ofRun = (column: string): string => `(SELECT r.${column} FROM :runRows r W
 const ofReport = (column: string): string => `(SELECT p.${column} FROM :reportedJobs p WHERE p.key = j.key)`;
 
 /** The plus keeps SQLite from the index of all open incidents. */
-const INCIDENT = 'CASE WHEN x.incidents > 0 THEN (SELECT min(n.message) FROM incident n WHERE n.instance = x.key AND +n.state = 0) END';
+const ofIncident = (column: string): string =>
+  `CASE WHEN x.incidents > 0 THEN (SELECT min(n.${column}) FROM incident n WHERE n.instance = x.key AND +n.state = 0) END`;
+const INCIDENT = ofIncident('message');
+
+/** Of the row `r` of a run. It has an index. */
+export const IS_UNRETRIED_FAILURE = 'r.failed = 1 AND r.retried_as IS NULL';
 
 /** A parked job is delayed if it has a timer of its own, and waits for its turn if its journal has no open entry. */
 const STATE_OF_JOB = `SELECT CASE WHEN o.state = ${PARKED_JOB} THEN
@@ -38,6 +43,7 @@ export const runSource = {
     attempt: 'coalesce(j.:runAttempt, 1)',
     tags: 'x.tags',
     errorMessage: `coalesce(${INCIDENT}, j.error_message)`,
+    errorHashCode: `coalesce(${ofIncident('hash')}, ${ofRun('error_hash')})`,
     done: ofReport('done'),
     of: ofReport('total'),
     progressMessage: ofReport('progress_message'),

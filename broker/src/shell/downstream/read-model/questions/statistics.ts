@@ -12,6 +12,7 @@ import { sources } from './columns.ts';
 import { commonMessages } from './error-groups.ts';
 import { batchInstances, type Condition, type Items, instancesByError, jobEvents, messageSubscriptions, runs } from './grouped-counts.ts';
 import { overTime } from './over-time.ts';
+import { runErrors, runTypes } from './run-statistics.ts';
 import { isTypeSuspended } from './suspension-sql.ts';
 import { fromStored, invalid, type PartitionNumbers } from './values.ts';
 
@@ -47,6 +48,8 @@ export const statistics: {
   jobs,
   retries,
   runs,
+  runTypes,
+  runErrors,
   callHierarchy,
   batchInstances,
   instancesByError,
