@@ -16,6 +16,7 @@ import { jobCommands } from './operations/job-commands.ts';
 import { jobLimitOperations } from './operations/job-limits.ts';
 import { messageCommands } from './operations/message-commands.ts';
 import { pageSettings } from './operations/page-settings.ts';
+import { ownPermissions } from './operations/permissions.ts';
 import { processInstanceCommands } from './operations/process-instance-commands.ts';
 import { listReferencedObjects } from './operations/referenced-objects.ts';
 import { runOperations } from './operations/runs.ts';
@@ -58,6 +59,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
     listReferencedObjects,
     ...fleetOperations,
     pageSettings,
+    ownPermissions,
     openApiOperation(() => apis['/millrace/v1'] ?? [], OWN_API),
   ],
 };

@@ -1,9 +1,9 @@
 /** Runs. An id can be any text, so it is in no path. */
-import type { CancelRunsResponse, Run, RunFilter, RunRef, RunState } from '@millrace/proto/v1/runs';
+import type { CancelRunsRequest, CancelRunsResponse, Run, RunFilter, RunRef, RunState } from '@millrace/proto/v1/runs';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
 import type { OperationName } from '../../../gateway/service/operations.ts';
-import { cancelRuns, countRuns, listRuns, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
+import { cancelRuns, countRuns, listRuns, type Narrowed, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
 import { cancelRun, getRun, retryRun } from '../../../gateway/service/runs/one-run.ts';
 import type { Requester } from '../../../gateway/service/submit.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
@@ -44,7 +44,8 @@ const run = object({
   changedAt: someDate,
   callerKey: optional(key),
 });
-const onePage = object({ filter, pageToken: someText });
+const ofPage = { filter, keys: optional(list(key)), errorHashCode: someInteger, pageToken: someText };
+const onePage = object(ofPage);
 const changed = object({ count: integer, skipped: integer, nextPageToken: someText }).schema;
 
 const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value));
@@ -64,6 +65,11 @@ function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
     beforeMs: msOf(before),
     tenantId,
   };
+}
+
+function pageOf({ filter: given, keys, errorHashCode, pageToken = '' }: ReturnType<typeof onePage.read>): CancelRunsRequest & Narrowed {
+  if (keys?.length === 0) throw new RequestError(400, 'INVALID_ARGUMENT', 'keys is empty: name a run, or leave it out for all that match');
+  return { filter: filterOf(given), pageToken, only: { errorHashCode, processInstanceKey: keys && { $in: keys.map(String) } } };
 }
 
 function runToJson(found: Run | undefined): object {
@@ -176,8 +182,7 @@ export const runOperations: readonly Operation[] = [
       answer: changed,
     },
     onePage,
-    async (body, ...call) =>
-      changedToJson(accepted(await cancelRuns({ filter: filterOf(body.filter), pageToken: body.pageToken ?? '' }, ...call))),
+    async (body, ...call) => changedToJson(accepted(await cancelRuns(pageOf(body), ...call))),
   ),
   post(
     {
@@ -186,8 +191,7 @@ export const runOperations: readonly Operation[] = [
       summary: 'Retries one page of the runs that match, by default the failed ones. Repeat it with nextPageToken.',
       answer: changed,
     },
-    onePage,
-    async (body, ...call) =>
-      changedToJson(accepted(await retryRuns({ filter: filterOf(body.filter), pageToken: body.pageToken ?? '' }, ...call))),
+    object({ ...ofPage, fromStep: someText }),
+    async (body, ...call) => changedToJson(accepted(await retryRuns({ ...pageOf(body), fromStep: body.fromStep ?? '' }, ...call))),
   ),
 ];

@@ -40,6 +40,11 @@ const ALL_STATES = RUN_STATES.map((state) => wire.RunState[`RUN_STATE_${state}`]
 
 type Run = Item<'runs'>;
 
+/** Conditions beside the filter, with which the web page acts on chosen rows or on one error. */
+export interface Narrowed {
+  readonly only?: Pick<Filter<'runs'>, 'processInstanceKey' | 'errorHashCode'>;
+}
+
 export async function listRuns(
   request: wire.ListRunsRequest,
   context: ServiceContext,
@@ -80,7 +85,7 @@ export async function countRuns(
 
 /** The newest come first, so a sequence starts none of them, and runs that are enqueued meanwhile stay. */
 export async function cancelRuns(
-  { filter: given = NO_FILTER, pageToken }: wire.CancelRunsRequest,
+  { filter: given = NO_FILTER, pageToken, only }: wire.CancelRunsRequest & Narrowed,
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.CancelRunsResponse | Refusal> {
@@ -92,7 +97,7 @@ export async function cancelRuns(
   const filter = filterOf(given, context);
   if (isProblem<Refusal>(filter)) return filter;
   const search = {
-    filter: { ...filter, isOpen: true },
+    filter: { ...filter, ...only, isOpen: true },
     sort: NEWEST_FIRST,
     page: { limit: CANCELED.limit, after: pageToken || undefined },
   };
@@ -111,7 +116,7 @@ export async function cancelRuns(
 
 /** The oldest come first, so a sequence keeps its order. The token has the newest keys, so a run that fails again is left. */
 export async function retryRuns(
-  { filter: given = NO_FILTER, pageToken }: wire.RetryRunsRequest,
+  { filter: given = NO_FILTER, pageToken, only, fromStep = '' }: wire.RetryRunsRequest & Narrowed & { readonly fromStep?: string },
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.RetryRunsResponse | Refusal> {
@@ -126,14 +131,18 @@ export async function retryRuns(
   if (isProblem<Refusal>(lastKeys)) return lastKeys;
   if (lastKeys.length === 0) return wire.RetryRunsResponse.create();
   const $or = lastKeys.map(($lte) => ({ processInstanceKey: { $gte: String(wireKey(partitionOfKey(BigInt($lte)), 0)), $lte } }));
-  const page = await history.search({ filter: { ...filter, $or }, sort: [{ field: 'startDate' }], page: { limit: RETRIED.limit, after } });
+  const page = await history.search({
+    filter: { ...filter, ...only, $or },
+    sort: [{ field: 'startDate' }],
+    page: { limit: RETRIED.limit, after },
+  });
   if (isProblem<Refusal>(page)) return page;
   const retriable = states.filter((state) => RETRIABLE.includes(state));
   const done =
     (await refusalOfAll(page, context, requester)) ??
     (await changeEach(linesOf(page.items), RETRIED.atOnce, async (run) => {
-      if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester));
-      const key = await restart(run, '', context, requester);
+      if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
+      const key = await restart(run, fromStep, context, requester);
       return isProblem(key) ? key : true;
     }));
   const cursor = cursorBehind(page, RETRIED.limit);
@@ -154,8 +163,9 @@ async function changeOpen(
   states: wire.RunState[],
   context: ServiceContext,
   requester: Requester,
+  fromStep = '',
 ): Promise<boolean | Refusal> {
-  const answer = await askEngine(intent, { processInstanceKey: BigInt(run.processInstanceKey), states }, context, requester);
+  const answer = await askEngine(intent, { processInstanceKey: BigInt(run.processInstanceKey), states, fromStep }, context, requester);
   return isProblem(answer) ? answer : answer.run !== undefined;
 }
 

@@ -36,6 +36,13 @@ export interface RunVariables {
   readonly checkpoint: string;
 }
 
+/** Why the history cannot be asked for runs yet: older brokers do not know the collection. */
+export function runsLevelProblem({ cluster }: ServiceContext): string | undefined {
+  const level = cluster.upgrade?.level ?? RUNS_LEVEL;
+  // A new cluster names the first level until its first command.
+  return level > FIRST_LEVEL && level < RUNS_LEVEL ? levelProblem({ name: 'runs', level: RUNS_LEVEL }, level) : undefined;
+}
+
 export class RunHistory {
   readonly #context: ServiceContext;
   readonly #scope: QuestionOptions;
@@ -113,10 +120,8 @@ export class RunHistory {
     place: QuestionOptions,
     question: (model: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
   ): Promise<T | Refusal> {
-    const level = this.#context.cluster.upgrade?.level ?? RUNS_LEVEL;
-    // Older brokers do not know the collection. A new cluster names the first level until its first command.
-    if (level > FIRST_LEVEL && level < RUNS_LEVEL)
-      return refuse(status.FAILED_PRECONDITION, levelProblem({ name: 'runs', level: RUNS_LEVEL }, level));
+    const problem = runsLevelProblem(this.#context);
+    if (problem !== undefined) return refuse(status.FAILED_PRECONDITION, problem);
     const model = this.#context.readModel?.();
     if (model === undefined) return NO_HISTORY;
     const answer = await question(model, { timeoutMs: WAIT_MS, ...place, ...this.#scope });
