@@ -8,6 +8,7 @@ import { chineseElements } from './chinese-elements.ts';
 import { chineseInbox } from './chinese-inbox.ts';
 import { chineseJobs } from './chinese-jobs.ts';
 import { chineseMoves } from './chinese-moves.ts';
+import { chineseRuns } from './chinese-runs.ts';
 import { chineseTime } from './chinese-time.ts';
 import { chineseTimeline } from './chinese-timeline.ts';
 import { chineseTraces } from './chinese-traces.ts';
@@ -22,6 +23,7 @@ export const chinese = {
   ...chineseElements,
   ...chineseInbox,
   ...chineseMoves,
+  ...chineseRuns,
   ...chineseTime,
   ...chineseTraces,
   ...chineseVariables,
@@ -44,8 +46,8 @@ export const chinese = {
   'Suspended since {time}': '自 {time} 起挂起',
   'Suspended with its process or a caller': '随其流程或调用方挂起',
   'What was kept meanwhile takes effect in its order.': '期间保留的内容将按原顺序生效。',
-  'The instance and all that it called stand still. Timers, messages and results of running jobs are kept until the resume.':
-    '该实例及其调用的所有实例将暂停。定时器、消息和运行中作业的结果会保留到恢复时。',
+  'It stands still, with all that it called. Timers, messages and results of running jobs are kept until the resume.':
+    '它及其所有调用将暂停。定时器、消息和运行中作业的结果会保留到恢复时。',
   'All instances of all versions stand still, also new ones. Timers, messages and results of running jobs are kept until the resume.':
     '所有版本的实例（包括新实例）将暂停。定时器、消息和运行中作业的结果会保留到恢复时。',
   'Workers get no jobs of this type until the resume. Running jobs may finish.':
@@ -197,7 +199,7 @@ export const chinese = {
   'Cancel…': '取消…',
   Timeline: '时间线',
   Element: '节点',
-  'called instance': '被调用的实例',
+  'Open the call': '打开调用',
   'Change {name}': '更改 {name}',
   'Running steps see the new value when they read it next. Jobs that a worker already has keep the old one.':
     '运行中的节点下次读取时得到新值。Worker 已取走的作业保留旧值。',
@@ -240,7 +242,7 @@ export const chinese = {
   Called: '被调用',
   Records: '记录',
   'There is no instance {key}.': '没有实例 {key}。',
-  'It may have been deleted: finished instances are kept for a limited time.': '它可能已被删除：已结束的实例只保留一段时间。',
+  'It may have been deleted: what has ended is kept for a limited time.': '它可能已被删除：已结束的记录只保留一段时间。',
   'Diagram of {process}': '{process} 的流程图',
   all: '全部',
   any: '任意',
@@ -280,7 +282,7 @@ export const chinese = {
   'Business id, such as an order number (optional)': '业务编号，例如订单号（可选）',
   Start: '启动',
   'Publish a message': '发布消息',
-  'The instance that waits for this message gets it, or a new instance begins. If none waits, the message waits for an hour.':
+  'Whatever waits for this message gets it, or a new instance begins. If none waits, the message waits for an hour.':
     '等待此消息的实例会收到它，或启动新实例。如果没有实例等待，消息保留一小时。',
   'Message name': '消息名称',
   'Correlation key, such as an order number': '关联键，例如订单号',
@@ -339,7 +341,7 @@ export const chinese = {
   'It is waiting for a user.': '需要人处理。',
   'It is waiting for a user: {people}.': '需要人处理：{people}。',
   'Publish {name}': '发布 {name}',
-  'The instance that waits for this message with the correlation key {key} gets it.': '以关联键 {key} 等待此消息的实例会收到它。',
+  'Whatever waits for this message with the correlation key {key} gets it.': '以关联键 {key} 等待此消息的一方会收到它。',
   'It needs the message {name} with the correlation key {key}.': '需要消息 {name}，关联键 {key}。',
   'Publish it…': '发布…',
   'The job failed and will be retried, {n} retries left: {error}': '作业失败，将重试，剩余 {n} 次：{error}',
@@ -348,15 +350,15 @@ export const chinese = {
   'The worker {worker} has the job {type} until {time}.': 'Worker {worker} 持有作业 {type}，直到 {time}。',
   'No worker has taken the job {type} yet.': '还没有 Worker 取走作业 {type}。',
   'It continues at {time}.': '将在 {time} 继续。',
-  'It waits for the instance that it called.': '等待它调用的实例。',
-  'An instance that it called has an incident.': '它调用的实例有异常。',
+  'It waits for what it called.': '等待其调用结束。',
+  'Something that it called has an incident.': '它的某个调用有异常。',
   running: '运行中',
   retrying: '重试中',
   incident: '异常',
   'Move between rows': '在行间移动',
   'Open the row': '打开该行',
-  'Go to overview, processes, instances, incidents, tasks, jobs, workers, limits, schedules, brokers':
-    '转到概览、流程、实例、异常、任务、作业、Worker、限额、定时计划、Broker',
+  'Go to overview, runs, processes, instances, incidents, tasks, jobs, workers, limits, schedules, brokers':
+    '转到概览、运行记录、流程、实例、异常、任务、作业、Worker、限额、定时计划、Broker',
   'Show keyboard shortcuts': '显示快捷键',
   retried: '重试',
   moved: '移动',

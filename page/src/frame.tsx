@@ -15,6 +15,8 @@ import { MissingClusters } from './parts/missing-clusters.tsx';
 import { Preferences } from './parts/preferences.tsx';
 import { Runs } from './parts/runs.tsx';
 import { SessionEnded, SignOut } from './parts/session.tsx';
+import { AllRuns } from './runs/all-runs.tsx';
+import { BulkChanges } from './runs/bulk-changes.tsx';
 import { useAnswer } from './use-answer.ts';
 import { Brokers } from './views/brokers.tsx';
 import { Clusters } from './views/clusters.tsx';
@@ -36,6 +38,7 @@ const BEHIND_MS = 5_000;
 
 const VIEWS = [
   ['', 'Overview'],
+  ['runs', 'Runs'],
   ['processes', 'Processes'],
   ['instances', 'Instances'],
   ['incidents', 'Incidents'],
@@ -63,6 +66,7 @@ function View(): JSX.Element {
         <Overview query={query} />
       </>
     );
+  if (view === 'runs') return key === undefined ? <AllRuns query={query} /> : <Instance key={key} processInstanceKey={key} isRun />;
   if (view === 'instances') return key === undefined ? <Instances query={query} /> : <Instance key={key} processInstanceKey={key} />;
   if (view === 'processes') return key === undefined ? <Processes /> : <Process key={key} processDefinitionKey={key} query={query} />;
   if (view === 'incidents') return <Incidents query={query} />;
@@ -106,14 +110,21 @@ function Notice(): JSX.Element | null {
 }
 
 function Search(): JSX.Element {
+  const isAtRuns = address.value.path[0] === 'runs';
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const find = document.querySelector<HTMLInputElement>('#find')?.value.trim();
-    go(link('/instances', { find }));
+    go(isAtRuns ? link('/runs', { tenant: address.value.query['tenant'], find }) : link('/instances', { find }));
   };
   return (
     <form class="search" role="search" onSubmit={submit}>
-      <input id="find" name="find" type="search" placeholder={t('Business id, key or variable=value')} aria-label={t('Search')} />
+      <input
+        id="find"
+        name="find"
+        type="search"
+        placeholder={t(isAtRuns ? 'Id, key or field=value' : 'Business id, key or variable=value')}
+        aria-label={t('Search')}
+      />
       <kbd>/</kbd>
     </form>
   );
@@ -175,6 +186,7 @@ export function Frame(): JSX.Element {
       <Notice />
       <MissingClusters />
       <Runs />
+      <BulkChanges />
       <main id="main" tabIndex={-1}>
         <View />
       </main>

@@ -6,6 +6,7 @@ import { t } from './words.ts';
 /** Views by the key that follows `g`. */
 const VIEW_KEYS: Readonly<Record<string, string>> = {
   o: '/',
+  r: '/runs',
   p: '/processes',
   i: '/instances',
   e: '/incidents',
@@ -22,8 +23,8 @@ const KEYS = [
   ['↑ ↓', 'Move between rows'],
   ['Enter', 'Open the row'],
   [
-    'g o, g p, g i, g e, g t, g j, g w, g l, g s, g b',
-    'Go to overview, processes, instances, incidents, tasks, jobs, workers, limits, schedules, brokers',
+    'g o, g r, g p, g i, g e, g t, g j, g w, g l, g s, g b',
+    'Go to overview, runs, processes, instances, incidents, tasks, jobs, workers, limits, schedules, brokers',
   ],
   ['?', 'Show keyboard shortcuts'],
 ] as const;

@@ -3,6 +3,7 @@ import { render } from 'preact';
 import { address } from './address.ts';
 import { follow } from './connection.ts';
 import { Frame } from './frame.tsx';
+import { findPermissions } from './permissions.ts';
 import { findPerson } from './person.ts';
 import { findTenants } from './tenants.ts';
 import '@fontsource-variable/inter/wght.css';
@@ -17,3 +18,4 @@ else {
   void findTenants();
 }
 void findPerson();
+void findPermissions();

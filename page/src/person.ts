@@ -14,6 +14,7 @@ interface Person {
   readonly isFixed: boolean;
   /** They have signed in with OpenID Connect. */
   readonly canSignOut?: boolean;
+  readonly groups?: readonly string[];
   /** The tenants that their rules name, or the default one if they may see all. */
   readonly tenantIds: readonly string[];
 }
@@ -27,13 +28,14 @@ export const isSignedOut = signal(false);
 export async function findPerson(): Promise<void> {
   const response = await fetch('/v2/authentication/me').catch(() => undefined);
   if (response?.ok !== true) return;
-  const { username, tenants, canLogout } = (await response.json()) as {
+  const { username, tenants, groups, canLogout } = (await response.json()) as {
     readonly username: string;
+    readonly groups: readonly string[];
     readonly canLogout: boolean;
     readonly tenants: readonly { tenantId: string }[];
   };
   const tenantIds = tenants.length === 0 ? [DEFAULT_TENANT] : tenants.map(({ tenantId }) => tenantId);
-  if (username !== UNKNOWN) person.value = { name: username, isFixed: true, canSignOut: canLogout, tenantIds };
+  if (username !== UNKNOWN) person.value = { name: username, isFixed: true, canSignOut: canLogout, groups, tenantIds };
 }
 
 export function setName(name: string): void {

@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { link } from './address.ts';
 import { type Item, ownCommand, read, search } from './api.ts';
+import { failedAmong } from './runs/questions.ts';
 
 /** Schedules in a page. Each takes one of the 50 questions that a request can have. */
 const PAGE_SIZE = 25;
@@ -36,6 +37,8 @@ export interface StartTimer {
   readonly nextRunAt: string;
 }
 
+export type ScheduledRun = Item<'processInstances'> & { readonly hasFailed: boolean };
+
 interface SchedulePage {
   readonly items: readonly Schedule[];
   readonly nextPageToken?: string;
@@ -51,10 +54,12 @@ export function schedulesOf(isFailing: boolean, pageToken: string | undefined): 
 }
 
 /** The latest runs, the newest first. One that has moved counts where it continues. */
-export async function runsOf({ id, tenantId }: Schedule, limit: number): Promise<readonly Item<'processInstances'>[]> {
+export async function runsOf({ id, tenantId }: Schedule, limit: number): Promise<readonly ScheduledRun[]> {
   const runs = { businessId: `schedule:${id}`, parentProcessInstanceKey: { $exists: false }, movedToKey: { $exists: false } };
   const sort = [{ field: 'startDate', order: 'DESC' }] as const;
-  return (await search('processInstances', { filter: { ...runs, tenantId }, sort, page: { limit } })).items;
+  const { items } = await search('processInstances', { filter: { ...runs, tenantId }, sort, page: { limit } });
+  const failed = await failedAmong(items);
+  return items.map((run) => ({ ...run, hasFailed: failed.has(run.processInstanceKey) }));
 }
 
 export async function changeSchedule(

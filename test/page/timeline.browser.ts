@@ -43,9 +43,9 @@ test('a job shows its attempts, steps, log and result, live and by keyboard', as
   await row(/^verified wait sleeping/).waitFor();
   await page.getByText(/^Waits at verified since .* It goes on without it at /).waitFor();
   await row(/^charge backoff/).waitFor();
-  await page.getByRole('cell', { name: 'mail v1' }).waitFor();
+  await page.getByRole('cell', { name: 'mail', exact: true }).waitFor();
   await row(/^Attempt 1 failed.*the bank is busy/).waitFor();
-  await page.getByRole('link', { name: 'called instance: welcome' }).waitFor();
+  await page.getByRole('link', { name: 'Open the call: welcome' }).waitFor();
   await page.getByText('sealed for "ada"').waitFor();
   await page.getByRole('log').getByText('said hello').waitFor();
   await row(/^Attempt 1/).press('ArrowDown');

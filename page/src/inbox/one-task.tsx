@@ -8,6 +8,7 @@ import { attempt } from '../parts/dialog.tsx';
 import { labelled } from '../parts/json.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { type FormlessProps, TaskForm } from '../parts/task-form.tsx';
+import { mayWorkOn } from '../permissions.ts';
 import { useAnswer } from '../use-answer.ts';
 import { t } from '../words.ts';
 import { Due, nameOf, Origin } from './task-facts.tsx';
@@ -26,7 +27,7 @@ function Confirmation({ data: { variables }, isSending, complete }: FormlessProp
         ])}
       </dl>
       <p>
-        <ActionButton class="main" disabled={isSending} onClick={() => complete('{}')}>
+        <ActionButton allowed class="main" disabled={isSending} onClick={() => complete('{}')}>
           {t('Complete')}
         </ActionButton>
       </p>
@@ -54,7 +55,7 @@ function Holder({ task, member }: { readonly task: Task; readonly member: Member
     <div class="holder">
       <span role="status">{assignee === null ? t('Open to {people}', { people: candidates || t('everybody') }) : holder}</span>
       {(assignee === null || (isMine && candidates !== '')) && (
-        <ActionButton disabled={isSending} onClick={change}>
+        <ActionButton allowed={mayWorkOn(task)} disabled={isSending} onClick={change}>
           {t(isMine ? 'Unclaim' : 'Claim')}
         </ActionButton>
       )}
@@ -91,7 +92,9 @@ export function OneTask({ userTaskKey, member, onCompleted }: OneTaskProps): JSX
         <Origin task={task} />
       </div>
       <Holder task={task} member={member} />
-      {(task.assignee ?? member.name) === member.name && <TaskForm task={task} onCompleted={finish} Formless={Confirmation} />}
+      {(task.assignee ?? member.name) === member.name && mayWorkOn(task) && (
+        <TaskForm task={task} onCompleted={finish} Formless={Confirmation} />
+      )}
     </article>
   );
 }

@@ -129,7 +129,7 @@ function OpenDialog({ about }: { readonly about: Question }): JSX.Element {
             {t('Close')}
           </button>
           {about.button !== undefined && (
-            <ActionButton type="submit" class="main" disabled={isRunning}>
+            <ActionButton allowed type="submit" class="main" disabled={isRunning}>
               {about.button}
             </ActionButton>
           )}

@@ -4,6 +4,7 @@ import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
 import { titleOfElement } from '../elements.ts';
 import { titleOf } from '../instances.ts';
+import { failedAmong } from '../runs/questions.ts';
 import { withTenants } from '../tenants.ts';
 import { useHeldRows } from '../use-chosen.ts';
 import { clock, t } from '../words.ts';
@@ -28,6 +29,11 @@ const PLACES_MAX = 1_000;
 
 /** Adds to running instances where they are. */
 export async function withPlaces(instances: readonly Instance[]): Promise<readonly ListedInstance[]> {
+  const [listed, failed] = await Promise.all([placed(instances), failedAmong(instances)]);
+  return listed.map((one) => (failed.has(one.processInstanceKey) ? { ...one, shownState: 'failed' } : one));
+}
+
+async function placed(instances: readonly Instance[]): Promise<readonly ListedInstance[]> {
   const keys = instances
     .filter(({ state }) => state === 'ACTIVE' || state === 'SUSPENDED')
     .map(({ processInstanceKey }) => processInstanceKey);

@@ -16,6 +16,10 @@ const PAUSE_MAX_MS = 60_000;
 
 const WORDS = {
   'INCIDENT RESOLVE': 'retried',
+  'RUN RETRY': 'retried',
+  'RUN LINK': 'retried',
+  'RUN CANCEL': 'cancelled',
+  'RUN FREE': 'freed an id',
   'PROCESS_INSTANCE CANCEL': 'cancelled',
   'INSTANCE_SUSPENSION SUSPEND': 'suspended',
   'INSTANCE_SUSPENSION RESUME': 'resumed',
@@ -113,7 +117,13 @@ function Line({ group }: { readonly group: readonly Action[] }): JSX.Element | n
 }
 
 /** Shows nothing when nobody has done anything. */
-export function LatestActions({ filter = {} }: { readonly filter?: Filter<'actions'> }): JSX.Element | null {
+export function LatestActions({
+  filter = {},
+  subject = 'Instance',
+}: {
+  readonly filter?: Filter<'actions'>;
+  readonly subject?: 'Instance' | 'Run';
+}): JSX.Element | null {
   const { value } = useAnswer(JSON.stringify(filter), () =>
     search('actions', {
       // New tries of a job are a part of the retry that follows.
@@ -132,7 +142,7 @@ export function LatestActions({ filter = {} }: { readonly filter?: Filter<'actio
             <th class="time">{t('Time')}</th>
             <th style="width:120px">{t('Who')}</th>
             <th style="width:min(240px,24vw)">{t('What')}</th>
-            <th>{t('Instance')}</th>
+            <th>{t(subject)}</th>
             <th>{t('Result')}</th>
           </tr>
         </thead>

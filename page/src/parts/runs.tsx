@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { link } from '../address.ts';
 import { command, type Item, statistics } from '../api.ts';
 import { type Batch, forget, ITEMS_PER_S, refusalsIn, shownBatches, shownKey } from '../batches.ts';
+import { may } from '../permissions.ts';
 import { useAnswer } from '../use-answer.ts';
 import { count, t } from '../words.ts';
 import { ActionButton } from './action-button.tsx';
@@ -129,11 +130,17 @@ function RunLine({ run }: { readonly run: Run }): JSX.Element {
       {batch.endDate === null ? (
         <span class="row">
           {batch.state === 'SUSPENDED' ? (
-            <ActionButton onClick={change('resumption')}>{t('Resume')}</ActionButton>
+            <ActionButton allowed={may('operate', batch)} onClick={change('resumption')}>
+              {t('Resume')}
+            </ActionButton>
           ) : (
-            <ActionButton onClick={change('suspension')}>{t('Pause')}</ActionButton>
+            <ActionButton allowed={may('operate', batch)} onClick={change('suspension')}>
+              {t('Pause')}
+            </ActionButton>
           )}
-          <ActionButton onClick={change('cancellation')}>{t('Stop')}</ActionButton>
+          <ActionButton allowed={may('operate', batch)} onClick={change('cancellation')}>
+            {t('Stop')}
+          </ActionButton>
         </span>
       ) : (
         <button type="button" onClick={() => forget(batch)}>

@@ -8,9 +8,10 @@ import './state.css';
 export const STATES = ['running', 'retrying', 'incident', 'suspended', 'completed', 'cancelled', 'moved'] as const;
 export type State = (typeof STATES)[number];
 
-export type ShownState = State | 'active' | 'waiting' | 'sleeping' | 'backing off' | 'failed' | 'timed out';
+export type ShownState = State | 'active' | 'delayed' | 'waiting' | 'sleeping' | 'backing off' | 'failed' | 'timed out';
 
 const RING = <circle cx="6" cy="6" r="4.2" fill="none" stroke="currentColor" stroke-width="1.6" />;
+const CLOCK = <path d="M6 3v3h2.5M6 1a5 5 0 1 0 .01 0" fill="none" stroke="currentColor" stroke-width="1.4" />;
 
 const MARKS: Readonly<Record<ShownState, JSX.Element>> = {
   active: RING,
@@ -18,7 +19,8 @@ const MARKS: Readonly<Record<ShownState, JSX.Element>> = {
   sleeping: <path d="M5 1a5 5 0 1 0 6 6.2A4.2 4.2 0 0 1 5 1z" fill="currentColor" />,
   'backing off': <path d="M2 1h8L6 6l4 5H2l4-5z" fill="currentColor" />,
   failed: <path d="M2 2l8 8M10 2l-8 8" stroke="currentColor" stroke-width="2.4" />,
-  'timed out': <path d="M6 3v3h2.5M6 1a5 5 0 1 0 .01 0" fill="none" stroke="currentColor" stroke-width="1.4" />,
+  delayed: CLOCK,
+  'timed out': CLOCK,
   running: <circle cx="6" cy="6" r="4.5" fill="currentColor" />,
   retrying: <path d="M10.2 6A4.2 4.2 0 1 1 8.6 2.7M8.8.6v2.5H6.3" fill="none" stroke="currentColor" stroke-width="1.6" />,
   incident: <path d="M6 .8 11.6 11H.4z" fill="currentColor" />,

@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { distinctSuspensions } from '../../../broker/src/summaries/distinct-suspensions.ts';
 import { link } from '../address.ts';
 import { command, type Filter, type Item, ownCommand, search } from '../api.ts';
+import { may, mayOperateTenant } from '../permissions.ts';
 import { ofProcess, tenantChoices, tenantFields, withTenants } from '../tenants.ts';
 import { useAnswer } from '../use-answer.ts';
 import { clock, t } from '../words.ts';
@@ -21,8 +22,7 @@ export type Target =
 const LISTED_MAX = 20;
 
 const PREVIEWS = {
-  PROCESS_INSTANCE:
-    'The instance and all that it called stand still. Timers, messages and results of running jobs are kept until the resume.',
+  PROCESS_INSTANCE: 'It stands still, with all that it called. Timers, messages and results of running jobs are kept until the resume.',
   PROCESS:
     'All instances of all versions stand still, also new ones. Timers, messages and results of running jobs are kept until the resume.',
   JOB_TYPE: 'Workers get no jobs of this type until the resume. Running jobs may finish.',
@@ -84,9 +84,11 @@ function noteOf({ startDate, suspendedBy, reason }: Suspension): string {
 /** The button, and beside it since when and why. `isCovered`: the instance is suspended, perhaps with its process or a caller. */
 export function SuspendButton({
   target,
+  allowed,
   isCovered = false,
 }: {
   readonly target: Target;
+  readonly allowed: boolean;
   readonly isCovered?: boolean;
 }): JSX.Element | null {
   const found = useSuspensions(target);
@@ -96,7 +98,7 @@ export function SuspendButton({
     <span class="suspension">
       {own !== undefined && <span class="dim">{noteOf(own)} </span>}
       {own === undefined && isCovered && <span class="dim">{t('Suspended with its process or a caller')} </span>}
-      <ActionButton onClick={() => (own === undefined ? askToSuspend(target) : askToResume(target))}>
+      <ActionButton allowed={allowed} onClick={() => (own === undefined ? askToSuspend(target) : askToResume(target))}>
         {t(own === undefined ? 'Suspend…' : 'Resume…')}
       </ActionButton>
     </span>
@@ -113,12 +115,22 @@ export function SuspendJobType({ name, tenantIds }: { readonly name: string; rea
       {distinctSuspensions(found).map((one) => (
         <span key={one.suspensionKey} class="suspension">
           <span class="dim">{withTenants(noteOf(one), one.tenantId)} </span>
-          <ActionButton onClick={() => askToResume(targetOf(one))}>{t('Resume…')}</ActionButton>
+          <ActionButton allowed={mayResume(one)} onClick={() => askToResume(targetOf(one))}>
+            {t('Resume…')}
+          </ActionButton>
         </span>
       ))}
-      {others.length > 0 && <ActionButton onClick={() => askToSuspendType(name, others)}>{t('Suspend…')}</ActionButton>}
+      {others.length > 0 && (
+        <ActionButton allowed={others.some((tenantId) => mayOperateTenant({ tenantId }))} onClick={() => askToSuspendType(name, others)}>
+          {t('Suspend…')}
+        </ActionButton>
+      )}
     </>
   );
+}
+
+function mayResume({ kind, name, tenantId }: Suspension): boolean {
+  return may('operate', { tenantId, processDefinitionId: kind === 'JOB_TYPE' ? null : name });
 }
 
 function targetOf({ kind, name, processInstanceKey, tenantId }: Suspension): Target {
@@ -147,7 +159,9 @@ export function SuspendedList(): JSX.Element | null {
               </td>
               <td class="dim">{noteOf(suspension)}</td>
               <td class="number">
-                <ActionButton onClick={() => askToResume(targetOf(suspension))}>{t('Resume…')}</ActionButton>
+                <ActionButton allowed={mayResume(suspension)} onClick={() => askToResume(targetOf(suspension))}>
+                  {t('Resume…')}
+                </ActionButton>
               </td>
             </tr>
           ))}

@@ -25,7 +25,7 @@ export function Row({ to, isSelected, children }: RowProps): JSX.Element {
       aria-current={isSelected === true ? 'true' : undefined}
       onClick={(event) => {
         // Links and buttons in the row do what they say, and a selected text stays selected.
-        if (!(event.target as Element).closest('a, button, input') && getSelection()?.isCollapsed !== false) go(to);
+        if (!(event.target as Element).closest('a, button, input, label') && getSelection()?.isCollapsed !== false) go(to);
       }}
       onKeyDown={(event) => move(event, event.currentTarget, to)}
     >

@@ -87,7 +87,7 @@ function DeployedForm({ schema, data: { variables, longNumbers }, isSending, com
         </p>
       )}
       <p>
-        <ActionButton class="main" disabled={form === undefined || isSending} onClick={() => form?.submit()}>
+        <ActionButton allowed class="main" disabled={form === undefined || isSending} onClick={() => form?.submit()}>
           {t('Complete')}
         </ActionButton>
       </p>
@@ -112,7 +112,7 @@ function JsonForm({ isSending, complete }: FormlessProps): JSX.Element {
         <textarea rows={4} spellcheck={false} value={json} onInput={({ currentTarget }) => setJson(currentTarget.value)} />
       </label>
       <p>
-        <ActionButton type="submit" class="main" disabled={isSending}>
+        <ActionButton allowed type="submit" class="main" disabled={isSending}>
           {t('Complete')}
         </ActionButton>
       </p>

@@ -9,6 +9,7 @@ import { useElements } from '../elements.ts';
 import { instanceFilter } from '../instances.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { may } from '../permissions.ts';
 import { useAnswer } from '../use-answer.ts';
 import { t } from '../words.ts';
 import { isTarget } from './instance-actions.tsx';
@@ -69,7 +70,7 @@ function useTargets({ process, tenant, version, at }: Query): readonly { readonl
 }
 
 /** The instances are counted first, so each question names their number. */
-export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element {
+export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element | null {
   const [isCounting, setCounting] = useState(false);
   const [problem, setProblem] = useState<string>();
   const targets = useTargets(query);
@@ -99,6 +100,7 @@ export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element 
       .catch((error: unknown) => setProblem(String((error as Error).message)))
       .finally(() => setCounting(false));
   };
+  if (!may('operate', { processDefinitionId: query['process'], tenantId: query['tenant'] })) return null;
   const buttons = [
     ['Retry…', askToRetry],
     ['Set a variable…', askToSetVariable],
@@ -110,7 +112,7 @@ export function ActionsOnAll({ query }: { readonly query: Query }): JSX.Element 
       {problem !== undefined && <span class="bad">{problem}</span>}
       <span class="dim">{t('All that match:')}</span>
       {buttons.map(([word, act]) => (
-        <ActionButton key={word} disabled={isCounting} onClick={withAll(act)}>
+        <ActionButton allowed key={word} disabled={isCounting} onClick={withAll(act)}>
           {t(word)}
         </ActionButton>
       ))}

@@ -4,6 +4,7 @@ import { type Fleet, type FleetCluster, ownCommand } from '../api.ts';
 import { changes } from '../connection.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { may } from '../permissions.ts';
 import { t } from '../words.ts';
 import { askToMove, targetsOf } from './cluster-move.tsx';
 
@@ -143,7 +144,7 @@ export function ClusterActions({ cluster, fleet }: { readonly cluster: FleetClus
       {actions.map(
         ([name, open, isPossible]) =>
           isPossible && (
-            <ActionButton key={name} onClick={() => open(cluster)}>
+            <ActionButton allowed={may('administer')} key={name} onClick={() => open(cluster)}>
               {t(name)}
             </ActionButton>
           ),

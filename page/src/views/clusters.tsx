@@ -4,6 +4,7 @@ import { type Fleet, type FleetCluster, fleetOf } from '../api.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { Command, SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
+import { may } from '../permissions.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
 import { count, t } from '../words.ts';
@@ -100,7 +101,9 @@ export function Clusters(): JSX.Element {
       <div class="lead">
         <h1>{headline(fleet)}</h1>
         <span class="right">
-          <ActionButton onClick={askToAdd}>{t('Add a cluster…')}</ActionButton>
+          <ActionButton allowed={may('administer')} onClick={askToAdd}>
+            {t('Add a cluster…')}
+          </ActionButton>
         </span>
       </div>
       {!fleet.fromProxy && (

@@ -28,7 +28,7 @@ function showRun({ processInstanceKey, repeated }: Readonly<Record<string, unkno
 /** For a dialog, which would otherwise stay open over the run. */
 export function RunLink({ processInstanceKey }: { readonly processInstanceKey: string }): JSX.Element {
   return (
-    <a class="go" href={link(`/instances/${processInstanceKey}`)} onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}>
+    <a class="go" href={link(`/runs/${processInstanceKey}`)} onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}>
       {t('Open the run')}
     </a>
   );

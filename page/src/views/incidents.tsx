@@ -15,6 +15,7 @@ import { Pending } from '../parts/pending.tsx';
 import { Mark } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
 import { TimeFilter } from '../parts/time-filter.tsx';
+import { may } from '../permissions.ts';
 import { withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { hasWindow } from '../time-window.ts';
@@ -45,7 +46,8 @@ export function WorksNow({ lastCompletionTime, lastCreationTime }: Pick<Cause, '
 
 function Offer({ cause, query, element }: CauseProps & { readonly element: string }): JSX.Element {
   const [problem, setProblem] = useState<string>();
-  const { incidentCount: n } = cause;
+  const { incidentCount: n, processDefinitionId } = cause;
+  const isAllowed = may('operate', { processDefinitionId, tenantId: query['tenant'] });
   const run = (limit: number): void => {
     setProblem(undefined);
     begin({ type: 'RESOLVE_INCIDENT', incidents: incidentsOf(cause, query), limit, plan: { retries: NEW_TRIES, label: element } }).catch(
@@ -56,11 +58,11 @@ function Offer({ cause, query, element }: CauseProps & { readonly element: strin
     <>
       <p class="row">
         {n > FIRST && (
-          <ActionButton class="main" onClick={() => run(FIRST)}>
+          <ActionButton allowed={isAllowed} class="main" onClick={() => run(FIRST)}>
             {t('Try {n} first', { n: FIRST })}
           </ActionButton>
         )}
-        <ActionButton class={n > FIRST ? '' : 'main'} onClick={() => run(n)}>
+        <ActionButton allowed={isAllowed} class={n > FIRST ? '' : 'main'} onClick={() => run(n)}>
           {t('Retry all {n}', { n })}
         </ActionButton>
       </p>

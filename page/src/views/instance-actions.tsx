@@ -10,6 +10,7 @@ import { ask } from '../parts/dialog.tsx';
 import { MigrationFields, readMigration } from '../parts/migration-fields.tsx';
 import { AROUND_OTHERS } from '../parts/state.tsx';
 import { SuspendButton } from '../parts/suspension.tsx';
+import { may, mayOperateTenant } from '../permissions.ts';
 import { clock, t } from '../words.ts';
 import type { Details } from './instance-data.ts';
 
@@ -92,14 +93,24 @@ export function Actions({ details: { instance, elements }, isJob }: ActionsProps
     });
   return (
     <span class="right">
-      <SuspendButton target={{ kind: 'PROCESS_INSTANCE', processInstanceKey }} isCovered={instance.state === 'SUSPENDED'} />
+      <SuspendButton
+        allowed={may('operate', instance)}
+        target={{ kind: 'PROCESS_INSTANCE', processInstanceKey }}
+        isCovered={instance.state === 'SUSPENDED'}
+      />
       {!isJob && (
-        <ActionButton onClick={askToMove} disabled={known === undefined}>
+        <ActionButton allowed={may('operate', instance)} onClick={askToMove} disabled={known === undefined}>
           {t('Move…')}
         </ActionButton>
       )}
-      {!isJob && <ActionButton onClick={askToMigrate}>{t('Migrate…')}</ActionButton>}
-      <ActionButton onClick={() => askToCancel(instance)}>{t('Cancel…')}</ActionButton>
+      {!isJob && (
+        <ActionButton allowed={mayOperateTenant(instance)} onClick={askToMigrate}>
+          {t('Migrate…')}
+        </ActionButton>
+      )}
+      <ActionButton allowed={may('operate', instance)} onClick={() => askToCancel(instance)}>
+        {t('Cancel…')}
+      </ActionButton>
     </span>
   );
 }

@@ -1,6 +1,7 @@
 /** Reads what the view of one instance shows. Of a very large one, that is its beginning, its end and what is in trouble. */
 import { type CollectionName, type Filter, type Item, type Statistics, search, statistics } from '../api.ts';
 import { titleOfElement } from '../elements.ts';
+import { runsAmong } from '../runs/questions.ts';
 
 /** Items that are read from each end of a collection: at first, and after each request for more. A page has at most 10,000. */
 export const READ_LIMITS = [500, 1_500, 5_000] as const;
@@ -20,6 +21,9 @@ export interface ElementInstance extends Item<'elementInstances'> {
 
 export interface Details {
   readonly instance: Item<'processInstances'>;
+  /** The run that it is, and the runs that it called. */
+  readonly run: Item<'runs'> | undefined;
+  readonly calledRuns: readonly Item<'runs'>[];
   readonly elements: readonly ElementInstance[];
   /** Sequence flows that were taken. */
   readonly flows: readonly Item<'sequenceFlows'>[];
@@ -151,14 +155,18 @@ export async function detailsOf(processInstanceKey: string, limit: number): Prom
   if (instance === undefined) return undefined;
   const open = incidents.items.filter(({ state }) => state === 'ACTIVE');
   const elements = ends.isCut ? await completed(ends.items, open, processInstanceKey) : ends.items;
-  const [contents, callers, counts] = await Promise.all([
+  const [contents, callers, counts, [run], calledRuns] = await Promise.all([
     contentsOf(elements, processInstanceKey),
     instance.parentProcessInstanceKey === null ? [] : statistics('callHierarchy', filter),
     ends.isCut ? statistics('elements', filter) : undefined,
+    runsAmong(instance.isEndUnknown ? [] : [instance]),
+    runsAmong(called.items),
   ]);
   return {
     ...contents,
     instance,
+    run,
+    calledRuns,
     elements: elements.map((element) => ({ ...element, plainName: element.elementName, elementName: titleOfElement(element) })),
     flows: flows.items,
     variables: variables.items,

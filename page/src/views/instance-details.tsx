@@ -9,6 +9,7 @@ import { ask, attempt } from '../parts/dialog.tsx';
 import { StackTrace } from '../parts/explanation.tsx';
 import { indented, Json } from '../parts/json.tsx';
 import { stateOfJob } from '../parts/state.tsx';
+import { may } from '../permissions.ts';
 import { headOf, traceIn } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
 import { clock, t } from '../words.ts';
@@ -65,6 +66,7 @@ export function Variables({ details: { instance, variables, elements, isCut } }:
                 <td>
                   {(instance.state === 'ACTIVE' || instance.state === 'SUSPENDED') && !ended.has(variable.scopeKey) && (
                     <ActionButton
+                      allowed={may('operate', instance)}
                       class="plain"
                       aria-label={`${t('Edit…')} ${variable.name}`}
                       onClick={() => attempt(askForValue(variable))}
@@ -80,7 +82,7 @@ export function Variables({ details: { instance, variables, elements, isCut } }:
       )}
       {(instance.state === 'ACTIVE' || instance.state === 'SUSPENDED') && (
         <p>
-          <ActionButton class="plain" onClick={() => askForVariable(instance)}>
+          <ActionButton allowed={may('operate', instance)} class="plain" onClick={() => askForVariable(instance)}>
             {t('Add a variable…')}
           </ActionButton>
         </p>

@@ -130,7 +130,8 @@ function incidentText(incident: Item<'incidents'> | undefined): string | undefin
 
 /** `isJob`: it is an enqueued job. */
 export function rowsOf(details: Details, model: Elements | undefined, isJob: boolean): readonly TimelineRow[] {
-  return new Rows(details, model, isJob).inside(details.instance.processInstanceKey);
+  const rows = new Rows(details, model, isJob).inside(details.instance.processInstanceKey);
+  return details.run?.state === 'FAILED' ? rows.map((row) => ({ ...row, state: 'failed' })) : rows;
 }
 
 export function flattened(rows: readonly TimelineRow[]): TimelineRow[] {

@@ -101,7 +101,7 @@ function RowLine({ row, isFolded, view }: { readonly row: TimelineRow; readonly 
           {progress && !Number.isFinite(to) && <Progress progress={progress} />}
         </button>
         {calledKey !== undefined && (
-          <a class="onward" tabIndex={tabIndex} href={link(`/instances/${calledKey}`)} aria-label={`${t('called instance')}: ${name}`}>
+          <a class="onward" tabIndex={tabIndex} href={link(`/instances/${calledKey}`)} aria-label={`${t('Open the call')}: ${name}`}>
             →
           </a>
         )}

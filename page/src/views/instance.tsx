@@ -1,4 +1,4 @@
-/** One instance: why it waits, its timeline, its diagram, and its data. An enqueued job has no diagram. */
+/** One instance: why it waits, its timeline, its diagram, and its data. From feature level 4, a run has a view of its own. */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { isJobDefinition } from '../../../broker/src/core/protocol/job-definition.ts';
@@ -11,6 +11,8 @@ import { MoveLinks, Successor } from '../parts/move-links.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { StateWord, stateOf } from '../parts/state.tsx';
 import { TraceLink } from '../parts/trace-link.tsx';
+import { may } from '../permissions.ts';
+import { OneRun } from '../runs/one-run.tsx';
 import { withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -117,18 +119,26 @@ function DataTabs({ details, isJob }: { readonly details: Details; readonly isJo
   return (
     <section class="card">
       <div class="tabs" role="group" aria-label={t('Data')}>
-        {names.map((name) => (
-          <button key={name} type="button" aria-pressed={tab === name} onClick={() => setTab(name)}>
-            {t(TABS[name])} {name !== 'records' && <span class="dim">{details[name].length}</span>}
-          </button>
-        ))}
+        {names
+          .filter((name) => name !== 'records' || may('administer'))
+          .map((name) => (
+            <button key={name} type="button" aria-pressed={tab === name} onClick={() => setTab(name)}>
+              {t(TABS[name])} {name !== 'records' && <span class="dim">{details[name].length}</span>}
+            </button>
+          ))}
       </div>
       <View details={details} />
     </section>
   );
 }
 
-export function Instance({ processInstanceKey }: { readonly processInstanceKey: string }): JSX.Element {
+export function Instance({
+  processInstanceKey,
+  isRun = false,
+}: {
+  readonly processInstanceKey: string;
+  readonly isRun?: boolean;
+}): JSX.Element {
   const [limit, setLimit] = useState<number>(READ_LIMITS[0]);
   const { value, problem } = useAnswer(`${processInstanceKey} ${limit}`, async () => ({
     details: await detailsOf(processInstanceKey, limit),
@@ -147,14 +157,16 @@ export function Instance({ processInstanceKey }: { readonly processInstanceKey: 
   if (details === undefined)
     return (
       <>
-        <h1>{t('There is no instance {key}.', { key: processInstanceKey })}</h1>
-        <p>{t('It may have been deleted: finished instances are kept for a limited time.')}</p>
+        <h1>{t(isRun ? 'There is no run {key}.' : 'There is no instance {key}.', { key: processInstanceKey })}</h1>
+        <p>{t('It may have been deleted: what has ended is kept for a limited time.')}</p>
         <Successor movedFromKey={processInstanceKey} />
       </>
     );
   const { instance } = details;
   const isJob = isJobDefinition({ versionTag: instance.processDefinitionVersionTag });
   const more = READ_LIMITS.find((one) => one > limit);
+  const readMore = more === undefined ? undefined : () => setLimit(more);
+  if (details.run !== undefined) return <OneRun run={details.run} details={details} onReadMore={readMore} />;
   // An incident without a job comes from the variables, and a decision may have set those.
   const mayBeDecision = details.incidents.some(({ jobKey }) => jobKey === null);
   return (
@@ -165,7 +177,7 @@ export function Instance({ processInstanceKey }: { readonly processInstanceKey: 
         <WhyItWaits details={details} />
         {mayBeDecision && <Decisions processInstanceKey={processInstanceKey} opensLatest />}
       </div>
-      <Timeline details={details} isJob={isJob} onReadMore={more === undefined ? undefined : () => setLimit(more)} />
+      <Timeline details={details} isJob={isJob} onReadMore={readMore} />
       {isJob ? (
         <JobCards details={details} />
       ) : (

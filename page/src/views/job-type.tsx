@@ -10,6 +10,7 @@ import { SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { StateWord } from '../parts/state.tsx';
 import { SuspendJobType } from '../parts/suspension.tsx';
+import { mayOperateRuns } from '../permissions.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -129,10 +130,11 @@ export function OneJobType({ type, query }: { readonly type: string; readonly qu
     <>
       <div class="lead">
         <h1>{type}</h1>
+        <a href={link('/runs', { type })}>{t('Its runs')}</a>
         <a href="/jobs">{t('All job types')}</a>
         <span class="right">
           <SuspendJobType name={type} tenantIds={jobs.tenantIds} />
-          <ActionButton class="main" onClick={() => askToEnqueue(jobs.tenantIds, type)}>
+          <ActionButton allowed={mayOperateRuns({ type })} class="main" onClick={() => askToEnqueue(jobs.tenantIds, type)}>
             {t('Enqueue…')}
           </ActionButton>
         </span>

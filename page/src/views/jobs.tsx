@@ -8,6 +8,7 @@ import { Command, SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { StateWord } from '../parts/state.tsx';
 import { Row } from '../parts/table.tsx';
+import { may } from '../permissions.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
 import { age, count, t } from '../words.ts';
@@ -92,8 +93,16 @@ function AllJobTypes({ tab }: { readonly tab: Tab }): JSX.Element {
       <div class="lead">
         <h1>{open === 0 ? t('No jobs are open.') : t('{n} jobs are open', { n: open })}</h1>
         <span class="right">
-          {knowsLimits && <ActionButton onClick={() => askToSetLimit()}>{t('Set a limit…')}</ActionButton>}
-          <ActionButton class="main" onClick={() => askToEnqueue(types.flatMap(({ tenantIds }) => tenantIds).sort())}>
+          {knowsLimits && (
+            <ActionButton allowed={may('administer')} onClick={() => askToSetLimit()}>
+              {t('Set a limit…')}
+            </ActionButton>
+          )}
+          <ActionButton
+            allowed={may('operate')}
+            class="main"
+            onClick={() => askToEnqueue(types.flatMap(({ tenantIds }) => tenantIds).sort())}
+          >
             {t('Enqueue…')}
           </ActionButton>
         </span>

@@ -5,6 +5,7 @@ import { type JobLimit, type JobLimitUse, removeLimit, setLimit } from '../limit
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { Row } from '../parts/table.tsx';
+import { may } from '../permissions.ts';
 import { count, t } from '../words.ts';
 
 const UNITS = [
@@ -117,8 +118,12 @@ function LimitUse({ limit }: { readonly limit: JobLimitUse }): JSX.Element {
         </table>
       )}
       <div class="row">
-        <ActionButton onClick={() => askToSetLimit(type, limit)}>{t('Change the limit…')}</ActionButton>
-        <ActionButton onClick={() => askToRemove(limit)}>{t('Remove…')}</ActionButton>
+        <ActionButton allowed={may('administer')} onClick={() => askToSetLimit(type, limit)}>
+          {t('Change the limit…')}
+        </ActionButton>
+        <ActionButton allowed={may('administer')} onClick={() => askToRemove(limit)}>
+          {t('Remove…')}
+        </ActionButton>
       </div>
     </>
   );
@@ -144,7 +149,9 @@ export function LimitCard({ type, limit, refusal }: LimitCardProps): JSX.Element
         <>
           <p class="dim">{t('None. Workers get jobs as fast as they ask for them.')}</p>
           <div class="row">
-            <ActionButton onClick={() => askToSetLimit(type)}>{t('Set a limit…')}</ActionButton>
+            <ActionButton allowed={may('administer')} onClick={() => askToSetLimit(type)}>
+              {t('Set a limit…')}
+            </ActionButton>
           </div>
         </>
       )}

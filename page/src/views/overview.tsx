@@ -2,6 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { jobProcessId } from '../../../broker/src/core/protocol/job-definition.ts';
 import { acrossVersions } from '../../../broker/src/summaries/error-groups.ts';
 import { jobsByPhase } from '../../../broker/src/summaries/job-counts.ts';
 import { link, type Query } from '../address.ts';
@@ -24,6 +25,10 @@ import { SuspendedList } from '../parts/suspension.tsx';
 import { Row } from '../parts/table.tsx';
 import { figuresNow } from '../process-figures.ts';
 import { type Process, processesOf } from '../processes.ts';
+import { CountsOfType } from '../runs/counts.tsx';
+import { ErrorTable } from '../runs/errors.tsx';
+import { knowsRuns, type RunError, urgentRunErrors } from '../runs/questions.ts';
+import { runsAddress } from '../runs/selection.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -46,6 +51,8 @@ const LATEST = 10;
 interface Situation {
   readonly processes: readonly Process[];
   readonly incidents: readonly ErrorGroup[];
+  /** Failed runs. Their incidents are not in `incidents`. */
+  readonly failedRuns: readonly RunError[];
   readonly jobs: readonly JobGroup[];
   /** Job types that keep failing. Their first incident may be hours away. */
   readonly failing: readonly JobGroup[];
@@ -66,17 +73,20 @@ async function firstTask(): Promise<Situation['firstTask']> {
 }
 
 async function situation(): Promise<Situation> {
-  const [definitions, incidents, jobs, task] = await Promise.all([
+  const [definitions, incidents, jobs, task, failedRuns] = await Promise.all([
     statistics('processInstances', {}),
     statistics('errors', {}),
     statistics('jobs', { withLeases: true }),
     firstTask(),
+    urgentRunErrors(),
   ]);
+  const ofRuns = new Set(failedRuns.map(({ type }) => jobProcessId(type)));
   const isLong = ({ oldestCreationTime }: JobGroup): boolean =>
     oldestCreationTime !== null && brokerNowMs() - Date.parse(oldestCreationTime) > LONG_WAIT_MS;
   return {
     processes: processesOf(definitions),
-    incidents: acrossVersions(incidents),
+    incidents: acrossVersions(incidents.filter(({ processDefinitionId }) => !ofRuns.has(processDefinitionId))),
+    failedRuns,
     jobs: jobs.filter(isLong).map((group) => ({ ...group, waiting: jobsByPhase(group).waiting })),
     failing: jobs.filter(({ repeatedError }) => repeatedError !== undefined).sort((one, other) => other.retrying - one.retrying),
     firstTask: task,
@@ -129,11 +139,13 @@ function LargestCause({ group, elements }: { readonly group: ErrorGroup; readonl
 }
 
 /** The answer to "what needs a person?". */
-function AnswerLine({ incidents, jobs, failing, firstTask: task, elements }: SituationProps): JSX.Element {
+function AnswerLine({ incidents, failedRuns, jobs, failing, firstTask: task, elements }: SituationProps): JSX.Element {
   const open = incidents.reduce((sum, { incidentCount }) => sum + incidentCount, 0);
   const waiting = jobs.reduce((sum, { waiting: jobsWaiting }) => sum + jobsWaiting, 0);
   const retrying = failing.reduce((sum, group) => sum + group.retrying, 0);
+  const failed = failedRuns.reduce((sum, group) => sum + group.count, 0);
   const parts = [
+    ...(failed > 0 ? [t('{n} runs failed', { n: failed })] : []),
     ...(open > 0 ? [t('{n} incidents', { n: open })] : []),
     ...(retrying > 0 ? [t('{n} jobs are failing repeatedly', { n: retrying })] : []),
     ...(waiting > 0 ? [t('{n} jobs are waiting too long for a worker', { n: waiting })] : []),
@@ -172,7 +184,8 @@ function keyOf({ type, tenantId, processDefinitionId }: JobGroup): string {
 
 function FailingRow({ group, process }: { readonly group: JobGroup; readonly process: string }): JSX.Element {
   const { type, tenantId, retrying, repeatedError = '' } = group;
-  const to = link('/jobs', { type });
+  const isOfRuns = knowsRuns.value && group.processDefinitionId === jobProcessId(type);
+  const to = isOfRuns ? runsAddress({ tenantId, type, state: 'RETRYING' }) : link('/jobs', { type });
   const text = t('{type} keeps failing: {error}', { type, error: headOf(repeatedError) });
   return (
     <Row to={to}>
@@ -205,7 +218,7 @@ function Causes({ incidents, jobs, failing, processes, elements }: SituationProp
             {t('Where')}
           </th>
           <th class="number" style="width:76px">
-            {t('Instances')}
+            {t(incidents.length > 0 ? 'Instances' : 'Jobs')}
           </th>
           <th class="time">{t('Since')}</th>
           <th class="wide" style="width:250px">
@@ -361,13 +374,18 @@ export function Overview({ query }: { readonly query: Query }): JSX.Element {
   return (
     <>
       <AnswerLine {...value} elements={elements} />
+      <ErrorTable errors={value.failedRuns} rowsMax={CAUSES_MAX} />
       <Causes {...value} elements={elements} />
       <SuspendedList />
       {charts}
       <InTime query={query} />
       <div class="split">
         <Processes processes={processes} chosen={chosen} choose={choose} />
-        <LiveDiagram process={chosen} />
+        {knowsRuns.value && chosen.processDefinitionId === jobProcessId(chosen.name) ? (
+          <CountsOfType type={chosen.name} tenantId={chosen.tenantId} />
+        ) : (
+          <LiveDiagram process={chosen} />
+        )}
       </div>
       <LatestActions />
       {latest !== undefined && latest.instances.length > 0 && (

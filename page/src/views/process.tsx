@@ -18,6 +18,7 @@ import { MigrationFields, readMigration } from '../parts/migration-fields.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { SuspendButton } from '../parts/suspension.tsx';
 import { Row } from '../parts/table.tsx';
+import { may, mayOperateTenant } from '../permissions.ts';
 import { figuresNow, heatMap, hereNow, meanMs, type Shown } from '../process-figures.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
@@ -49,7 +50,7 @@ function askToStart(definition: Definition): void {
 function askToPublish({ tenantId }: Definition): void {
   ask({
     title: t('Publish a message'),
-    preview: t('The instance that waits for this message gets it, or a new instance begins. If none waits, the message waits for an hour.'),
+    preview: t('Whatever waits for this message gets it, or a new instance begins. If none waits, the message waits for an hour.'),
     fields: [
       { name: 'name', label: t('Message name'), isRequired: true },
       { name: 'correlationKey', label: t('Correlation key, such as an order number') },
@@ -103,7 +104,7 @@ function Heading({ definition, versions, shown, query }: HeadingProps): JSX.Elem
         </select>
       </label>
       <a href={link('/instances', ofProcess(processDefinitionId, tenantId))}>{t('Instances')}</a>
-      <SuspendButton target={{ kind: 'PROCESS', name: processDefinitionId, tenantId }} />
+      <SuspendButton allowed={may('operate', definition)} target={{ kind: 'PROCESS', name: processDefinitionId, tenantId }} />
       <span class="right">
         <nav class="segments" aria-label={t('What the diagram shows')}>
           {(['now', 'passes', 'duration'] as const).map((one) => (
@@ -116,9 +117,17 @@ function Heading({ definition, versions, shown, query }: HeadingProps): JSX.Elem
             </a>
           ))}
         </nav>
-        {versions.length > 1 && <ActionButton onClick={() => attempt(askToMigrate(definition))}>{t('Migrate…')}</ActionButton>}
-        <ActionButton onClick={() => askToPublish(definition)}>{t('Publish a message…')}</ActionButton>
-        <ActionButton onClick={() => askToStart(definition)}>{t('Start an instance…')}</ActionButton>
+        {versions.length > 1 && (
+          <ActionButton allowed={mayOperateTenant(definition)} onClick={() => attempt(askToMigrate(definition))}>
+            {t('Migrate…')}
+          </ActionButton>
+        )}
+        <ActionButton allowed={mayOperateTenant(definition)} onClick={() => askToPublish(definition)}>
+          {t('Publish a message…')}
+        </ActionButton>
+        <ActionButton allowed={may('operate', definition)} onClick={() => askToStart(definition)}>
+          {t('Start an instance…')}
+        </ActionButton>
       </span>
     </div>
   );

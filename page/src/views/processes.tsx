@@ -8,6 +8,7 @@ import { Command } from '../parts/command.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { Pending } from '../parts/pending.tsx';
 import { StateWord } from '../parts/state.tsx';
+import { may } from '../permissions.ts';
 import { type Process, processesOf } from '../processes.ts';
 import { ofProcess, tenantChoices, tenantFields, withTenants } from '../tenants.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -28,7 +29,8 @@ function askToDeploy(input: HTMLInputElement, tenantIds: readonly string[]): voi
   });
 }
 
-function DeployButton({ tenantIds = [] }: { readonly tenantIds?: readonly string[] }): JSX.Element {
+function DeployButton({ tenantIds = [] }: { readonly tenantIds?: readonly string[] }): JSX.Element | null {
+  if (!may('deploy')) return null;
   return (
     <label class="button">
       {t('Deploy files…')}

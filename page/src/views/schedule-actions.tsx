@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { brokerNowMs } from '../broker-clock.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { may, mayOperateRuns } from '../permissions.ts';
 import { newRequestId } from '../request-id.ts';
 import { changeSchedule, type Schedule } from '../schedules.ts';
 import { t } from '../words.ts';
@@ -104,11 +105,17 @@ function askToBackfill(schedule: Schedule): void {
 }
 
 export function ScheduleActions({ schedule }: { readonly schedule: Schedule }): JSX.Element {
+  const { jobType: type, tenantId } = schedule;
+  const isAllowed = type ? mayOperateRuns({ type, tenantId }) : may('operate', schedule);
   return (
     <div class="schedule-actions" role="group" aria-label={schedule.id}>
-      <ActionButton onClick={() => askToRun(schedule)}>{t('Run now…')}</ActionButton>
-      <ActionButton onClick={() => askToBackfill(schedule)}>{t('Backfill…')}</ActionButton>
-      <ActionButton onClick={() => (schedule.isPaused ? askToResume(schedule) : askToPause(schedule))}>
+      <ActionButton allowed={isAllowed} onClick={() => askToRun(schedule)}>
+        {t('Run now…')}
+      </ActionButton>
+      <ActionButton allowed={isAllowed} onClick={() => askToBackfill(schedule)}>
+        {t('Backfill…')}
+      </ActionButton>
+      <ActionButton allowed={isAllowed} onClick={() => (schedule.isPaused ? askToResume(schedule) : askToPause(schedule))}>
         {t(schedule.isPaused ? 'Resume…' : 'Pause…')}
       </ActionButton>
     </div>

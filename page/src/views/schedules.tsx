@@ -2,12 +2,11 @@
 
 import type { JSX } from 'preact';
 import { link, type Query } from '../address.ts';
-import type { Item } from '../api.ts';
 import { brokerNowMs } from '../broker-clock.ts';
 import { Command, SameCommand } from '../parts/command.tsx';
 import { Pending } from '../parts/pending.tsx';
-import { Mark, type State } from '../parts/state.tsx';
-import { runsOf, type Schedule, type StartTimer, scheduleChanges, schedulesOf } from '../schedules.ts';
+import { Mark } from '../parts/state.tsx';
+import { runsOf, type Schedule, type ScheduledRun, type StartTimer, scheduleChanges, schedulesOf } from '../schedules.ts';
 import { ofProcess, withTenants } from '../tenants.ts';
 import { terminalCommand } from '../terminal.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -21,8 +20,8 @@ const RUNS = 8;
 
 const RUN_STATES = { ACTIVE: 'running', SUSPENDED: 'suspended', COMPLETED: 'completed', TERMINATED: 'cancelled' } as const;
 
-function RunMark({ run }: { readonly run: Item<'processInstances'> }): JSX.Element {
-  const state: State = run.state === 'ACTIVE' && run.hasIncident ? 'incident' : RUN_STATES[run.state];
+function RunMark({ run }: { readonly run: ScheduledRun }): JSX.Element {
+  const state = run.hasFailed ? 'failed' : run.state === 'ACTIVE' && run.hasIncident ? 'incident' : RUN_STATES[run.state];
   const words = `${clock(run.startDate)}: ${t(state === 'running' ? 'active' : state)}`;
   return (
     <a class={`run-mark ${state}`} href={link(`/instances/${run.processInstanceKey}`)} title={words} aria-label={words}>

@@ -15,6 +15,7 @@ import { Pending } from '../parts/pending.tsx';
 import { Row } from '../parts/table.tsx';
 import { TaskForm } from '../parts/task-form.tsx';
 import { TimeFilter } from '../parts/time-filter.tsx';
+import { may, mayWorkOn } from '../permissions.ts';
 import { terminalCommand } from '../terminal.ts';
 import { timeCondition } from '../time-window.ts';
 import { useAnswer } from '../use-answer.ts';
@@ -71,14 +72,14 @@ function TaskPanel({ task, onCompleted }: { readonly task: Task; readonly onComp
         <dt>{t('For')}</dt>
         <dd>
           {people === '' ? t('everybody') : people}{' '}
-          <ActionButton class="plain" onClick={() => askToAssign(task)}>
+          <ActionButton allowed={may('operate', task)} class="plain" onClick={() => askToAssign(task)}>
             {t('Assign…')}
           </ActionButton>
         </dd>
         {dueDate !== null && <dt>{t('Due')}</dt>}
         {dueDate !== null && <dd class={Date.parse(dueDate) < brokerNowMs() ? 'warning' : ''}>{clock(dueDate)}</dd>}
       </dl>
-      <TaskForm task={task} onCompleted={onCompleted} />
+      {mayWorkOn(task) && <TaskForm task={task} onCompleted={onCompleted} />}
     </aside>
   );
 }

@@ -10,6 +10,7 @@ import { ask } from '../parts/dialog.tsx';
 import { Explanation, JobTrace } from '../parts/explanation.tsx';
 import { AROUND_OTHERS } from '../parts/state.tsx';
 import { TaskForm } from '../parts/task-form.tsx';
+import { may, mayOperateTenant, mayWorkOn } from '../permissions.ts';
 import { headOf } from '../trace-in-message.ts';
 import { useAnswer } from '../use-answer.ts';
 import { age, clock, t } from '../words.ts';
@@ -113,7 +114,7 @@ function IncidentReason({
       </p>
       <Explanation incident={incident} />
       <p class="row">
-        <ActionButton class="main" disabled={isSending} onClick={run}>
+        <ActionButton allowed={may('operate', incident)} class="main" disabled={isSending} onClick={run}>
           {t('Retry')}
         </ActionButton>
         <span class="dim">
@@ -137,7 +138,7 @@ function TaskReason({ task, element }: { readonly task: Item<'userTasks'>; reado
         <WaitsAt {...element} /> {people === '' ? t('It is waiting for a user.') : t('It is waiting for a user: {people}.', { people })}
       </p>
       <h2 class="hidden">{t('Task')}</h2>
-      <TaskForm key={task.userTaskKey} task={task} />
+      {mayWorkOn(task) && <TaskForm key={task.userTaskKey} task={task} />}
     </Reason>
   );
 }
@@ -157,7 +158,7 @@ function MessageReason({
   const send = (): void =>
     ask({
       title: t('Publish {name}', { name }),
-      preview: t('The instance that waits for this message with the correlation key {key} gets it.', { key: correlationKey }),
+      preview: t('Whatever waits for this message with the correlation key {key} gets it.', { key: correlationKey }),
       fields: [{ name: 'variables', label: t('Variables as JSON'), value: '{}', isJson: true }],
       button: t('Publish'),
       run: ({ variables = '{}' }) => publish({ name, correlationKey, tenantId }, variables),
@@ -170,7 +171,9 @@ function MessageReason({
           {t('It needs the message {name} with the correlation key {key}.', { name, key: correlationKey })}{' '}
           {wait?.dueDate && t('It goes on without it at {time}.', { time: clock(wait.dueDate) })}
         </span>
-        <ActionButton onClick={send}>{t('Publish it…')}</ActionButton>
+        <ActionButton allowed={mayOperateTenant(subscription)} onClick={send}>
+          {t('Publish it…')}
+        </ActionButton>
       </p>
     </Reason>
   );
@@ -236,9 +239,7 @@ function ElementReason({
         {job !== undefined && jobText(job)}{' '}
         {job?.deadline === null && job.phase !== 'BACKING_OFF' && !job.isParked && <TypeControl {...job} />}
         {job === undefined && timer !== undefined && t('It continues at {time}.', { time: clock(timer.dueDate) })}
-        {child !== undefined && (
-          <a href={link(`/instances/${child.processInstanceKey}`)}>{t('It waits for the instance that it called.')}</a>
-        )}
+        {child !== undefined && <a href={link(`/instances/${child.processInstanceKey}`)}>{t('It waits for what it called.')}</a>}
       </p>
       {job?.state === 'FAILED' && <JobTrace jobKey={job.jobKey} message={job.errorMessage ?? ''} />}
     </Reason>
@@ -271,7 +272,7 @@ export function WhyItWaits({ details }: { readonly details: Details }): JSX.Elem
       ))}
       {stoppedChild !== undefined && (
         <Reason isIncident>
-          <a href={link(`/instances/${stoppedChild.processInstanceKey}`)}>{t('An instance that it called has an incident.')}</a>
+          <a href={link(`/instances/${stoppedChild.processInstanceKey}`)}>{t('Something that it called has an incident.')}</a>
         </Reason>
       )}
       {waits !== undefined &&

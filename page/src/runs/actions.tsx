@@ -1,0 +1,183 @@
+/** What can be done with one run, with chosen ones, and with all that match. Each asks first. */
+import type { JSX } from 'preact';
+import { go } from '../address.ts';
+import { ownCommand, search } from '../api.ts';
+import type { Text } from '../chinese.ts';
+import { ActionButton } from '../parts/action-button.tsx';
+import { ask, attempt, type Field } from '../parts/dialog.tsx';
+import { mayOperateRuns } from '../permissions.ts';
+import { withTenants } from '../tenants.ts';
+import { t } from '../words.ts';
+import { changeRuns } from './bulk-changes.tsx';
+import { nameOfRun, type Run, type RunState, type Selection, STATE_WORDS } from './selection.ts';
+
+/** Entries of a journal whose names are offered. */
+const STEPS_MAX = 1_000;
+
+interface Action {
+  readonly word: Text;
+  readonly effect: Text;
+  readonly verb: 'retry' | 'cancellation';
+  readonly states: readonly RunState[];
+  readonly takesStep?: true;
+}
+
+const ACTIONS: readonly Action[] = [
+  { word: 'Run now', effect: 'The delay or backoff ends now.', verb: 'retry', states: ['DELAYED', 'RETRYING'] },
+  {
+    word: 'Retry',
+    effect: 'A failed run gets its attempts again, and keeps its finished steps.',
+    verb: 'retry',
+    states: ['FAILED'],
+    takesStep: true,
+  },
+  {
+    word: 'Run again',
+    effect: 'A run starts over with the same input, so its effects happen again.',
+    verb: 'retry',
+    states: ['COMPLETED', 'CANCELED'],
+    takesStep: true,
+  },
+  {
+    word: 'Cancel',
+    effect: 'A run that has not ended is cancelled with all that it called, and its id is free again.',
+    verb: 'cancellation',
+    states: ['DELAYED', 'WAITING', 'RUNNING', 'SLEEPING', 'RETRYING', 'FAILED'],
+  },
+];
+
+const EMPTY: Action = {
+  word: 'Empty the queue',
+  effect: 'All delayed and waiting runs are cancelled. Those that are running, sleeping or retrying go on.',
+  verb: 'cancellation',
+  states: ['DELAYED', 'WAITING'],
+};
+
+function fits({ verb, states }: Action, run: Run): boolean {
+  // Nobody waits for a called run that has ended.
+  const canRestart = verb === 'retry' && run.parentProcessInstanceKey === null && run.nextKey === null;
+  return states.includes(run.state) && (run.isOpen || canRestart) && mayOperateRuns(run);
+}
+
+/** Offers the finished steps of the first run, if all are of one type. */
+async function stepFields({ takesStep }: Action, [first, ...others]: readonly Run[]): Promise<readonly Field[]> {
+  if (!takesStep || first === undefined || others.some(({ type }) => type !== first.type)) return [];
+  const filter = { processInstanceKey: first.processInstanceKey, state: { $notIn: ['OPEN', 'WITHDRAWN'] } } as const;
+  const { items } = await search('journalEntries', { filter, page: { limit: STEPS_MAX } });
+  if (items.length === 0) return [];
+  const steps = [...new Set(items.map(({ name }) => name))].map((name) => ({ value: name, label: name }));
+  const usual = { value: '', label: t(first.state === 'FAILED' ? 'Where it failed' : 'The beginning') };
+  return [{ name: 'fromStep', label: t('From this step on'), options: [usual, ...steps] }];
+}
+
+/** In a dialog, a bare "Cancel" would read as the way out. */
+function buttonOf({ word }: Action): string {
+  return t(word === 'Cancel' ? 'Confirm the cancellation' : word);
+}
+
+async function askForOne(action: Action, run: Run): Promise<void> {
+  ask({
+    title: `${t(action.word)}: ${nameOfRun(run)}`,
+    preview: t(action.effect),
+    fields: await stepFields(action, [run]),
+    button: buttonOf(action),
+    async run({ fromStep }) {
+      const { processInstanceKey: key, tenantId, isOpen } = run;
+      if (isOpen && action.verb === 'retry' && !fromStep) {
+        // With its states, so that a run which has completed meanwhile does not start over.
+        const { count } = await ownCommand('/runs/batch/retry', { filter: filterOf({ tenantId }, action.states), keys: [key] });
+        if (count === 0) throw new Error(t('The run has changed meanwhile, or cannot be retried.'));
+        return;
+      }
+      const answer = (await ownCommand(`/runs/${action.verb}`, { key, fromStep })) as { readonly run?: { readonly key: string } };
+      if (answer.run !== undefined && answer.run.key !== key) go(`/runs/${answer.run.key}`);
+    },
+  });
+}
+
+function filterOf({ tenantId, type, tags }: Selection, states: readonly RunState[]): object {
+  return { tenantId, types: type && [type], tags, states: states.map((state) => state.toLowerCase()) };
+}
+
+function scopeOf({ tenantId, type, state, tags = [], errorHashCode }: Selection): string {
+  const parts = [type ?? t('All job types'), state && t(STATE_WORDS[state]), ...tags, errorHashCode !== undefined && t('this error')];
+  return withTenants(parts.filter(Boolean).join(' · '), tenantId);
+}
+
+/** `listed`: some of the runs, or with `areAll` the only ones that are changed. */
+async function askForMany(action: Action, selection: Selection, listed: readonly Run[], areAll: boolean): Promise<void> {
+  const title = `${t(action.word)}: ${areAll ? t('{n} runs', { n: listed.length }) : scopeOf(selection)}`;
+  const body = {
+    filter: filterOf(selection, selection.state === undefined ? action.states : [selection.state]),
+    errorHashCode: selection.errorHashCode,
+    keys: areAll ? listed.map(({ processInstanceKey }) => processInstanceKey) : undefined,
+  };
+  ask({
+    title,
+    preview: `${t(action.effect)} ${areAll ? '' : t('This applies to all that match, also to those that are not listed.')}`,
+    fields: await stepFields(action, listed),
+    button: buttonOf(action),
+    run: ({ fromStep }) => void changeRuns({ title, verb: action.verb, body: { ...body, fromStep } }),
+  });
+}
+
+interface ButtonsProps {
+  readonly runs: readonly Run[];
+  readonly onAsk: (action: Action, fitting: readonly Run[]) => Promise<void>;
+}
+
+function Buttons({ runs, onAsk }: ButtonsProps): JSX.Element {
+  return (
+    <>
+      {ACTIONS.map((action) => {
+        const fitting = runs.filter((run) => fits(action, run));
+        return (
+          <ActionButton
+            key={action.word}
+            allowed={fitting.length > 0}
+            class={action.word === 'Retry' ? 'main' : ''}
+            onClick={() => attempt(onAsk(action, fitting))}
+          >
+            {t(action.word)}…
+          </ActionButton>
+        );
+      })}
+    </>
+  );
+}
+
+export function ActionsOnOne({ run }: { readonly run: Run }): JSX.Element {
+  return <Buttons runs={[run]} onAsk={(action) => askForOne(action, run)} />;
+}
+
+interface ManyProps {
+  readonly selection: Selection;
+  readonly listed: readonly Run[];
+  /** Undefined: none is ticked. */
+  readonly chosen: readonly Run[] | undefined;
+}
+
+export function ActionsOnMany({ selection, listed, chosen }: ManyProps): JSX.Element | null {
+  const runs = chosen ?? listed;
+  if (!runs.some((run) => ACTIONS.some((action) => fits(action, run)))) return null;
+  // The broker's filters have no search, and without a state one click would repeat all that has ever completed.
+  if (chosen === undefined && (selection.state === undefined || selection.find !== undefined))
+    return <span class="right dim">{t('Select runs to act on them.')}</span>;
+  return (
+    <span class="right">
+      <span class="dim">{chosen === undefined ? t('All that match:') : t('{n} selected:', { n: chosen.length })}</span>
+      <Buttons runs={runs} onAsk={(action, fitting) => askForMany(action, selection, fitting, chosen !== undefined)} />
+    </span>
+  );
+}
+
+export function EmptyQueue({ selection: { tenantId, type, tags } }: { readonly selection: Selection }): JSX.Element {
+  return (
+    <ActionButton
+      allowed={mayOperateRuns({ tenantId, type })}
+      onClick={() => attempt(askForMany(EMPTY, { tenantId, type, tags }, [], false))}
+    >
+      {t(EMPTY.word)}…
+    </ActionButton>
+  );
+}

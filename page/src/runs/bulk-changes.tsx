@@ -1,0 +1,108 @@
+/** Retries or cancels many runs page by page, and shows how far that is on every view. */
+import { signal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { ownCommand } from '../api.ts';
+import { ActionButton } from '../parts/action-button.tsx';
+import { t } from '../words.ts';
+
+interface BulkChange {
+  readonly title: string;
+  readonly verb: 'retry' | 'cancellation';
+  readonly body: object;
+}
+
+interface Progress {
+  readonly state: 'running' | 'stopping' | 'stopped' | 'done';
+  readonly count: number;
+  readonly skipped: number;
+  readonly pageToken?: unknown;
+  readonly problem?: string | undefined;
+}
+
+const shown = signal<ReadonlyMap<BulkChange, Progress>>(new Map());
+
+/** Counts up when a change begins or ends, so that a list drops its ticks and the rows that it holds. */
+export const bulkChangeCount = signal(0);
+
+addEventListener('beforeunload', (event) => {
+  if ([...shown.value.values()].some(({ state }) => state === 'running')) event.preventDefault();
+});
+
+function note(change: BulkChange, news: Partial<Progress>): Progress {
+  const progress: Progress = { state: 'running', count: 0, skipped: 0, ...shown.value.get(change), ...news };
+  shown.value = new Map(shown.value).set(change, progress);
+  return progress;
+}
+
+function forget(isOver: (change: BulkChange, progress: Progress) => boolean): void {
+  shown.value = new Map([...shown.value].filter((entry) => !isOver(...entry)));
+}
+
+/** Begins a change, or continues one that has stopped. It never rejects. */
+export async function changeRuns(change: BulkChange): Promise<void> {
+  forget((_, { state }) => state === 'done');
+  let progress = note(change, { state: 'running', problem: undefined });
+  bulkChangeCount.value++;
+  try {
+    do {
+      const { count, skipped, nextPageToken } = await ownCommand(`/runs/batch/${change.verb}`, {
+        ...change.body,
+        pageToken: progress.pageToken,
+      });
+      progress = note(change, {
+        count: progress.count + Number(count),
+        skipped: progress.skipped + Number(skipped),
+        pageToken: nextPageToken,
+      });
+    } while (progress.pageToken !== undefined && progress.state === 'running');
+    note(change, { state: progress.pageToken === undefined ? 'done' : 'stopped' });
+  } catch (error) {
+    note(change, { state: 'stopped', problem: (error as Error).message });
+  }
+  bulkChangeCount.value++;
+}
+
+function Line({ change, progress }: { readonly change: BulkChange; readonly progress: Progress }): JSX.Element {
+  const { state, count: n, skipped, problem } = progress;
+  const isBusy = state === 'running' || state === 'stopping';
+  return (
+    <section class="run">
+      <b>{change.title}</b>
+      <span role="status">
+        {t(state === 'done' ? 'Done: {n} runs.' : 'So far: {n} runs.', { n })}{' '}
+        {skipped > 0 && t('Skipped: {n}. They had changed, or were refused: try one by itself to see why.', { n: skipped })}
+      </span>
+      {isBusy && <span class="dim">{t('Keep this page open.')}</span>}
+      {problem !== undefined && (
+        <span class="bad" role="alert">
+          {problem}
+        </span>
+      )}
+      {state === 'stopped' && (
+        <ActionButton allowed onClick={() => void changeRuns(change)}>
+          {t('Resume')}
+        </ActionButton>
+      )}
+      {isBusy ? (
+        <button type="button" disabled={state === 'stopping'} onClick={() => note(change, { state: 'stopping' })}>
+          {t('Stop')}
+        </button>
+      ) : (
+        <button type="button" onClick={() => forget((one) => one === change)}>
+          {t('Close')}
+        </button>
+      )}
+    </section>
+  );
+}
+
+export function BulkChanges(): JSX.Element | null {
+  if (shown.value.size === 0) return null;
+  return (
+    <div class="runs" role="region" aria-label={t('Changes of runs')}>
+      {[...shown.value].map(([change, progress]) => (
+        <Line key={change} change={change} progress={progress} />
+      ))}
+    </div>
+  );
+}
