@@ -36,6 +36,8 @@ export interface RestRequest {
   header(name: string): string | undefined;
   /** Who makes the request. Undefined: the broker does not ask. */
   readonly caller: Caller | undefined;
+  /** Their rules with the permission `tasks`, which `caller` lacks. */
+  readonly taskRules?: Caller['rules'];
   /** Aborts when the client goes away. */
   readonly signal: AbortSignal;
   /** Where earlier commands of the same connection were written. */

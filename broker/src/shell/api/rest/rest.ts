@@ -211,6 +211,7 @@ async function answerOperation({ request, response, url, caller }: Asked, option
     path,
     query: url.searchParams,
     caller,
+    taskRules,
     header: (name) => request.headers[name]?.toString(),
     signal: gone.signal,
     written: writesOf(request.socket),

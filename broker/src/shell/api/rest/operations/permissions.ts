@@ -11,7 +11,7 @@ export const ownPermissions: Operation = {
   summary: 'Returns the rules of --access that apply to the caller, or null if everybody may do everything.',
   answer: object({ rules: nullable(list(object({ may: list(text), tenants: optional(list(text)), processes: optional(list(text)) }))) })
     .schema,
-  run: ({ caller }) => ({
-    body: writeJson({ rules: caller?.rules.map(({ may, tenants, processes }) => ({ may, tenants, processes })) ?? null }),
+  run: ({ caller, taskRules = [] }) => ({
+    body: writeJson({ rules: caller?.rules.concat(taskRules).map(({ may, tenants, processes }) => ({ may, tenants, processes })) ?? null }),
   }),
 };
