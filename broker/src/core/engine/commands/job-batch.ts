@@ -83,8 +83,7 @@ function collect(p: Processing, command: Command): Collected {
       continue;
     }
     const variables = variablesOf(p, row.value, fetchVariables);
-    const headers =
-      command.value.lostLeasesMax >= 0 ? fencedHeaders(row.value, p.state.journals.of(key).settledAfter(0)) : row.value.customHeaders;
+    const headers = command.value.lostLeasesMax >= 0 ? fencedHeaders(row.value, p.state.journals.of(key)) : row.value.customHeaders;
     const size = Math.ceil((variables.length + headersLength(headers)) * 1.02) + JOB_OVERHEAD_BYTES;
     if (size > room) {
       if (collected.jobs.length === 0 && size > p.config.messageBytesMax - RESERVE_BYTES) tooLarge(p, key, row.value, size);

@@ -4,7 +4,7 @@ import { HTTP_JOB_TYPE } from '../../model/bpmn/secret-references.ts';
 import type { Mapping } from '../../model/executable.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
-import type { Entry } from '../state/journals.ts';
+import type { Journals } from '../state/journals.ts';
 import { journalHeader } from './journal-header.ts';
 
 type Job = Value<'JOB'>;
@@ -19,11 +19,13 @@ const OWN_HEADERS: readonly string[] = [JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_H
 const HEADER_OVERHEAD_BYTES = 6;
 
 /** The headers that a worker with fenced attempts gets. Only the answer has them, and only those that differ from their default. */
-export function fencedHeaders(job: Job, settled: readonly Entry[]): Headers {
+export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>): Headers {
   let headers = job.customHeaders;
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
   if (job.backoffFromMs > 0) headers = withBackoff(headers, job);
-  if (settled.length > 0 || job.parkDelayMs > 0) headers = { ...headers, [JOURNAL_HEADER]: journalHeader(settled, job.parkDelayMs) };
+  // Open entries count, too: a codec must not begin to seal the names of a journal that has plain ones.
+  if (journal.size > 0 || job.parkDelayMs > 0)
+    headers = { ...headers, [JOURNAL_HEADER]: journalHeader(journal.settledAfter(0), job.parkDelayMs) };
   return headers;
 }
 

@@ -39,6 +39,13 @@ describe('steps', () => {
     expect(cluster.write(next)).toEqual(['a 1']);
   });
 
+  test('that are all open still give the job its header', () => {
+    const cluster = new JournalCluster();
+    cluster.write(cluster.attempt(), [wait('a')]);
+    cluster.pass(11);
+    expect(cluster.attempt().customHeaders).toMatchObject({ 'millrace:journal': '' });
+  });
+
   test('reach no worker without fenced attempts', () => {
     const cluster = new JournalCluster();
     cluster.write(cluster.attempt(), [step('a')]);
