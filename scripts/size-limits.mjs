@@ -17,7 +17,7 @@ const ACCEPTED_KILOBYTES = {
   'clients/typescript': 118,
   workers: 178,
   agent: 33,
-  codec: 33,
+  codec: 43,
   outbox: 14,
   webhook: 8,
   'clients/typescript with dependencies': 904,

@@ -40,6 +40,8 @@ const WITH_VARIABLES = [
   'completeUserTask',
 ] as const satisfies readonly (keyof Commands)[];
 const HOLDERS = ['activate', 'move', 'elements', 'result', 'activateElements', 'plan'];
+/** Members beside `variables` that the broker must match. */
+const KEYS = ['id', 'businessId', 'requestId', 'messageId', 'correlationKey', 'name', 'signalName', 'code', 'sequence', 'tags'];
 
 export function wrapCommands<C extends Commands>(client: C, open: Open): C {
   const sending =
@@ -88,7 +90,7 @@ function prepareRequest<R>(request: R, open: Open): Prepared<R> {
     const { variables, tenantId } = part as Members & { readonly tenantId?: string };
     // In a modification, `variables` is a list of instructions.
     if (Array.isArray(variables)) copy['variables'] = copyPart(variables);
-    else if (typeof variables === 'object' && variables !== null) writes.push([copy, open(tenantId).prepare(variables)]);
+    else if (typeof variables === 'object' && variables !== null) writes.push([copy, open(tenantId).prepare(variables, keysOf(copy))]);
     for (const name of HOLDERS) if (name in copy) copy[name] = copyPart(copy[name]);
     return copy;
   };
@@ -97,6 +99,10 @@ function prepareRequest<R>(request: R, open: Open): Prepared<R> {
     for (const [holder, write] of writes) holder['variables'] = await write();
     return copied;
   };
+}
+
+function keysOf(request: Members): readonly string[] {
+  return KEYS.flatMap((name) => request[name]).filter((key) => typeof key === 'string');
 }
 
 function creating(send: Send, open: Open): Send {
@@ -142,11 +148,7 @@ function enqueueCommands(client: Commands, open: Open): Pick<Commands, 'enqueue'
   return {
     async enqueue(job, variables, options) {
       const copied = copyOf(options);
-      const item = await prepareItem(
-        { job, variables, tenantId: copied?.tenantId } as EnqueueItem,
-        variables as object | undefined,
-        open,
-      )();
+      const item = await prepareItem({ ...copied, job, variables } as EnqueueItem, variables as object | undefined, open)();
       return client.enqueue(item.job as never, item.variables, copied);
     },
     async enqueueAll(items, options) {

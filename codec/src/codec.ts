@@ -39,7 +39,7 @@ export function createCodec(options: CodecOptions = {}): CodecWithTexts {
     wrapClient: (client) => wrapCommands(client, (tenantId) => new Session(marks.settingsFor(tenantId, client), [])),
     openJob: (declared, tenantId, client) => new Session(marks.settingsFor(tenantId, client), declared),
     alsoFetched: settings.subjectName === undefined ? [] : [settings.subjectName, INHERITED],
-    encode: (variables) => open().encode(variables),
+    encode: async (variables) => settings.outsideMarks.offerToOutboxes(await open().encode(variables)),
     decode: (variables) => open().open(variables),
     decodeText: (text) => openTexts(settings, text),
   };

@@ -1,8 +1,8 @@
 /** Turns payloads into the fields of envelopes and back, with the stores. One instance serves one set of variables. */
 
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { decrypt, encrypt, KEY_BYTES } from './cipher.ts';
-import { bufferOf, CONTENT_BYTES_MAX, type Fields, KEY_ID, type PayloadType } from './envelope.ts';
+import { bufferOf, CONTENT_BYTES_MAX, type Fields, KEY_ID, MEMBER, type PayloadType } from './envelope.ts';
 import { CodecError } from './errors.ts';
 import type { Settings } from './settings.ts';
 import { askStoreWithRetries } from './store-retries.ts';
@@ -50,6 +50,12 @@ export class Contents {
     const { id, key } = await this.#currentKey(subject);
     const seal = { type: 'bytes', subject, key: id } as const;
     return (bytes) => ({ v: 1, ...seal, data: encrypt(bytes, key, seal).toString('base64') });
+  }
+
+  /** A digest of a name that only the subject's key can make, in 32 hexadecimal digits. */
+  async nameDigest(name: string, subject: string): Promise<string> {
+    const { key } = await this.#currentKey(subject);
+    return createHmac('sha256', key).update(`${MEMBER}:name\n${name}`).digest('hex').slice(0, 32);
   }
 
   async read(fields: Fields): Promise<Buffer> {

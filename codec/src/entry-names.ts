@@ -1,17 +1,22 @@
 /** Keeps sealed values out of the names of journal entries. See "Names of steps" in docs/reference/codec-format.md. */
 import { randomBytes } from 'node:crypto';
 import { type JournalEntry, type NewJournalEntry, parseJson, stringifyJson } from '@millrace/client';
+import { Contents } from './contents.ts';
 import { MEMBER } from './envelope.ts';
 import { MARK } from './fragments.ts';
+import { checkKeys } from './matched-keys.ts';
 import type { Secrets } from './secrets.ts';
 import type { Settings } from './settings.ts';
 import { openTexts, textSealer } from './texts.ts';
-import { warnOnce } from './warning.ts';
 
 /** An earlier codec refuses this version. It would not find the step by its alias, and would run it again. */
 const HEAD = `[{"${MEMBER}":{"v":2}},`;
 /** Leaves room for the random part of an alias. */
 const SHOWN_LENGTH_MAX = 200;
+/** Begins the aliases of a journal in which all names are sealed. */
+const DIGEST_HEAD = `${MARK}:`;
+/** Of a step that only holds a name. No handler reaches it, because a journal has fewer entries. */
+const HOLDER_OCCURRENCE = 1_000_000;
 
 export class EntryNames {
   readonly #settings: Settings;
@@ -20,24 +25,50 @@ export class EntryNames {
   readonly #names = new Map<string, string>();
   /** The name in the journal that each entry had first. */
   readonly #firsts = new Map<string, string>();
+  /** The journal decides, not the option: a worker does not see open entries, and would open one again under another name. */
+  #sealsAll: boolean | undefined;
 
   constructor(settings: Settings, secrets: Secrets) {
     this.#settings = settings;
     this.#secrets = secrets;
   }
 
+  continueJournal(): void {
+    this.#sealsAll ??= false;
+  }
+
+  /** If all names are sealed, it makes the aliases of new entries. Returns for each the steps that must precede it to hold its name. */
+  async prepare(entries: readonly NewJournalEntry[], subjectOf: () => string | undefined): Promise<readonly NewJournalEntry[][]> {
+    const subject = (this.#sealsAll ?? this.#settings.sealsTexts) ? subjectOf() : undefined;
+    this.#sealsAll ??= subject !== undefined;
+    if (subject === undefined) return [];
+    const [contents, holders] = [new Contents(this.#settings), [] as NewJournalEntry[][]];
+    for (const { kind, name } of entries) {
+      const alias = this.#aliases.get(name) ?? DIGEST_HEAD + (await contents.nameDigest(name, subject));
+      this.#aliases.set(name, alias);
+      const isHeld = kind === 'step' || this.#names.has(alias);
+      holders.push(
+        isHeld ? [] : [{ kind: 'step', name: alias, occurrence: HOLDER_OCCURRENCE, value: await this.withName('', name, subject) }],
+      );
+    }
+    return holders;
+  }
+
   /** The name for the journal. It does not wait, so that the sleep between two tries finds the alias of its step. */
   aliasOf(entry: NewJournalEntry): string {
     const { kind, name } = entry;
-    const known = kind === 'step' || kind === 'sleep' ? this.#aliases.get(name) : undefined;
+    const [shown, sealsAll] = [this.#secrets.redact(name), this.#sealsAll === true];
+    // In any other journal the entry may be open already.
+    checkKeys(
+      keysOf(entry),
+      this.#secrets,
+      sealsAll && this.#settings.sealsTexts,
+      `the key, message name or code of the ${kind} '${shown}'`,
+    );
+    const known = sealsAll || kind === 'step' || kind === 'sleep' ? this.#aliases.get(name) : undefined;
     if (known !== undefined) return known;
-    if (!this.#secrets.areIn(name) && !(entry.kind === 'wait' && this.#secrets.areIn(entry.correlationKey))) return name;
-    const shown = this.#secrets.redact(name);
-    if (kind !== 'step') {
-      const problem = `The name or key of the ${kind} '${shown}' has a sealed value, which the broker stores in plain. Use an id for it`;
-      warnOnce('MILLRACE_CODEC_PLAIN_NAME', problem);
-      return name;
-    }
+    if (kind !== 'step') checkKeys([name], this.#secrets, false, `the name of the ${kind} '${shown}'`);
+    if (kind !== 'step' || !this.#secrets.areIn(name)) return name;
     const alias = `${shown.length > SHOWN_LENGTH_MAX ? MARK : shown}#${randomBytes(8).toString('hex')}`;
     this.#aliases.set(name, alias);
     return alias;
@@ -54,6 +85,7 @@ export class EntryNames {
     if (value.startsWith(HEAD)) {
       const [, sealed, result] = parseJson(value) as unknown[];
       const opened = await openTexts(this.#settings, JSON.stringify(sealed));
+      if (entry.name.startsWith(DIGEST_HEAD)) this.#sealsAll = true;
       this.#names.set(entry.name, opened);
       if (!this.#aliases.has(opened)) this.#aliases.set(opened, entry.name);
       value = stringifyJson(result) ?? '';
@@ -64,4 +96,9 @@ export class EntryNames {
     // Two workers can write one step under two aliases. The second must still count as an entry.
     return { ...entry, value, name: this.#firsts.get(id) === entry.name ? name : `${MARK}${entry.name}` };
   }
+}
+
+function keysOf(entry: NewJournalEntry): readonly string[] {
+  if (entry.kind === 'wait') return [entry.messageName, entry.correlationKey];
+  return entry.kind === 'step' && entry.failure ? [entry.failure.code] : [];
 }

@@ -9,6 +9,10 @@ const RESULT_LENGTH_MIN = 8;
 const HEAD_LENGTH = 16;
 /** Bytes of a value that is recognized in Base64. */
 const BASE64_BYTES = { min: 5, max: 256 };
+/** A key could contain a shorter value by chance, so that one counts only as the whole key. */
+const KEY_PART_LENGTH_MIN = 8;
+/** Longer values are not looked for in keys. */
+export const KEY_VALUE_LENGTH_MAX = 256;
 /** What a message may have escaped. */
 const ESCAPED = /["'\\\p{Cc}]/u;
 
@@ -18,20 +22,15 @@ export class Secrets {
   readonly #fragments = new Fragments();
   /** The values that keep a name out of the journal, although they have no fragments. */
   readonly #whole = new Set<string>();
-  readonly #includesResults: boolean;
-
-  /** `includesResults`: the results of steps count like the values of sealed names. */
-  constructor(includesResults: boolean) {
-    this.#includesResults = includesResults;
-  }
+  /** The names of values, by the form in which keys are compared with them. */
+  readonly #names = new Map<string, string>();
 
   /** A value without a name is the result of a step. */
   add(value: unknown, name: string): void {
     if (typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint') {
       for (const text of [`${value}`, ...`${value}`.split(ESCAPED)])
         if (text.length >= (name === '' ? RESULT_LENGTH_MIN : LENGTH_MIN)) this.#texts.add(text);
-      const isPersonal = (name !== '' || this.#includesResults) && this.#texts.has(`${value}`);
-      if (isPersonal) this.#addPersonal(`${value}`);
+      if (name !== '' && this.#texts.has(`${value}`)) this.#addPersonal(`${value}`, name);
     } else if (typeof value === 'object' && value !== null && !Object.hasOwn(value, MEMBER))
       for (const part of Object.values(value)) this.add(part, name);
   }
@@ -40,7 +39,9 @@ export class Secrets {
     return this.#texts.size === 0;
   }
 
-  #addPersonal(value: string): void {
+  #addPersonal(value: string, name: string): void {
+    const folded = value.length > KEY_VALUE_LENGTH_MAX ? '' : foldedOf(value);
+    if (folded.length >= LENGTH_MIN) this.#names.set(folded, name);
     if (!this.#fragments.add(value)) this.#whole.add(value);
     for (const form of base64FormsOf(value)) {
       this.#texts.add(form);
@@ -54,10 +55,22 @@ export class Secrets {
     return this.#fragments.redact(this.#longestFirst.reduce(withoutBeginnings, whole));
   }
 
-  /** Whether a name or a key has a sealed value. */
+  /** The name of a sealed value that a key has for certain. */
+  nameIn(key: string): string | undefined {
+    const folded = foldedOf(key);
+    for (const [value, name] of this.#names)
+      if (value.length < KEY_PART_LENGTH_MIN ? folded === value : folded.includes(value)) return name;
+    return undefined;
+  }
+
+  /** Whether a name or a key seems to have a sealed value. */
   areIn(name: string): boolean {
     return this.#fragments.redact(name) !== name || [...this.#whole].some((value) => name.includes(value));
   }
+}
+
+function foldedOf(text: string): string {
+  return text.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
 }
 
 /** The characters that only the value decides, in both alphabets, and for each of its three places in a group of bytes. */

@@ -4,6 +4,7 @@ import { asEncoded } from './encoded-input.ts';
 import { EntryNames } from './entry-names.ts';
 import { INHERITED, MEMBER, type Members } from './envelope.ts';
 import { CodecError, ofVariable } from './errors.ts';
+import { checkKeys, type SealedValue, sealedValuesIn } from './matched-keys.ts';
 import { isMembers, pack } from './pack.ts';
 import { Reader } from './reader.ts';
 import { load } from './reference.ts';
@@ -15,6 +16,8 @@ import { Writer } from './writer.ts';
 
 /** What has been written already, as by a worker that passes it to a client with a codec. Shared by all copies of the package. */
 const encoded = ((globalThis as Record<symbol, WeakSet<object> | undefined>)[Symbol.for('millrace.codec.encoded')] ??= new WeakSet());
+/** What such variables hide, for the keys that are sent with them later. */
+const sealedValues = new WeakMap<object, readonly SealedValue[]>();
 
 export class Session implements JobCodec {
   readonly #settings: Settings;
@@ -73,13 +76,31 @@ export class Session implements JobCodec {
     return this.#subjects.isSealed(name);
   }
 
+  checkKeys(keys: readonly string[], variables?: object): void {
+    this.#checkKeys(keys, variables && sealedValues.get(variables));
+  }
+
+  #checkKeys(keys: readonly string[], values: readonly SealedValue[] = []): void {
+    if (keys.length === 0) return;
+    for (const [value, name] of values) this.#subjects.secrets.add(value, name);
+    checkKeys(keys, this.#subjects.secrets, this.#settings.sealsTexts);
+  }
+
+  markDeadLetter(variables: object): Promise<void> {
+    return this.#settings.outsideMarks.markDeadLetter(variables);
+  }
+
   async encode(variables: object): Promise<object> {
     return this.prepare(variables)();
   }
 
-  /** Copies the variables at once, and returns a function that writes the copy. */
-  prepare(variables: object): () => Promise<object> {
-    if (encoded.has(variables)) return async () => variables;
+  /** Copies the variables at once, and returns a function that writes the copy. `keys` go to the broker with them, in plain. */
+  prepare(variables: object, keys: readonly string[] = []): () => Promise<object> {
+    if (encoded.has(variables))
+      return async () => {
+        this.checkKeys(keys, variables);
+        return variables;
+      };
     const packed = pack(variables);
     if (!isMembers(packed)) {
       checkVariables(variables);
@@ -89,8 +110,11 @@ export class Session implements JobCodec {
       // A handler has only opened values, so what looks like an envelope there is data.
       const again = this.#hasJob ? undefined : asEncoded(packed, this.#subjects);
       const plain = again ? await this.#reopened(again) : packed;
+      const values = this.#settings.keys ? sealedValuesIn(plain, this.#subjects) : [];
+      this.#checkKeys(keys, values);
       const written = await new Writer(this.#settings, this.#subjects).variables(plain);
       encoded.add(written);
+      sealedValues.set(written, values);
       return written;
     };
   }
@@ -116,10 +140,20 @@ export class Session implements JobCodec {
     return this.#reader().unpack(packed);
   }
 
+  continueJournal(): void {
+    this.#names.continueJournal();
+  }
+
+  async encodeEntries(entries: readonly NewJournalEntry[]): Promise<NewJournalEntry[]> {
+    const holders = await this.#names.prepare(entries, () => this.#subjects.ofStep());
+    const written = await Promise.all(entries.map((entry) => this.encodeEntry(entry)));
+    return written.flatMap((entry, at) => [...(holders[at] ?? []), entry]);
+  }
+
   /** The entry has packed values. */
   async encodeEntry(entry: NewJournalEntry): Promise<NewJournalEntry> {
     const name = this.#names.aliasOf(entry);
-    if (entry.kind === 'call') return { ...entry, variables: await this.#encodeCall(entry.variables) };
+    if (entry.kind === 'call') return { ...entry, name, variables: await this.#encodeCall(entry.variables) };
     if (entry.kind !== 'step') return { ...entry, name };
     const failure = entry.failure && { ...entry.failure, message: this.sealText(this.redact(entry.failure.message)) };
     const packed = pack(this.unpack(parseJson(entry.value || 'null')));

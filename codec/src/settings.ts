@@ -1,5 +1,6 @@
 /** The options of a codec, and their checks. */
 import { checkNames } from '@millrace/client';
+import { OutsideMarks } from './outside-marks.ts';
 import type { KeyStore, ObjectStore } from './stores.ts';
 import { warnOnce } from './warning.ts';
 
@@ -18,8 +19,9 @@ export interface EncryptOptions {
   /** Name of the variable that says whose data it is, such as `customerId`. Its value, a text or a whole number, stays readable. */
   readonly subject: string;
   /**
-   * Seals the error messages, stack traces, log lines and progress of each job that has a subject; `decodeText` opens them. False leaves
-   * them readable, and replaces the sealed values that are recognized in them. Default: as false, with a warning at the first such text.
+   * Seals the error messages, stack traces, log lines and progress of each job that has a subject, and the names of its steps, sleeps,
+   * waits and calls; `decodeText` opens them. It refuses an id, key, tag or code that contains a sealed value. False leaves texts
+   * readable, replaces the sealed values that are recognized in them, and warns of keys. Default: as false, and it warns of texts, too.
    */
   readonly texts?: boolean | undefined;
 }
@@ -34,6 +36,7 @@ export interface Settings {
   readonly store: ObjectStore | undefined;
   /** Notes in the store that the writer's cluster uses it. It never rejects. */
   readonly markStore?: (() => Promise<void>) | undefined;
+  readonly outsideMarks: OutsideMarks;
   /** Infinite without a store. */
   readonly inlineBytesMax: number;
   readonly keys: KeyStore | undefined;
@@ -54,6 +57,7 @@ export function settingsOf(options: CodecOptions): Settings {
   if (encrypt !== undefined) checkEncrypt(encrypt);
   return {
     store: offload?.store,
+    outsideMarks: new OutsideMarks(offload?.store),
     inlineBytesMax: offload === undefined ? Number.POSITIVE_INFINITY : (offload.above ?? INLINE_BYTES_DEFAULT),
     keys: encrypt?.keys,
     sealsTexts: encrypt?.texts === true,

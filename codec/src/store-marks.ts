@@ -2,6 +2,7 @@
 import type { WrappableClient } from '@millrace/client';
 import type { Settings } from './settings.ts';
 import type { KeyStore, ObjectStore } from './stores.ts';
+import { warnOfFailedMark } from './warning.ts';
 
 /** Longest wait of a write for the identity of the cluster, in milliseconds. */
 const IDENTITY_MS_MAX = 3_000;
@@ -71,7 +72,7 @@ export class StoreMarks {
     return {
       ...this.#settings,
       // A store whose policy allows only objects still works, and the next write tries again.
-      markStore: store?.clusterMarks && cluster && (() => cluster.mark(store).catch(() => undefined)),
+      markStore: store?.clusterMarks && cluster && (() => cluster.mark(store).catch(warnOfFailedMark)),
       keys: keys?.noteKeyUse ? this.#notingKeys(keys, (tenantId ?? client?.tenantId) || undefined, cluster) : keys,
     };
   }

@@ -12,11 +12,10 @@ export class Subjects {
   readonly #arrived = new Map<string, Set<string>>();
   /** The value of the job's subject variable. */
   ofJob: unknown;
-  readonly secrets: Secrets;
+  readonly secrets = new Secrets();
 
   constructor(settings: Settings) {
     this.#settings = settings;
-    this.secrets = new Secrets(settings.sealsTexts);
   }
 
   /** Notes a sealed value of the job. One without a name is the result of a step. */

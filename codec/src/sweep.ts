@@ -10,8 +10,10 @@ import {
 } from '@millrace/client';
 import { MEMBER } from './envelope.ts';
 import { askStore } from './errors.ts';
+import { OUTSIDE_MARKS } from './outside-marks.ts';
 import { founderOf } from './store-marks.ts';
 import type { ListedObject, SweepableStore } from './stores.ts';
+import { warnOfFailedMark } from './warning.ts';
 
 /** A younger object may belong to a command that is under way. In milliseconds. */
 const AGE_MS_MIN = 3_600_000;
@@ -32,7 +34,10 @@ export interface SweepOptions {
    * nothing. Later ones take their objects for unused, unless such a cluster has written or swept since. Default: false.
    */
   readonly adopt?: boolean | undefined;
-  /** Texts with envelopes outside of the cluster, such as outbox rows and dead letters. Their objects are kept. Default: none. */
+  /**
+   * Texts with envelopes outside of the cluster, such as outbox rows and dead letters. Their objects are kept. Required for a store that
+   * those have marked; an empty list declares that none are left.
+   */
   readonly keep?: readonly string[] | AsyncIterable<string> | undefined;
 }
 
@@ -85,6 +90,7 @@ export async function sweep(client: Client, store: SweepableStore, options: Swee
     if (options.dryRun !== true) await markIfUsed(store, own, signs);
     await expectOwner(client, store, own, signs);
   }
+  if (options.keep === undefined) await expectNoOutsiders(store, signs);
   const counts = { deleted: 0, deletedBytes: 0, referenced: 0, young: 0, unproven: 0 };
   await askStore('object', async () => {
     for await (const object of store.list()) {
@@ -117,6 +123,13 @@ async function expectOwner(client: Client, store: SweepableStore, own: readonly 
   if (await hasAny(store, isDoomed)) throw refusal(`it knows no object of this store, which may be another cluster's. ${ADOPT}`);
 }
 
+async function expectNoOutsiders(store: SweepableStore, { isDoomed }: Signs): Promise<void> {
+  const holders = (await allMarksOf(store)).filter(isOutside).map((mark) => mark.replace('-', ' '));
+  if (holders.length === 0 || !(await hasAny(store, isDoomed))) return;
+  const cure = 'Pass them with --keep (the option keep), or an empty file if none are left';
+  throw refusal(`${holders.join(' and ')} have referred to objects of this store. ${cure}`);
+}
+
 async function expectInstance(client: Client): Promise<void> {
   const { value: instances } = await client.instances.search({ pageSize: 1 }).pages().next();
   if (!instances?.items.length) throw refusal('it has no instance, so this may be another cluster');
@@ -129,7 +142,16 @@ function hasAny(store: SweepableStore, fits: (object: ListedObject) => boolean):
   });
 }
 
-function marksOf({ clusterMarks }: SweepableStore): Promise<readonly string[]> {
+function isOutside(mark: string): boolean {
+  return OUTSIDE_MARKS.some((one) => one === mark);
+}
+
+/** Those of clusters. */
+async function marksOf(store: SweepableStore): Promise<readonly string[]> {
+  return (await allMarksOf(store)).filter((mark) => !isOutside(mark));
+}
+
+function allMarksOf({ clusterMarks }: SweepableStore): Promise<readonly string[]> {
   return askStore('object', async () => (await clusterMarks?.list()) ?? []);
 }
 
@@ -139,7 +161,7 @@ async function markIfUsed(store: SweepableStore, own: readonly string[], { isKno
   const missing = own.filter((identity) => !marks.includes(identity));
   if (missing.length === 0 || !(await hasAny(store, isKnown))) return;
   // A role that may only list and delete can sweep, too.
-  for (const identity of missing) await store.clusterMarks?.add(identity).catch(() => undefined);
+  for (const identity of missing) await store.clusterMarks?.add(identity).catch(warnOfFailedMark);
 }
 
 /** Replaces the marks of others by `own`. Resolves with whether there were any. */

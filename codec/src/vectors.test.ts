@@ -7,6 +7,7 @@ import { IBAN, temporaryCodec } from './stores.suite.ts';
 
 type Case = Readonly<Record<'name' | 'wire' | 'value', string> & Partial<Record<'job' | 'shape' | 'failure', string>>>;
 interface Vectors {
+  readonly alias: string;
   readonly keys: readonly Readonly<Record<'id' | 'folder' | 'hex', string>>[];
   readonly deleted: readonly { readonly folder: string }[];
   readonly objects: Readonly<Record<string, string>>;
@@ -17,8 +18,8 @@ interface Vectors {
 }
 const vectors = JSON.parse(readFileSync(new URL('../vectors.json', import.meta.url), 'utf8')) as Vectors;
 
-function begin() {
-  const { codec, keyFolder, objectFolder } = temporaryCodec(vectors.settings.threshold);
+function begin(texts = false) {
+  const { codec, keyFolder, objectFolder } = temporaryCodec(vectors.settings.threshold, texts);
   for (const { folder } of [...vectors.keys, ...vectors.deleted]) mkdirSync(join(keyFolder, folder), { recursive: true });
   for (const { folder, id, hex } of vectors.keys) writeFileSync(join(keyFolder, folder, `${id}.key`), hex, 'hex');
   for (const { folder } of vectors.deleted) writeFileSync(join(keyFolder, folder, 'deleted'), '');
@@ -63,4 +64,11 @@ test.each(vectors.texts)('redacts: $text', async ({ value, text, redacted }) => 
   const ofJob = codec.openJob([]);
   await ofJob.decode(await codec.encode({ customerId: 17, iban: value }));
   expect(ofJob.redact(text)).toBe(redacted);
+});
+
+test('a sealed name has the alias that the other SDKs give it', async () => {
+  const job = begin(true).openJob([]);
+  await job.decode({ customerId: 17 });
+  const entries = await job.encodeEntries?.([{ kind: 'sleep', name: 'Zoë', occurrence: 1 }]);
+  expect(entries?.map(({ name }) => name)).toEqual([vectors.alias, vectors.alias]);
 });

@@ -1,8 +1,7 @@
-/** Restores the binary values of a row for a relay with a codec, so that they arrive as they do from `client.enqueue`. */
+/** Flags the envelopes of binary values in a row, which the codec of a relay would otherwise take for data. */
 
 type Members = Readonly<Record<string, unknown>>;
 
-const isByte = (item: unknown): boolean => typeof item === 'number' && (item & 0xff) === item;
 const isInlineBinary = ({ v, type, subject, object }: Members): boolean => v === 1 && type === 'bytes' && (subject ?? object) === undefined;
 
 /** `variables` is parsed JSON. */
@@ -15,9 +14,8 @@ export function withBinaryValues(variables: object): object {
 function restored(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(restored);
-  const { type, data, 'millrace:codec': fields } = value as Members;
+  const { 'millrace:codec': fields } = value as Members;
   // The row is the result of `codec.encode`.
   if (isInlineBinary(Object(fields) as Members)) return { ...value, 'millrace:codec': { ...(fields as Members), encoded: true } };
-  const isBuffer = type === 'Buffer' && Object.keys(value).length === 2 && Array.isArray(data) && data.every(isByte);
-  return isBuffer ? Buffer.from(data as number[]) : withBinaryValues(value);
+  return withBinaryValues(value);
 }

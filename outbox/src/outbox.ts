@@ -12,7 +12,7 @@ import {
 } from '@millrace/client';
 import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, type RowOptions } from './row-options.ts';
-import { warnOfStoredValues } from './stored-values.ts';
+import { markStoredValues } from './stored-values.ts';
 import { insertSql, invalid, type TableOptions, tableOf } from './table.ts';
 import { insertChecked, requirementOf } from './transaction.ts';
 
@@ -75,7 +75,8 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
   const sql = insertSql(tableOf(settings));
   async function insert(kind: string, name: string, variables: string, options: RowOptions): Promise<string> {
     if (typeof name !== 'string' || name === '') throw invalid(`Expected the name of the ${kind} to be a text that is not empty`);
-    warnOfStoredValues(variables);
+    // It is awaited later, so that the row is written before a COMMIT that follows.
+    const marked = markStoredValues(variables);
     const id = randomUUID();
     await insertChecked(
       database,
@@ -83,6 +84,7 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
       [id, kind, name, variables || '{}', JSON.stringify(checkedOptions(kind, options))],
       requireTransaction,
     );
+    await marked;
     return id;
   }
   return {

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, defineJob } from '@millrace/client';
 import { type Codec, sweep } from '@millrace/codec';
-import { silentLogger, worker } from '@millrace/worker';
+import { outbox } from '@millrace/outbox';
+import { deadLetter, silentLogger, worker } from '@millrace/worker';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type CommandRequest, runCommand } from '../../broker/src/cli/run-command.ts';
 import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
@@ -330,4 +331,23 @@ test('a worker marks the stores that only it writes', SLOW, async () => {
     expect(await store.clusterMarks?.list()).toEqual([clusterIdentity]);
     expect(await keys.keyUses?.('1')).toContainEqual({ subjectName: 'customerId', tenantId: 'workers', clusterIdentity });
   }, PATIENT);
+});
+
+test('a store to which outbox rows or dead letters refer is swept only with them', SLOW, async () => {
+  const { codec, store, objectFolder } = temporaryCodec();
+  const client = clientIn('outside', 'root', codec);
+  const row = JSON.stringify(await codec.encode({ scan }));
+  await outbox({ query: async () => ({ rows: [] }) }, { requireTransaction: false }).enqueue('render', JSON.parse(row));
+  stopLater(
+    workerOf(client)
+      .task('render', { use: [deadLetter({ sink: () => undefined })] }, () => Promise.reject(new Error('down')))
+      .run(),
+  );
+  await expect(client.result((await client.enqueue('render', { scan }, { attempts: 1 })).key)).rejects.toThrow('down');
+  expect(await store.clusterMarks?.list()).toEqual(expect.arrayContaining(['outbox-rows', 'dead-letters']));
+  expect(await sweep(client, store, { olderThan: '500d' })).toMatchObject({ deleted: 0 });
+  age(objectFolder);
+  for (const adopt of [true, false]) await expect(sweep(client, store, { ...old, adopt })).rejects.toThrow(/outbox rows.*--keep/);
+  expect(await sweep(client, store, { ...old, keep: [row] })).toMatchObject({ deleted: 0 });
+  expect(await sweep(client, store, { ...old, keep: [] })).toMatchObject({ deleted: 1 });
 });

@@ -1,5 +1,6 @@
 /** What needs neither a database nor a broker. */
 import { readdirSync } from 'node:fs';
+import { createCodec } from '@millrace/codec';
 import { outbox } from '@millrace/outbox';
 import { expect, test } from 'vitest';
 import { temporaryCodec } from '../../codec/src/stores.suite.ts';
@@ -31,12 +32,16 @@ test.each([
   ['large, encoded', 500, true, 1],
 ])('a %s Buffer arrives as a Buffer, and is stored at most once', async (_name, bytes, isEncoded, objects) => {
   const { codec, objectFolder } = temporaryCodec();
-  const given = { scan: Buffer.alloc(bytes, 255), others: [{ type: 'Buffer', data: [256] }, null] };
+  const given = { scan: Buffer.alloc(bytes, 255), others: [{ type: 'Buffer', data: [1] }, null] };
   const [inserted, sent] = [[] as unknown[], [] as string[]];
   const query = async (_sql: string, values: unknown[]) => ({ rows: [inserted.push(...values)] });
-  await outbox({ query }, { requireTransaction: false }).enqueue('scan', isEncoded ? await codec.encode(given) : given);
+  await outbox({ query }, { requireTransaction: false }).enqueue('scan', await (isEncoded ? codec : createCodec()).encode(given));
   const enqueue = async (_job: string, variables: object) => sent.push(JSON.stringify(await codec.encode(variables)));
   const row = { id: 'a', kind: 'job', name: 'scan', variables: String(inserted[3]), options: '{}', age_ms: 0, unsure_ms: null, tries: 1 };
   expect(await deliver({ codec, enqueue } as never, row, Date.now() + 60_000)).toBeUndefined();
-  expect([await codec.decode(JSON.parse(sent.join())), readdirSync(objectFolder).length]).toEqual([given, objects]);
+  const marks = isEncoded && objects > 0 ? ['.cluster-outbox-rows'] : [];
+  expect([await codec.decode(JSON.parse(sent.join())), readdirSync(objectFolder).sort()]).toEqual([
+    given,
+    [...marks, ...Array(objects).fill(expect.any(String))],
+  ]);
 });

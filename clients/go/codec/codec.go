@@ -113,8 +113,9 @@ func New(options Options) (*Codec, error) {
 }
 
 // WithSealedTexts returns a copy that seals the error messages, stack traces, log lines and progress of each
-// job with a subject. Each becomes the envelope of a binary value. By default they stay readable, and the
-// sealed values that are recognized in them are replaced.
+// job with a subject, and the names of its steps, sleeps, waits and calls. Each becomes the envelope of a
+// binary value. It refuses an id, key, tag or code that contains a sealed value. By default texts stay
+// readable, the sealed values that are recognized in them are replaced, and such a key causes a warning.
 func (c *Codec) WithSealedTexts() *Codec {
 	sealing := *c
 	sealing.sealsTexts = true
@@ -138,7 +139,7 @@ func (c *Codec) Decode(ctx context.Context, text string, target any) error {
 
 // Open is for the client and the worker: it begins one call or job.
 func (c *Codec) Open() variables.Session {
-	return &session{codec: c, opened: map[string]bool{}, fragments: fragments{}}
+	return &session{codec: c, opened: map[string]bool{}, fragments: fragments{}, valueNames: map[string]string{}}
 }
 
 // Fetched is for the worker: it adds the subject to the variables that a task names.

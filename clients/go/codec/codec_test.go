@@ -30,6 +30,7 @@ type vectorFile struct {
 	Objects       map[string][]byte
 	Settings      struct{ Threshold int }
 	Read, Write   []vector
+	Alias         string
 	Texts         []struct{ Value, Text, Redacted string }
 }
 

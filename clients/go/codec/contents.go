@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
@@ -82,6 +83,19 @@ func (p *pass) wrap(kind string, content []byte, subject string, isStored bool) 
 		return e, ofStore("object", err)
 	}
 	return e, nil
+}
+
+// nameDigest returns a digest that only the subject's key can make, in 32 hexadecimal digits.
+func (p *pass) nameDigest(name, subject string) (string, error) {
+	ctx, cancel := context.WithTimeout(p.ctx, storeTimeout)
+	defer cancel()
+	key, err := p.currentKey(ctx, subject)
+	if err != nil {
+		return "", err
+	}
+	mac := hmac.New(sha256.New, key.Secret)
+	mac.Write([]byte(member + ":name\n" + name))
+	return hex.EncodeToString(mac.Sum(nil))[:32], nil
 }
 
 // unwrap returns the payload of a checked envelope.

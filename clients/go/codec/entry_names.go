@@ -17,19 +17,51 @@ const (
 	aliasHead = `[{"` + member + `":{"v":2}},`
 	// shownBytesMax leaves room for the random part of an alias.
 	shownBytesMax = 200
+	// digestHead begins the aliases of a journal in which all names are sealed.
+	digestHead = secretMark + ":"
 )
 
-func (s *session) Alias(name string) string {
+func (s *session) alias(name string) string {
 	alias, _ := s.aliases.Load(name)
 	text, _ := alias.(string)
 	return cmp.Or(text, name)
 }
 
+func (s *session) ContinueJournal() { s.hasJournal.Store(true) }
+
+func (s *session) PrepareEntry(ctx context.Context, name string, keys ...string) error {
+	subject, _ := s.subjectOfStep(nil) // With sealed texts, an invalid one has failed the job already.
+	if !s.hasJournal.Swap(true) && s.codec.sealsTexts && subject != "" {
+		s.sealsAll.Store(true)
+	}
+	if s.sealsAll.Load() && subject != "" && s.alias(name) == name {
+		digest, err := s.begin(ctx).nameDigest(name, subject)
+		if err != nil {
+			return err
+		}
+		s.aliases.LoadOrStore(name, digestHead+digest)
+	}
+	// In any other journal the entry may be open already.
+	return s.checkKeys(s.sealsAll.Load() && s.codec.sealsTexts, keys...)
+}
+
+func (s *session) HideOpen(ctx context.Context, name string, isSleep bool) (variables.Entry, error) {
+	// The sleep between two tries has the alias of its step.
+	alias, sealsAll := s.alias(name), s.sealsAll.Load()
+	if alias == name || (!sealsAll && !isSleep) {
+		return variables.Entry{Name: name}, s.checkKeys(false, name)
+	}
+	if _, isHeld := s.names.Load(alias); isHeld || !sealsAll {
+		return variables.Entry{Name: alias}, nil
+	}
+	return s.HideStep(ctx, variables.Entry{Name: name})
+}
+
 func (s *session) HideStep(ctx context.Context, step variables.Entry) (variables.Entry, error) {
 	step.Message = s.SealText(step.Message, variables.MessageBytesMax)
 	// An earlier worker would not find the alias, and run the step again. So it takes the option.
-	if !s.codec.sealsTexts || !s.HasSecret(step.Name) {
-		return step, nil
+	if s.alias(step.Name) == step.Name && (!s.codec.sealsTexts || !s.hasSecret(step.Name)) {
+		return step, s.checkKeys(false, step.Name)
 	}
 	subject, err := s.subjectOfStep(nil)
 	if err != nil {
@@ -47,7 +79,7 @@ func (s *session) HideStep(ctx context.Context, step variables.Entry) (variables
 		shown = secretMark
 	}
 	s.aliases.LoadOrStore(step.Name, shown+"#"+rand.Text())
-	step.Name, step.Value = s.Alias(step.Name), aliasHead+strings.TrimSuffix(sealed+","+step.Value, ",")+"]"
+	step.Name, step.Value = s.alias(step.Name), aliasHead+strings.TrimSuffix(sealed+","+step.Value, ",")+"]"
 	return step, nil
 }
 
@@ -60,6 +92,9 @@ func (s *session) Reveal(ctx context.Context, entry variables.Entry) (_ variable
 		name, err := s.begin(ctx).openText(string(parts[1]))
 		if err != nil {
 			return entry, err
+		}
+		if strings.HasPrefix(entry.Name, digestHead) {
+			s.sealsAll.Store(true)
 		}
 		s.names.Store(entry.Name, name)
 		s.aliases.LoadOrStore(name, entry.Name)

@@ -178,7 +178,7 @@ func TestNamesCallsAndTextsStaySealed(t *testing.T) {
 	w, paid := worker.New(client, worker.Options{}), make(chan bool, 10)
 	w.Handle("find", worker.Typed(func(ctx context.Context, job *worker.Job, all map[string]any) (any, error) {
 		job.Logger().Warn("Lovelace")
-		_, err := worker.Step(ctx, "find", func(context.Context, string) (string, error) { return iban, nil })
+		_, err := worker.Step(ctx, "Lovelace-step", func(context.Context, string) (string, error) { return iban, nil })
 		return map[string]int{"names": len(all)}, err
 	}))
 	w.Handle("pay", worker.Typed(func(ctx context.Context, _ *worker.Job, input claim) (any, error) {
@@ -187,13 +187,25 @@ func TestNamesCallsAndTextsStaySealed(t *testing.T) {
 			return map[string]int{"customerId": 19}, nil
 		})
 		_, refusal := worker.Step(ctx, "ask", func(context.Context, string) (any, error) { return nil, errors.New("Lovelace") })
-		found, err := worker.Call(ctx, "find", millrace.JobDefinition[any, map[string]int]{Type: "find"}, nil)
+		_ = worker.Sleep(ctx, "Lovelace-sleep", time.Millisecond)
+		_, _, _ = worker.WaitFor[any](ctx, "Lovelace-wait", worker.Wait{Message: "paid", CorrelationKey: "17"})
+		_, _, _ = worker.WaitFor[any](ctx, "sent", worker.Wait{CorrelationKey: "17"})
+		found, err := worker.Call(ctx, "Lovelace-call", millrace.JobDefinition[any, map[string]int]{Type: "find"}, nil)
 		if err != nil {
 			return nil, err
 		}
 		return nil, worker.Permanent(fmt.Errorf("%v %v", refusal, found))
 	}))
+	w.Handle("key", func(ctx context.Context, _ *worker.Job) (any, error) {
+		_, _, err := worker.WaitFor[any](ctx, "paid", worker.Wait{CorrelationKey: iban})
+		return nil, err
+	})
+	w.Handle("code", func(context.Context, *worker.Job) (any, error) { return nil, &worker.BPMNError{Code: iban} })
 	serve(t, w)
+	expectRefusedKeys(t, client, c)
+	for _, name := range []string{"paid", "sent"} {
+		must(client.PublishMessage(t.Context(), millrace.PublishMessageRequest{Name: name, CorrelationKey: "17", TimeToLive: time.Hour}))
+	}
 
 	run := must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "pay", Variables: claim{CustomerID: 17, IBAN: iban}}))
 	message := fmt.Sprint(client.Result(t.Context(), run.Key, nil))
@@ -205,5 +217,26 @@ func TestNamesCallsAndTextsStaySealed(t *testing.T) {
 	}
 	if written := filesBelow(filepath.Dir(t.TempDir())); bytes.Contains(written, []byte("Lovelace")) || bytes.Contains(written, []byte(iban)) {
 		t.Error("expected the files to have neither the text nor the sealed value")
+	}
+}
+
+func expectRefusedKeys(t *testing.T, client *millrace.Client, c *Codec) {
+	ctx, secret := t.Context(), claim{CustomerID: 17, IBAN: iban}
+	answers := []string{
+		fmt.Sprint(client.Enqueue(ctx, millrace.EnqueueRequest{Type: "pay", ID: "pay-" + strings.ToLower(iban), Variables: map[string]any{"all": []claim{secret}}})),
+		fmt.Sprint(client.PublishMessage(ctx, millrace.PublishMessageRequest{Name: "paid", CorrelationKey: iban, Variables: secret})),
+		fmt.Sprint(client.CreateInstance(ctx, millrace.CreateInstanceRequest{ProcessID: "pay", Tags: []string{iban}, Variables: secret})),
+		fmt.Sprint(client.BroadcastSignal(ctx, iban, secret)),
+	}
+	for _, jobType := range []string{"key", "code"} {
+		run := must(client.Enqueue(ctx, millrace.EnqueueRequest{Type: jobType, Variables: secret}))
+		message := fmt.Sprint(client.Result(ctx, run.Key, nil))
+		envelope := message[strings.Index(message, "{") : strings.LastIndex(message, "}")+1]
+		answers = append(answers, must(c.Open().(*session).begin(ctx).openText(envelope)))
+	}
+	for index, answer := range answers {
+		if !strings.Contains(answer, `found that of "iban"`) {
+			t.Errorf("%d: expected a refusal, but got %s", index, answer)
+		}
 	}
 }

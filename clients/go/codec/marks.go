@@ -65,7 +65,9 @@ func (s *session) WriteFor(owner variables.Owner) { s.owner = owner }
 
 func (s *session) markStore(ctx context.Context) {
 	if marker, hasMarks := s.codec.store.(ClusterMarker); hasMarks && s.owner.Cluster != nil {
-		s.owner.Cluster.Mark(ctx, marker.MarkCluster)
+		if err := s.owner.Cluster.Mark(ctx, marker.MarkCluster); err != nil {
+			s.warnOnce(noMarkWarning, "error", err)
+		}
 	}
 }
 

@@ -44,8 +44,9 @@ func (s *session) noteSecrets(name string, tree any) {
 				s.opened[text] = true
 			}
 		}
-		if (name != "" || s.codec.sealsTexts) && s.opened[value] {
+		if name != "" && s.opened[value] {
 			s.notePersonal(value)
+			s.noteForKeys(name, value)
 		}
 	case []any:
 		for _, item := range value {
@@ -100,7 +101,7 @@ func (s *session) Redact(text string) string {
 	return s.fragments.redact(text)
 }
 
-func (s *session) HasSecret(name string) bool {
+func (s *session) hasSecret(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.fragments.redact(name) != name || slices.ContainsFunc(s.whole, func(value string) bool { return strings.Contains(name, value) })

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"millrace.dev/clients/go/internal/variables"
 )
@@ -31,12 +32,17 @@ type session struct {
 	fragments fragments
 	// whole has the values that keep a name out of the journal, although they have no fragments.
 	whole []string
+	// valueNames has the names of values, by the form in which keys are compared with them.
+	valueNames map[string]string
 	// texts has the key of textSubject, if texts are sealed.
 	texts       *pass
 	textSubject string
 
 	// aliases has those of steps by their names, and names is its inverse.
 	aliases, names sync.Map
+	// The journal decides whether all names are sealed, not the option: a worker does not see open
+	// entries, and would open one again under another name.
+	sealsAll, hasJournal atomic.Bool
 }
 
 var _ variables.JobSession = (*session)(nil)

@@ -8,6 +8,8 @@ import (
 )
 
 const (
+	plainKeyWarning       = "the broker stores an id, key, tag, code or name in plain, and it seems to have a sealed value: use an id that is no secret"
+	noMarkWarning         = "the object store has not taken a mark, so a sweep may delete objects that are still needed: allow this program to create .cluster-* there"
 	plainTextWarning      = "a job with sealed values has sent an error or a log line in plain, with only the recognized values replaced: use WithSealedTexts to seal such texts"
 	unclearSubjectWarning = "the result of a step in a job for several subjects is sealed for the first: return its subject variable with it"
 	sealedNameWarning     = "the name of a step is sealed: upgrade all workers of its job type, because one of release 323d9dbb would run the step again"
@@ -15,8 +17,8 @@ const (
 )
 
 // warnOnce logs each message once for a codec.
-func (s *session) warnOnce(message string) {
+func (s *session) warnOnce(message string, fields ...any) {
 	if _, isKnown := s.codec.warned.LoadOrStore(message, true); !isKnown {
-		cmp.Or(s.owner.JobLog, slog.Default()).Warn(message)
+		cmp.Or(s.owner.JobLog, slog.Default()).Warn(message, fields...)
 	}
 }

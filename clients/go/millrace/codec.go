@@ -14,17 +14,21 @@ type Codec interface{ variables.Codec }
 // Codec returns that of the options, or nil.
 func (c *Client) Codec() Codec { return c.connection.options.Codec }
 
-func (c *Client) encode(ctx context.Context, values any) (string, error) {
-	return c.encodeFor(ctx, "", values)
+func (c *Client) encode(ctx context.Context, values any, keys ...string) (string, error) {
+	return c.encodeFor(ctx, "", values, keys...)
 }
 
-func (c *Client) encodeFor(ctx context.Context, tenantID string, values any) (text string, err error) {
+// encodeFor writes variables. keys go to the broker with them, in plain.
+func (c *Client) encodeFor(ctx context.Context, tenantID string, values any, keys ...string) (text string, err error) {
 	if c.Codec() == nil {
 		text, err = variables.Encode(values)
 	} else {
 		session := c.Codec().Open()
 		if own, hasMarks := session.(variables.JobSession); hasMarks {
 			own.WriteFor(variables.Owner{Cluster: c.cluster, TenantID: c.tenant(tenantID)})
+			if err := own.CheckKeys(values, keys...); err != nil {
+				return "", valueError(InvalidArgument, err)
+			}
 		}
 		text, err = session.Encode(ctx, values)
 	}

@@ -114,7 +114,7 @@ func firstGroup(items []*millracepb.EnqueueJobRequest) []*millracepb.EnqueueJobR
 }
 
 func (c *Client) enqueueRequest(ctx context.Context, request *EnqueueRequest) (*millracepb.EnqueueJobRequest, error) {
-	text, err := c.encodeFor(ctx, request.TenantID, request.Variables)
+	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, request.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ type Instance struct {
 }
 
 func (c *Client) createRequest(ctx context.Context, request *CreateInstanceRequest) (*gatewaypb.CreateProcessInstanceRequest, error) {
-	text, err := c.encodeFor(ctx, request.TenantID, request.Variables)
+	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, append([]string{request.BusinessID, request.RequestID}, request.Tags...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func (c *Client) FailJob(ctx context.Context, request FailJobRequest) error {
 
 // ThrowError throws a BPMN error at the element of a job. An error event in the diagram catches it.
 func (c *Client) ThrowError(ctx context.Context, jobKey int64, code, message string, values any) error {
-	text, err := c.encode(ctx, values)
+	text, err := c.encode(ctx, values, code)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ type PublishMessageRequest struct {
 
 // PublishMessage publishes a message and returns its key.
 func (c *Client) PublishMessage(ctx context.Context, request PublishMessageRequest) (key int64, err error) {
-	text, err := c.encodeFor(ctx, request.TenantID, request.Variables)
+	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, request.Name, request.CorrelationKey, request.MessageID, request.RequestID)
 	if err != nil {
 		return 0, err
 	}
@@ -51,7 +51,7 @@ func (c *Client) PublishMessage(ctx context.Context, request PublishMessageReque
 
 // BroadcastSignal sends a signal to all elements that wait for it, and returns its key.
 func (c *Client) BroadcastSignal(ctx context.Context, name string, values any) (key int64, err error) {
-	text, err := c.encode(ctx, values)
+	text, err := c.encode(ctx, values, name)
 	if err != nil {
 		return 0, err
 	}

@@ -98,8 +98,8 @@ const (
 	missedPrefix  = "SCHEDULE_MISSED_"
 )
 
-func (s *ScheduleSettings) wire(ctx context.Context, c *Client, tenantID string) (*millracepb.ScheduleSettings, error) {
-	text, err := c.encodeFor(ctx, tenantID, s.Variables)
+func (s *ScheduleSettings) wire(ctx context.Context, c *Client, tenantID, id string) (*millracepb.ScheduleSettings, error) {
+	text, err := c.encodeFor(ctx, tenantID, s.Variables, id)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func (s Schedules) OfTenant(tenantID string) Schedules {
 // Set creates a schedule, or replaces its settings. The id has 1 to 200 characters. The same settings
 // change nothing, so a service may set them at each start. A paused schedule stays paused.
 func (s Schedules) Set(ctx context.Context, id string, settings ScheduleSettings) (schedule Schedule, changed bool, err error) {
-	wire, err := settings.wire(ctx, s.client, s.tenantID)
+	wire, err := settings.wire(ctx, s.client, s.tenantID, id)
 	if err != nil {
 		return Schedule{}, false, err
 	}

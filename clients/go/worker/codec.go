@@ -60,6 +60,9 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 	case err == nil:
 		return encoded(result)
 	case errors.As(err, &bpmn):
+		if refusal := h.codec.CheckKeys(bpmn.Variables, bpmn.Code); refusal != nil {
+			return nil, valueFailure(refusal)
+		}
 		values, refusal := encoded(bpmn.Variables)
 		if refusal != nil {
 			return nil, refusal

@@ -72,6 +72,9 @@ func (j *journal) readHeader() error {
 	if err = j.add(state.Settled); err != nil {
 		return err
 	}
+	if j.held.codec != nil && strings.Contains(delivery.CustomHeaders, journalHeader) {
+		j.held.codec.ContinueJournal()
+	}
 	j.delivery, j.parkDelay = delivery, time.Duration(state.ParkDelayMs)*time.Millisecond
 	return nil
 }

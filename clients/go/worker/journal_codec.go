@@ -3,45 +3,57 @@
 package worker
 
 import (
+	"cmp"
 	"context"
-	"sync"
 
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millracepb"
 )
 
-var plainNameWarning sync.Once
+// holderOccurrence is that of a step which only holds a name. No handler reaches it, because a journal has fewer entries.
+const holderOccurrence = 1_000_000
 
 // hidden returns copies of new entries as the broker gets them.
 func (h *heldJob) hidden(ctx context.Context, entries []*millracepb.NewEntry) ([]*millracepb.NewEntry, error) {
 	if h.codec == nil {
 		return entries, nil
 	}
-	copies := make([]*millracepb.NewEntry, len(entries))
-	for index := range entries {
-		entry := proto.Clone(entries[index]).(*millracepb.NewEntry)
-		copies[index] = entry
-		switch step := entry.GetStep(); {
-		case step != nil:
-			texts, err := h.codec.HideStep(ctx, variables.Entry{Name: entry.Name, Value: step.Value, Message: step.Failure.GetMessage()})
-			if err != nil {
-				return nil, err
-			}
-			entry.Name, step.Value = texts.Name, texts.Value
-			if step.Failure != nil {
-				step.Failure.Message = texts.Message
-			}
-		case entry.GetSleep() != nil && h.codec.Alias(entry.Name) != entry.Name:
-			entry.Name = h.codec.Alias(entry.Name)
+	var copies []*millracepb.NewEntry
+	for _, entry := range entries {
+		written, err := h.codec.hide(ctx, proto.Clone(entry).(*millracepb.NewEntry))
+		if err != nil {
+			return nil, err
 		}
-		if (entry.Name == entries[index].Name && h.codec.HasSecret(entry.Name)) || h.codec.HasSecret(entry.GetWait().GetCorrelationKey()) {
-			plainNameWarning.Do(func() {
-				h.session.log.Warn("the name or key of a step, sleep, wait or call has a sealed value, which the broker stores in plain: use an id", "type", h.task.jobType)
-			})
-		}
+		copies = append(copies, written...)
 	}
 	return copies, nil
+}
+
+// hide changes an entry, and returns it behind the step that holds its name, if it needs one.
+func (c *jobCodec) hide(ctx context.Context, entry *millracepb.NewEntry) ([]*millracepb.NewEntry, error) {
+	step, wait := entry.GetStep(), entry.GetWait()
+	if wait != nil {
+		wait.MessageName = cmp.Or(wait.MessageName, entry.Name)
+	}
+	if err := c.PrepareEntry(ctx, entry.Name, wait.GetMessageName(), wait.GetCorrelationKey(), step.GetFailure().GetCode()); err != nil {
+		return nil, err
+	}
+	if step != nil {
+		texts, err := c.HideStep(ctx, variables.Entry{Name: entry.Name, Value: step.Value, Message: step.Failure.GetMessage()})
+		entry.Name, step.Value = texts.Name, texts.Value
+		if step.Failure != nil {
+			step.Failure.Message = texts.Message
+		}
+		return []*millracepb.NewEntry{entry}, err
+	}
+	texts, err := c.HideOpen(ctx, entry.Name, entry.GetSleep() != nil)
+	entry.Name = texts.Name
+	if texts.Value == "" {
+		return []*millracepb.NewEntry{entry}, err
+	}
+	holder := &millracepb.NewEntry_Step{Step: &millracepb.StepEntry{Value: texts.Value}}
+	return []*millracepb.NewEntry{{Name: texts.Name, Occurrence: holderOccurrence, Kind: holder}, entry}, err
 }
 
 // reveal gives a settled entry the name and the message that its handler knows.

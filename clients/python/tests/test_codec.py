@@ -19,6 +19,7 @@ import pytest
 from conftest import ROOT
 
 from millrace import BpmnError, Client, Job, MillraceError, RetryableError, Worker
+from millrace._contract.millrace.v1.journal_pb2 import NewEntry, SleepEntry
 from millrace._outbox.deliver import deliver
 from millrace._outbox.table import Row
 from millrace.codec import (
@@ -32,6 +33,7 @@ from millrace.codec import (
     load,
     load_sync,
 )
+from millrace.codec._marks import add_mark
 from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
@@ -303,15 +305,29 @@ async def test_names_calls_and_texts_stay_sealed(broker: TestBroker, tmp_path: P
     @worker.task("sealed-find")
     async def find(job: Job[Any]) -> dict[str, Any]:
         job.log.warning("Lovelace")
-        await job.step("find", lambda: IBAN)
+        await job.step("Lovelace-step", lambda: IBAN)
         return {"names": list(job.variables)}
 
     @worker.task("sealed-pay")
     async def run(job: Job[Any]) -> None:
         await job.step(f"pay-{job.variables['iban']}", pay)
-        raise ValueError(f"Lovelace {await job.call('find', 'sealed-find')}")
+        await job.sleep("Lovelace-sleep", 0.001)
+        await job.wait_for("Lovelace-wait", message="sealed-paid", correlation_key="17")
+        await job.wait_for("sealed-sent", correlation_key="17")
+        raise ValueError(f"Lovelace {await job.call('Lovelace-call', 'sealed-find')}")
+
+    @worker.task("sealed-key")
+    async def wait(job: Job[Any]) -> None:
+        await job.wait_for("paid", correlation_key=IBAN)
+
+    @worker.task("sealed-code")
+    async def throw(_job: Job[Any]) -> None:
+        raise BpmnError(IBAN)
 
     async with client, worker:
+        await expect_refused_keys(client, codec)
+        for name in ("sealed-paid", "sealed-sent"):
+            await client.publish_message(name, "17", time_to_live=3_600)
         started = await client.enqueue("sealed-pay", {"customerId": 17, "iban": IBAN}, attempts=1)
         with pytest.raises(MillraceError) as failure:
             await client.result(started)
@@ -319,6 +335,46 @@ async def test_names_calls_and_texts_stay_sealed(broker: TestBroker, tmp_path: P
     written = files_of(broker._folder)
     assert (b"Lovelace" in written, IBAN.encode() in written) == (False, False)
     assert (paid, keys.delete("18")) == ([1], 1)
+
+
+async def expect_refused_keys(client: Client, codec: Codec) -> None:
+    secret, refusal = {"customerId": 17, "iban": IBAN}, "found that of 'iban'"
+    for command in (
+        client.enqueue("pay", {"payees": [secret]}, id=f"pay-{IBAN.lower()}"),
+        client.publish_message("paid", IBAN, variables=secret),
+        client.broadcast_signal(IBAN, secret),
+        client.create_instance("pay", secret, request_id=IBAN),
+        client.schedules.set(IBAN, job="pay", every=60, variables=secret),
+    ):
+        with pytest.raises(CodecError, match=refusal):
+            await command
+    row = Row("a", "job", "pay", json.dumps(secret), json.dumps({"id": IBAN}), 1, 0, None)
+    assert refusal in str(await deliver(client._connection, row, time.time() + 60, codec))
+    for job_type in ("sealed-key", "sealed-code"):
+        with pytest.raises(MillraceError) as failure:
+            await client.result(await client.enqueue(job_type, secret))
+        assert refusal in codec.decode_text(str(failure.value))
+
+
+@pytest.mark.parametrize("has_journal", [False, True])
+async def test_only_a_new_journal_gets_sealed_names(codec: Codec, has_journal: bool) -> None:
+    assert codec._encrypt is not None
+    session = Codec(encrypt=Encrypt(codec._encrypt.keys, [], "customerId", texts=True))._open()
+    await session.decode_job({"customerId": 17}, is_lazy=True)
+    if has_journal:
+        session.names.continue_journal()
+    entries = await session.encode_entries([NewEntry(name="Zoë", sleep=SleepEntry())])
+    assert [one.name for one in entries] == (["Zoë"] if has_journal else [VECTORS["alias"]] * 2)
+
+
+async def test_a_plain_key_and_a_failed_mark_warn(
+    codec: Codec, tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    warn_once.cache_clear()
+    await codec._open().encode({"customerId": 17, "iban": IBAN}, IBAN)
+    assert not add_mark(FolderStore(tmp_path / "none"), "a")
+    assert "seems to have a sealed value" in caplog.text
+    assert "has not taken a mark" in caplog.text
 
 
 def marks_of(folder: Path) -> tuple[list[str], list[Any]]:

@@ -31,18 +31,24 @@ async def test_the_tries_of_a_row_store_its_large_value_once(tmp_path: Path) -> 
 async def test_binary_values_arrive_as_bytes_and_are_stored_once(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    codec = Codec(offload=Offload(FolderStore(tmp_path), above=10))
+    codec = Codec(offload=Offload(FolderStore(tmp_path), above=50))
     for given, scan in [
-        ({"scan": {"type": "Buffer", "data": [0]}}, bytes(1)),
+        ({"scan": {"type": "Buffer", "data": [0]}}, {"type": "Buffer", "data": [0]}),
         (codec.encode({"scan": bytes(2)}), bytes(2)),
-        (codec.encode({"scan": bytes(20)}), bytes(20)),
+        (codec.encode({"scan": bytes(60)}), bytes(60)),
     ]:
         assert "--keep" not in caplog.text
+        assert not has_mark(tmp_path)
         text = Outbox(lambda values: values[3]).enqueue("pay", given)
         sent = await encoded_variables(Row("a", "job", "pay", text, "{}", 1, 0, None), codec)
         assert codec.decode(json.loads(sent)) == {"scan": scan}
     assert ("--keep" in caplog.text, count_files(tmp_path)) == (True, 1)
+    assert has_mark(tmp_path)
+
+
+def has_mark(folder: Path) -> bool:
+    return (folder / ".cluster-outbox-rows").exists()
 
 
 def count_files(folder: Path) -> int:
-    return len(list(folder.iterdir()))
+    return sum(one.is_file() for one in folder.iterdir())

@@ -23,7 +23,7 @@ impl Coding {
         Self(())
     }
 
-    pub(crate) async fn encode_given(&self, variables: String) -> Result<String, Error> {
+    pub(crate) async fn encode_given(&self, variables: String, _keys: &[&str]) -> Result<String, Error> {
         Ok(variables)
     }
 
@@ -35,8 +35,12 @@ impl Coding {
         Ok(variables)
     }
 
-    pub(crate) async fn encode_entry(&self, entry: NewEntry) -> Result<NewEntry, Error> {
-        Ok(entry)
+    pub(crate) async fn encode_with(&self, variables: String, _keys: &[&str]) -> Result<String, Error> {
+        Ok(variables)
+    }
+
+    pub(crate) async fn encode_entries(&self, new: Vec<NewEntry>, _has_journal: bool) -> Result<Vec<NewEntry>, Error> {
+        Ok(new)
     }
 
     pub(crate) async fn decode_entry(&self, entry: JournalEntry) -> Result<JournalEntry, Error> {

@@ -50,9 +50,17 @@ export interface JobCodec {
   open(variables: object): Promise<object>;
   load<T>(value: T): Promise<T>;
   redact(text: string): string;
-  /** A codec of an earlier release lacks this method and the next. */
+  /** A codec of an earlier release lacks the optional methods. */
   sealText?(text: string, bytesMax?: number): string;
   isSealed?(name: string): boolean;
+  /** Throws or warns if a text that the broker must match has a sealed value of the job, or of variables that `encode` has returned. */
+  checkKeys?(keys: readonly string[], encoded?: object): void;
+  /** Tells that the job has come with a journal, after its entries were decoded. */
+  continueJournal?(): void;
+  /** Like `encodeEntry`, but it may add entries that hold sealed names. */
+  encodeEntries?(entries: readonly NewJournalEntry[]): Promise<NewJournalEntry[]>;
+  /** Tells the object store that these encoded variables are kept in a dead letter. Never rejects. */
+  markDeadLetter?(encoded: object): Promise<void>;
   encode(variables: object): Promise<object>;
   pack(value: unknown): unknown;
   unpack(packed: unknown): unknown;

@@ -39,7 +39,9 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
 async function encoded(own: Outcome, codec: JobCodec): Promise<Outcome> {
   const end = own.kind === 'fail' && codec.isFinal(own.cause) ? { ...own, retries: 0 } : own;
   try {
-    return await withVariables(end, (variables) => codec.encode(variables));
+    const written = await withVariables(end, (variables) => codec.encode(variables));
+    if (written.kind === 'error') codec.checkKeys?.([written.code], written.variables);
+    return written;
   } catch (error) {
     const failure = outcomeOfError(codecFailure(codec, error));
     if (end.kind !== 'fail' || failure.kind !== 'fail') return failure;

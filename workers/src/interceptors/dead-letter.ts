@@ -51,6 +51,7 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
     if (result.kind !== 'fail' || (result.retries ?? job.retries - 1) > 0) return result;
     const message = scope?.codec ? concealed(result.message, scope.codec) : result.message;
     const letter: DeadLetter = { job: asSent(job, scope), message, cause: result.cause, attempts: ctx.attempt };
+    if (scope?.sealedVariables) await scope.codec?.markDeadLetter?.(scope.sealedVariables);
     try {
       await options.sink(letter);
     } catch (error) {

@@ -168,6 +168,7 @@ export class Journal {
       const decoded: JournalEntry[] = [];
       for (const entry of entries) if (!this.#positions.has(idOf(entry))) decoded.push(await codec.decodeEntry(entry));
       for (const entry of decoded) this.#add(entry);
+      codec.continueJournal?.();
     } catch (error) {
       this.refusal ??= codecFailure(codec, error);
     }
@@ -175,7 +176,7 @@ export class Journal {
 
   async #encode(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<NewJournalEntry[] | undefined> {
     try {
-      return await Promise.all(entries.map((entry) => codec.encodeEntry(entry)));
+      return await (codec.encodeEntries?.(entries) ?? Promise.all(entries.map((entry) => codec.encodeEntry(entry))));
     } catch (error) {
       return void (this.refusal ??= codecFailure(codec, error));
     }

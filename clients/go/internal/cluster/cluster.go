@@ -53,8 +53,12 @@ func (c *Cluster) Identity(ctx context.Context) string {
 }
 
 // Mark calls mark if it is due. A store whose policy allows only objects still works, and the next write tries again.
-func (c *Cluster) Mark(ctx context.Context, mark func(ctx context.Context, identity string) error) {
-	if identity := c.Identity(ctx); identity != "" && !c.isMarked.Load() && mark(ctx, identity) == nil {
-		c.isMarked.Store(true)
+func (c *Cluster) Mark(ctx context.Context, mark func(ctx context.Context, identity string) error) error {
+	identity := c.Identity(ctx)
+	if identity == "" || c.isMarked.Load() {
+		return nil
 	}
+	err := mark(ctx, identity)
+	c.isMarked.Store(err == nil)
+	return err
 }

@@ -47,21 +47,27 @@ type JobSession interface {
 	EncodeCall(ctx context.Context, value any) (string, error)
 	// SealText cuts and seals a text, if the codec seals texts.
 	SealText(text string, bytesMax int) string
-	// IsSealed reports whether values of this name are sealed, and HasSecret whether a name has such a value.
+	// IsSealed reports whether values of this name are sealed.
 	IsSealed(name string) bool
-	HasSecret(name string) bool
+	// CheckKeys fails or warns if a text that the broker must match has a sealed value of the job or of values.
+	CheckKeys(values any, keys ...string) error
+	// ContinueJournal tells that the job has come with a journal, after its entries were revealed.
+	ContinueJournal()
+	// PrepareEntry checks the keys of a new entry, and makes its alias if all names are sealed.
+	PrepareEntry(ctx context.Context, name string, keys ...string) error
 	// HideStep seals the name and the message of a step where that is needed. Reveal undoes it.
 	HideStep(ctx context.Context, step Entry) (Entry, error)
 	Reveal(ctx context.Context, entry Entry) (Entry, error)
-	// Alias returns the name under which the journal has a step.
-	Alias(name string) string
+	// HideOpen returns the name of a sleep, wait or call for the journal. A value is that of a step which
+	// must precede it to hold its name.
+	HideOpen(ctx context.Context, name string, isSleep bool) (Entry, error)
 }
 
 // An Owner is what the stores are marked with.
 type Owner struct {
 	Cluster interface {
 		Identity(ctx context.Context) string
-		Mark(ctx context.Context, mark func(ctx context.Context, identity string) error)
+		Mark(ctx context.Context, mark func(ctx context.Context, identity string) error) error
 	}
 	TenantID string
 	// JobLog gets the warnings of a job. It is nil outside of one.

@@ -64,16 +64,23 @@ def dump_variables(variables: object) -> str:
 
 
 async def encoded(
-    variables: Any, codec: Codec | None, connection: Connection | None, tenant_id: str | None
+    variables: Any,
+    codec: Codec | None,
+    connection: Connection | None,
+    tenant_id: str | None,
+    *keys: object,
 ) -> Any:
-    """Return variables as a command sends them. Call it once: each call seals and stores anew."""
+    """Return variables as a command sends them. Call it once: each call seals and stores anew.
+
+    `keys` go to the broker with them, in plain.
+    """
     if codec is None or variables is None:
         return variables
     session = codec._open()
     if connection is not None:
         session.write_for(connection, tenant_id)
     try:
-        return await session.encode(variables)
+        return await session.encode(variables, *keys)
     except MillraceError as error:
         error.not_written = True
         raise

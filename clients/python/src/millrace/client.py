@@ -218,7 +218,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         With a `request_id` that you choose, the command is safe to repeat: Millrace answers a
         second one with the first instance.
         """
-        request = await self._creation(process_id, variables, version, tenant_id)
+        request = await self._creation(process_id, variables, version, tenant_id, request_id)
         if request_id is not None:
             answer = await self._connection.call(
                 _CREATE_ONCE,
@@ -310,7 +310,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             correlationKey=correlation_key,
             timeToLive=milliseconds(time_to_live),
             messageId=message_id,
-            variables=await self._text(variables, tenant_id),
+            variables=await self._text(variables, tenant_id, name, correlation_key, message_id),
             tenantId=self._tenant(tenant_id),
         )
         is_kept = message_id != "" and request.timeToLive > 0
@@ -327,7 +327,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         """Broadcast a signal to everything that waits for it, and return its key."""
         request = pb.BroadcastSignalRequest(
             signalName=name,
-            variables=await self._text(variables, tenant_id),
+            variables=await self._text(variables, tenant_id, name),
             tenantId=self._tenant(tenant_id),
         )
         return (await self._connection.call(_SIGNAL, request)).key
@@ -377,8 +377,12 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
     def _tenant(self, tenant_id: str | None) -> str:
         return self._connection.settings.tenant_id if tenant_id is None else tenant_id
 
-    async def _text(self, variables: Record | None, tenant_id: str | None = None) -> str:
-        return dump_variables(await encoded(variables, self._codec, self._connection, tenant_id))
+    async def _text(
+        self, variables: Record | None, tenant_id: str | None = None, *keys: object
+    ) -> str:
+        return dump_variables(
+            await encoded(variables, self._codec, self._connection, tenant_id, *keys)
+        )
 
     async def _creation(
         self,
@@ -386,11 +390,12 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         variables: Record | None,
         version: int,
         tenant_id: str | None,
+        request_id: str | None = None,
     ) -> pb.CreateProcessInstanceRequest:
         return pb.CreateProcessInstanceRequest(
             bpmnProcessId=process_id,
             version=version,
-            variables=await self._text(variables, tenant_id),
+            variables=await self._text(variables, tenant_id, request_id),
             tenantId=self._tenant(tenant_id),
         )
 

@@ -200,7 +200,7 @@ class JobCommands:
         if self._codec is None or not isinstance(new, NewJob):
             return new
         tenant_id = definition_of(new.job, new).tenant_id
-        variables = await encoded(new.variables, self._codec, self._connection, tenant_id)
+        variables = await encoded(new.variables, self._codec, self._connection, tenant_id, new.id)
         return replace(new, variables=variables)
 
     def _request_of(self, new: NewJob) -> pb.EnqueueJobRequest:

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 from millrace._json import dump_variables
 from millrace._outbox.deliver import deliver
 from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
-from millrace._outbox.stored_values import warn_of_stored_values
+from millrace._outbox.stored_values import mark_stored_values
 from millrace._outbox.table import (
     TABLE,
     Row,
@@ -146,7 +146,7 @@ class Outbox(Generic[R]):
             raise invalid_argument(f"Expected a name for the {kind}, but got {name!r}")
         given = checked_options(kind, {key: one for key, one in options.items() if one is not None})
         text = dump_variables(variables) or "{}"
-        warn_of_stored_values(text)
+        mark_stored_values(text)
         return self._insert([str(uuid.uuid4()), kind, name, text, json.dumps(given)])
 
 

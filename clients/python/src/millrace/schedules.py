@@ -172,7 +172,7 @@ class Schedules:
             "time_zone": time_zone,
             "every_ms": checked_ms("every", every or 0),
             "variables": dump_variables(
-                await encoded(variables, self._codec, self._connection, definition.tenant_id)
+                await encoded(variables, self._codec, self._connection, definition.tenant_id, id)
             ),
             "overlap": _number_of("overlap", Overlap, overlap),
             "missed": _number_of("missed", Missed, missed),

@@ -29,11 +29,12 @@ impl Client {
     }
 
     pub(super) async fn encode(&self, variables: String) -> Result<String, Error> {
-        self.encode_for(&self.tenant_id, variables).await
+        self.encode_for(&self.tenant_id, variables, &[]).await
     }
 
-    pub(super) async fn encode_for(&self, tenant_id: &str, variables: String) -> Result<String, Error> {
-        self.coding_for(tenant_id).encode_given(variables).await
+    /// `keys` go to the broker with the variables, in plain.
+    pub(super) async fn encode_for(&self, tenant_id: &str, variables: String, keys: &[&str]) -> Result<String, Error> {
+        self.coding_for(tenant_id).encode_given(variables, keys).await
     }
 
     /// Makes one short attempt, because a write waits for it.

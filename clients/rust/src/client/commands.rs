@@ -68,12 +68,14 @@ impl Client {
     pub async fn publish_message(&self, message: Message) -> Result<i64, Error> {
         // A second one is refused while the first is kept.
         let is_repeatable = !message.id.is_empty() && !message.time_to_live.is_zero();
+        let keys: [&str; 3] = [&message.name, &message.correlation_key, &message.id];
+        let variables = self.encode_for(&self.tenant_id, message.variables.text()?, &keys).await?;
         let request = gateway::PublishMessageRequest {
             name: message.name,
             correlation_key: message.correlation_key,
             time_to_live: message.time_to_live.as_millis() as i64,
             message_id: message.id,
-            variables: self.encode(message.variables.text()?).await?,
+            variables,
             tenant_id: self.tenant_id.clone(),
         };
         let publish = |mut gateway: GatewayClient<_>, request| async move { gateway.publish_message(request).await };
@@ -84,7 +86,7 @@ impl Client {
     /// Sends a signal to all elements that wait for it, and returns its key.
     pub async fn broadcast_signal(&self, name: impl Into<String>, variables: &impl Serialize) -> Result<i64, Error> {
         let (signal_name, variables) = (name.into(), Variables::of(variables).text()?);
-        let variables = self.encode(variables).await?;
+        let variables = self.encode_for(&self.tenant_id, variables, &[&signal_name]).await?;
         let request = gateway::BroadcastSignalRequest { signal_name, variables, tenant_id: self.tenant_id.clone() };
         let broadcast = |mut gateway: GatewayClient<_>, request| async move { gateway.broadcast_signal(request).await };
         let policy = self.policy("BroadcastSignal", false);
@@ -116,7 +118,7 @@ impl Client {
     /// Throws a BPMN error at the element of a job. An error event in the diagram catches it.
     pub async fn throw_error(&self, job_key: i64, code: impl Into<String>, variables: &impl Serialize) -> Result<(), Error> {
         let (error_code, variables) = (code.into(), Variables::of(variables).text()?);
-        let variables = self.encode(variables).await?;
+        let variables = self.encode_for(&self.tenant_id, variables, &[&error_code]).await?;
         let request = gateway::ThrowErrorRequest { job_key, error_code, variables, ..Default::default() };
         let throw = |mut gateway: GatewayClient<_>, request| async move { gateway.throw_error(request).await };
         self.call("ThrowError", request, throw).await.map(drop)

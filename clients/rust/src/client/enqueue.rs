@@ -46,7 +46,7 @@ impl Client {
 
     async fn encode_job(&self, job: Result<wire::EnqueueJobRequest, Error>) -> Result<wire::EnqueueJobRequest, Error> {
         let job = job?;
-        Ok(wire::EnqueueJobRequest { variables: self.encode_for(&job.tenant_id, job.variables).await?, ..job })
+        Ok(wire::EnqueueJobRequest { variables: self.encode_for(&job.tenant_id, job.variables, &[&job.id]).await?, ..job })
     }
 
     /// Enqueues any number of jobs, up to 100 with one call. Each has its own result, in the same order.

@@ -73,11 +73,12 @@ impl NewInstance {
     }
 
     async fn wire(&self, client: &Client) -> Result<gateway::CreateProcessInstanceRequest, Error> {
+        let keys: Vec<_> = self.tags.iter().chain(&self.business_id).chain([&self.request_id]).map(String::as_str).collect();
         Ok(gateway::CreateProcessInstanceRequest {
             bpmn_process_id: self.process_id.clone(),
             process_definition_key: self.process_definition_key,
             version: self.version.unwrap_or(-1),
-            variables: client.encode_for(self.tenant_id.as_ref().unwrap_or(&client.tenant_id), self.variables.text()?).await?,
+            variables: client.encode_for(self.tenant_id.as_ref().unwrap_or(&client.tenant_id), self.variables.text()?, &keys).await?,
             business_id: self.business_id.clone(),
             tags: self.tags.clone(),
             tenant_id: self.tenant_id.clone().unwrap_or_else(|| client.tenant_id.clone()),

@@ -52,7 +52,7 @@ impl Schedules<'_> {
         let send = |request| async move { self.service().set_schedule(request).await };
         let mut request = schedule.wire(&self.tenant_id)?;
         if let Some(settings) = &mut request.settings {
-            settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables)).await?;
+            settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables), &[&request.id]).await?;
         }
         let answer = self.client.repeat(self.policy("SetSchedule"), request, send).await?;
         Ok(Schedule::of(answer.schedule.unwrap_or_default()))

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::digest::{SHA256, digest};
+use ring::hmac;
 use ring::rand::{SecureRandom, SystemRandom};
 
 use super::Codec;
@@ -56,6 +57,12 @@ impl<'a> Contents<'a> {
             fields.data = Some(BASE64_STANDARD.encode(content));
         }
         Ok(fields.into_text())
+    }
+
+    /// A digest of a name that only the subject's key can make, in 32 hexadecimal digits.
+    pub(super) fn name_digest(&mut self, name: &str, subject: &str) -> Coded<String> {
+        let key = hmac::Key::new(hmac::HMAC_SHA256, &self.key(subject, None)?.secret);
+        Ok(hex(&hmac::sign(&key, format!("{MEMBER}:name\n{name}").as_bytes()).as_ref()[..16]))
     }
 
     pub(super) fn read(&mut self, fields: &Fields) -> Coded<Vec<u8>> {

@@ -6,6 +6,7 @@ use super::contents::{Contents, random_id};
 use super::envelope::{BYTES, Fields};
 use super::error::Coded;
 use super::fragments::MARK;
+use super::matched_keys::check;
 use super::reader::Reader;
 use super::subjects::Subjects;
 use super::text::{Parts, parts_of};
@@ -17,35 +18,72 @@ use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry, StepEntry};
 const ALIAS_HEAD: &str = r#"[{"millrace:codec":{"v":2}},"#;
 /// Leaves room for the random part of an alias.
 const SHOWN_BYTES_MAX: usize = 200;
+/// Begins the aliases of a journal in which all names are sealed.
+const DIGEST_HEAD: &str = "<sealed>:";
+/// Of a step that only holds a name. No handler reaches it, because a journal has fewer entries.
+const HOLDER_OCCURRENCE: u32 = 1_000_000;
 /// The broker does not cut the envelope of a message with so many bytes.
 pub(super) const MESSAGE_BYTES_MAX: usize = 6_000;
 
-/// Of the steps whose names have sealed values.
+/// Of the entries whose names are sealed.
 #[derive(Default)]
 pub(super) struct Aliases {
     by_name: HashMap<String, String>,
     names: HashMap<String, String>,
+    /// The journal decides, not the option: a worker does not see open entries, and would open one again under another name.
+    seals_all: Option<bool>,
 }
 
-pub(super) fn write(subjects: &Subjects, mut entry: NewEntry) -> Coded<NewEntry> {
-    let mut is_plain = subjects.secrets().are_in(&entry.name);
+/// Adds the steps that hold the names of other entries. `has_journal`: the job has come with one.
+pub(super) fn write(subjects: &Subjects, entries: Vec<NewEntry>, has_journal: bool) -> Coded<Vec<NewEntry>> {
+    // With sealed texts, an invalid one has failed the job already.
+    let subject = subjects.of_step("").unwrap_or_default();
+    let seals_all = *subjects.aliases().seals_all.get_or_insert(subjects.codec.seals_texts && subject.is_some() && !has_journal);
+    let (mut contents, mut written) = (Contents::new(&subjects.codec), Vec::new());
+    for mut entry in entries {
+        // In any other journal the entry may be open already.
+        check(subjects, &keys_of(&mut entry), seals_all && subjects.codec.seals_texts)?;
+        if let Some(subject) = subject.as_ref().filter(|_| seals_all) {
+            let alias = format!("{DIGEST_HEAD}{}", contents.name_digest(&entry.name, subject)?);
+            subjects.aliases().by_name.entry(entry.name.clone()).or_insert(alias);
+        }
+        match &mut entry.kind {
+            Some(Kind::Step(step)) => write_step(subjects, &mut entry.name, step)?,
+            _ => written.extend(write_open(subjects, &mut entry, seals_all)?),
+        }
+        written.push(entry);
+    }
+    Ok(written)
+}
+
+/// What the broker must match. A wait gets the name of its message, for which an alias could not stand.
+fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
     match &mut entry.kind {
-        Some(Kind::Step(step)) => {
-            write_step(subjects, &mut entry.name, step)?;
-            is_plain = false;
-        }
-        Some(Kind::Call(call)) => call.variables = Writer::new(subjects).call(&call.variables)?,
-        Some(Kind::Wait(wait)) => is_plain |= subjects.secrets().are_in(&wait.correlation_key),
-        _ => {
-            if let Some(alias) = subjects.aliases().by_name.get(&entry.name) {
-                (entry.name, is_plain) = (alias.clone(), false);
+        Some(Kind::Wait(wait)) => {
+            if wait.message_name.is_empty() {
+                wait.message_name.clone_from(&entry.name);
             }
+            vec![&wait.message_name, &wait.correlation_key]
         }
+        Some(Kind::Step(step)) => step.failure.iter().map(|failure| &failure.code).collect(),
+        _ => Vec::new(),
     }
-    if is_plain {
-        warn_once!("the broker stores the name or key of a sleep, wait or call with its sealed value: use an id");
+}
+
+/// Returns the step that must precede a sleep, wait or call to hold its name.
+fn write_open(subjects: &Subjects, entry: &mut NewEntry, seals_all: bool) -> Coded<Option<NewEntry>> {
+    if let Some(Kind::Call(call)) = &mut entry.kind {
+        call.variables = Writer::new(subjects).call(&call.variables)?;
     }
-    Ok(entry)
+    // The sleep between two tries has the alias of its step.
+    let alias = subjects.aliases().by_name.get(&entry.name).filter(|_| seals_all || matches!(entry.kind, Some(Kind::Sleep(_)))).cloned();
+    let Some(alias) = alias else { return check(subjects, &[&entry.name], false).map(|()| None) };
+    let (mut name, mut step) = (std::mem::replace(&mut entry.name, alias), StepEntry::default());
+    if !seals_all || subjects.aliases().names.contains_key(&entry.name) {
+        return Ok(None);
+    }
+    write_step(subjects, &mut name, &mut step)?;
+    Ok(Some(NewEntry { name, occurrence: HOLDER_OCCURRENCE, kind: Some(Kind::Step(step)) }))
 }
 
 fn write_step(subjects: &Subjects, name: &mut String, step: &mut StepEntry) -> Coded<()> {
@@ -54,7 +92,8 @@ fn write_step(subjects: &Subjects, name: &mut String, step: &mut StepEntry) -> C
     }
     let plain = std::mem::take(&mut step.value);
     step.value = Writer::new(subjects).step_result(&plain)?;
-    if subjects.secrets().are_in(name) {
+    let has_alias = subjects.aliases().by_name.contains_key(name);
+    if has_alias || subjects.secrets().are_in(name) {
         let sealed = Contents::new(&subjects.codec).write(BYTES, name.clone().into_bytes(), subjects.of_step(&plain)?, false)?;
         step.value = format!("{ALIAS_HEAD}{sealed}{}{}]", if step.value.is_empty() { "" } else { "," }, step.value);
         let shown = subjects.secrets().redact(name);
@@ -72,6 +111,9 @@ pub(super) fn read(subjects: &Subjects, mut entry: JournalEntry) -> Coded<Journa
     {
         let name = open(Fields::of(parts[1])?)?;
         subjects.aliases().by_name.entry(name.clone()).or_insert_with(|| entry.name.clone());
+        if entry.name.starts_with(DIGEST_HEAD) {
+            subjects.aliases().seals_all = Some(true);
+        }
         subjects.aliases().names.insert(entry.name.clone(), name);
         entry.value = parts.get(2).copied().unwrap_or_default().to_owned();
     }

@@ -9,6 +9,7 @@ use super::entries::{self, MESSAGE_BYTES_MAX};
 use super::envelope::MEMBER;
 use super::error::{CodecError, CodecFailure, Coded};
 use super::marks::Owner;
+use super::matched_keys;
 use super::reader::Reader;
 use super::subjects::Subjects;
 use super::writer::Writer;
@@ -50,13 +51,26 @@ impl Coding {
     }
 
     /// Encodes the variables of a client's command.
-    pub(crate) async fn encode_given(&self, variables: String) -> Result<String, Error> {
+    pub(crate) async fn encode_given(&self, variables: String, keys: &[&str]) -> Result<String, Error> {
         let is_sealed_or_stored =
             |rest: &str| rest.split('}').next().is_some_and(|own| own.contains("\"key\":") || own.contains("\"object\":"));
         if self.is_on() && variables.split(MEMBER).skip(1).any(is_sealed_or_stored) {
             warn_once!("variables that are encoded already are sent as data: open them with the codec first");
         }
-        self.encode(variables).await
+        self.encode_with(variables, keys).await
+    }
+
+    /// `keys` go to the broker with the variables, in plain.
+    pub(crate) async fn encode_with(&self, variables: String, keys: &[&str]) -> Result<String, Error> {
+        if self.subject_name().is_none() || keys.iter().all(|key| key.is_empty()) {
+            return self.encode(variables).await;
+        }
+        let keys: Vec<_> = keys.iter().map(|&key| key.to_owned()).collect();
+        let check = move |subjects: &Subjects, text: String| {
+            matched_keys::note_sealed(subjects, &text, "", 0);
+            matched_keys::check(subjects, &keys, subjects.codec.seals_texts).map(|()| text)
+        };
+        self.encode(self.in_thread(variables, check).await?).await
     }
 
     pub(crate) fn subject_name(&self) -> Option<&str> {
@@ -67,8 +81,8 @@ impl Coding {
         self.change(variables, |subjects, text| Writer::new(subjects).variables(&text)).await
     }
 
-    pub(crate) async fn encode_entry(&self, entry: NewEntry) -> Result<NewEntry, Error> {
-        self.in_thread(entry, entries::write).await
+    pub(crate) async fn encode_entries(&self, new: Vec<NewEntry>, has_journal: bool) -> Result<Vec<NewEntry>, Error> {
+        self.in_thread(new, move |subjects, new| entries::write(subjects, new, has_journal)).await
     }
 
     pub(crate) async fn decode_entry(&self, entry: JournalEntry) -> Result<JournalEntry, Error> {

@@ -50,8 +50,15 @@ impl Owner {
     /// A store whose policy allows only objects still works, and the next write tries again.
     pub(super) fn mark(&self, store: &dyn BlockingObjects) {
         let identity = self.identity();
-        if !identity.is_empty() && !self.cluster.is_marked.load(Ordering::Relaxed) && store.mark(&identity).is_ok() {
-            self.cluster.is_marked.store(true, Ordering::Relaxed);
+        if identity.is_empty() || self.cluster.is_marked.load(Ordering::Relaxed) {
+            return;
+        }
+        match store.mark(&identity) {
+            Ok(()) => self.cluster.is_marked.store(true, Ordering::Relaxed),
+            Err(error) => warn_once!(
+                %error,
+                "the object store has not taken a mark, so a sweep may delete needed objects: allow this program to create .cluster-* there"
+            ),
         }
     }
 

@@ -10,9 +10,9 @@
 
 /// Tells once in a process of what the codec cannot protect, and must not refuse because released programs do it.
 macro_rules! warn_once {
-    ($message:literal) => {{
+    ($($event:tt)+) => {{
         static WARNING: std::sync::Once = std::sync::Once::new();
-        WARNING.call_once(|| tracing::warn!($message));
+        WARNING.call_once(|| tracing::warn!($($event)+));
     }};
 }
 
@@ -24,6 +24,7 @@ mod folders;
 mod fragments;
 pub(crate) mod hooks;
 mod marks;
+mod matched_keys;
 mod reader;
 mod secrets;
 mod stores;
@@ -127,8 +128,9 @@ impl Codec {
         self
     }
 
-    /// Seals the error messages, log lines and progress of each job with a subject. Each becomes the envelope of a [`Binary`]. By default
-    /// they stay readable, and the sealed values that are recognized in them are replaced.
+    /// Seals the error messages, log lines and progress of each job with a subject, and the names of its steps, sleeps, waits and calls.
+    /// Each becomes the envelope of a [`Binary`]. It refuses an id, key, tag or code that contains a sealed value. By default texts stay
+    /// readable, the sealed values that are recognized in them are replaced, and such a key causes a warning.
     pub fn seal_texts(mut self) -> Self {
         self.seals_texts = true;
         self

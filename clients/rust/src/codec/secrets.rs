@@ -8,6 +8,7 @@ use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE, Engine};
 
 use super::envelope::MEMBER;
 use super::fragments::{Fragments, MARK};
+use super::matched_keys::ValueNames;
 use super::text::{Parts, parts_of};
 
 /// Shorter values would match by chance.
@@ -25,16 +26,11 @@ pub(super) struct Secrets {
     fragments: Fragments,
     /// The values that keep a name out of the journal, although they have no fragments.
     whole: BTreeSet<String>,
-    includes_results: bool,
+    pub(super) for_keys: ValueNames,
 }
 
 impl Secrets {
-    /// With `includes_results`, those of steps count like the values of sealed names.
-    pub(super) fn new(includes_results: bool) -> Self {
-        Self { includes_results, ..Self::default() }
-    }
-
-    /// Whether a name or a key has a sealed value.
+    /// Whether a name or a key seems to have a sealed value.
     pub(super) fn are_in(&self, name: &str) -> bool {
         self.fragments.redact(name) != name || self.whole.iter().any(|value| name.contains(value))
     }
@@ -50,7 +46,8 @@ impl Secrets {
                 let parts = text.split(|one: char| "\"'\\".contains(one) || one.is_control()).chain([text.as_str()]);
                 self.longest_first
                     .extend(parts.filter(|part| part.chars().count() >= least).map(|part| (Reverse(part.len()), part.to_owned())));
-                if (!name.is_empty() || self.includes_results) && text.chars().count() >= least {
+                if !name.is_empty() && text.chars().count() >= least {
+                    self.for_keys.add(&text, name);
                     self.add_personal(text);
                 }
             }

@@ -40,7 +40,7 @@ struct Arrived {
 
 impl Subjects {
     pub(super) fn new(codec: Codec) -> Self {
-        let secrets = Mutex::new(Secrets::new(codec.seals_texts));
+        let secrets = Mutex::default();
         Self { codec, of_job: OnceLock::new(), arrived: Mutex::default(), secrets, aliases: Mutex::default(), of_texts: OnceLock::new() }
     }
 
@@ -108,6 +108,10 @@ impl Subjects {
 
     pub(super) fn is_subject_name(&self, name: &str) -> bool {
         self.codec.subject_name.as_deref() == Some(name)
+    }
+
+    pub(super) fn is_sealed(&self, name: &str) -> bool {
+        !matches!(self.of(name, None), Ok(None))
     }
 
     /// The subject of a member, or `None` if it is not sealed. `nearest` is the subject variable beside or around it.

@@ -177,3 +177,16 @@ async fn seals_texts_and_results_for_their_subjects() {
     assert_eq!(subjects.of_step(r#"{"customerId":18}"#).unwrap().as_deref(), Some("18"));
     assert_eq!(writer::Writer::new(&subjects).call("").unwrap(), r#"{"millrace:subject":"17"}"#);
 }
+
+#[tokio::test]
+async fn only_a_new_journal_gets_sealed_names() {
+    use crate::contract::millrace::v1::latest::{NewEntry, SleepEntry, new_entry::Kind};
+
+    let stores = stores();
+    let sleep = NewEntry { name: "Zoë".to_owned(), occurrence: 1, kind: Some(Kind::Sleep(SleepEntry::default())) };
+    for (has_journal, names) in [(false, vec![text(&stores.vectors["alias"]); 2]), (true, vec!["Zoë"])] {
+        let job = job_with(&stores.codec.clone().seal_texts(), &Value::Null).await;
+        let written = job.encode_entries(vec![sleep.clone()], has_journal).await.unwrap();
+        assert_eq!(written.iter().map(|entry| &entry.name).collect::<Vec<_>>(), names);
+    }
+}

@@ -26,19 +26,17 @@ impl Claim {
     }
 
     pub(super) async fn encode_outcome(&self, mut outcome: Kind) -> Result<Kind, JobError> {
-        let variables = match &mut outcome {
-            Kind::Complete(complete) => &mut complete.variables,
-            Kind::ThrowError(thrown) => &mut thrown.variables,
+        let (variables, code) = match &mut outcome {
+            Kind::Complete(complete) => (&mut complete.variables, ""),
+            Kind::ThrowError(thrown) => (&mut thrown.variables, thrown.code.as_str()),
             _ => return Ok(outcome),
         };
-        *variables = self.coding.encode(std::mem::take(variables)).await.map_err(|error| failure_of(&error))?;
+        *variables = self.coding.encode_with(std::mem::take(variables), &[code]).await.map_err(|error| failure_of(&error))?;
         Ok(outcome)
     }
 
-    pub(super) async fn encode_entries(&self, entries: &mut [NewEntry]) -> Result<(), JobError> {
-        for entry in entries {
-            *entry = self.coding.encode_entry(std::mem::take(entry)).await.map_err(|error| failure_of(&error))?;
-        }
+    pub(super) async fn encode_entries(&self, entries: &mut Vec<NewEntry>) -> Result<(), JobError> {
+        *entries = self.coding.encode_entries(std::mem::take(entries), self.has_journal).await.map_err(|error| failure_of(&error))?;
         Ok(())
     }
 }

@@ -11,7 +11,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::*;
 
-const IBAN: &str = "DE02120300000000202051";
+pub(super) const IBAN: &str = "DE02120300000000202051";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Claim {
@@ -46,7 +46,7 @@ fn is_marked(folder: &Path) -> bool {
 }
 
 /// Passes connections on to the broker, and notes what it is sent.
-async fn record(listener: TcpListener, broker: String, sent: Trace) {
+pub(super) async fn record(listener: TcpListener, broker: String, sent: Trace) {
     while let Ok((client, _)) = listener.accept().await {
         let ((mut from_client, mut to_client), sent) = (client.into_split(), sent.clone());
         let (mut from_broker, mut to_broker) = TcpStream::connect(&broker).await.unwrap().into_split();

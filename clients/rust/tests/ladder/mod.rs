@@ -2,6 +2,8 @@
 
 #[cfg(feature = "codec")]
 mod codec;
+#[cfg(feature = "codec")]
+mod codec_names;
 mod enqueued;
 mod failures;
 mod steps;
@@ -87,6 +89,8 @@ impl Case {
 async fn jobs_steps_and_schedules() {
     let (broker, client) = start_broker().await;
     tokio::join!(enqueued::run(&client, broker.address()), steps::run(&client), failures::run(&client));
+    #[cfg(feature = "codec")]
+    codec_names::run(broker.address()).await;
     #[cfg(feature = "codec")]
     codec::no_plain_value_reaches_the_broker(broker.address()).await;
     // It ends the leases of all others.

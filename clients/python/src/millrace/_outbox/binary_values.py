@@ -1,4 +1,4 @@
-"""Restores the binary values of a row for a relay with a codec."""
+"""Flags the envelopes of binary values in a row, which a relay's codec would take for data."""
 
 from __future__ import annotations
 
@@ -6,11 +6,9 @@ from typing import Any
 
 from millrace._unopened import MEMBER
 
-_BYTES = range(256)
-
 
 def with_binary_values(members: dict[str, Any]) -> dict[str, Any]:
-    """Take parsed JSON. It may have results of `codec.encode`, and Buffers as Node writes them."""
+    """Take parsed JSON. It may have results of `codec.encode`."""
     return {name: _restored(value) for name, value in members.items()}
 
 
@@ -23,8 +21,4 @@ def _restored(value: Any) -> Any:
     match fields:
         case {"v": 1, "type": "bytes", "data": str()} if "subject" not in fields:
             return {**value, MEMBER: {**fields, "encoded": True}}
-    match value:
-        case {"type": "Buffer", "data": list(items), **others} if not others:
-            if all(type(item) is int and item in _BYTES for item in items):
-                return bytes(items)
     return with_binary_values(value)

@@ -33,9 +33,13 @@ async def encoded_variables(row: Row, codec: Codec, connection: Connection | Non
     key = hashlib.sha256((row.id + row.variables).encode()).digest()
     if (known := kept.get(key)) and time.time() < known[1]:
         return known[0]
-    tenant_id = checked_options(row.kind, json.loads(row.options)).get("tenantId")
+    options = checked_options(row.kind, json.loads(row.options))
+    keys = [options.get(name) for name in ("id", "businessId", "correlationKey")]
+    keys += [row.name] if row.kind == "message" else []
     variables = with_binary_values(load_variables(row.variables))
-    text = dump_variables(await encoded(variables, codec, connection, tenant_id))
+    text = dump_variables(
+        await encoded(variables, codec, connection, options.get("tenantId"), *keys)
+    )
     if len(text) <= _LENGTH_MAX and '"sha256":' in text:
         kept[key] = text, time.time() + _KEEP_SECONDS_MAX
         if len(kept) > _ROWS_MAX:

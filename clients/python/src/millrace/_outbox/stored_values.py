@@ -1,24 +1,41 @@
-"""A sweep asks the cluster, so it may delete an object that only a waiting row refers to."""
+"""A sweep asks the cluster, so it must hear of the objects that a waiting row refers to."""
 
 import functools
 import logging
 import re
+import threading
+from collections import OrderedDict
+from collections.abc import Callable
 
 from millrace._unopened import MEMBER
 
-_REFERENCE = re.compile(r'"object":"[0-9a-f]{32}"')
+_REFERENCE = re.compile(r'"object":"([0-9a-f]{32})"')
+_OBJECTS_MAX = 10_000
+"""An outbox finds the stores of so many objects that `Codec.encode` has returned last."""
+
+_markers: OrderedDict[str, Callable[[], None]] = OrderedDict()
+_lock = threading.Lock()
 
 
-def warn_of_stored_values(variables: str) -> None:
-    """Warn once in a process. `variables`: the JSON of a new row."""
-    if MEMBER in variables and _REFERENCE.search(variables):
+def offer_to_outboxes(variables: str, mark: Callable[[], None]) -> None:
+    """Let an outbox, which has no codec, mark the store of the objects in this JSON."""
+    with _lock:
+        _markers.update(dict.fromkeys(_REFERENCE.findall(variables), mark))
+        while len(_markers) > _OBJECTS_MAX:
+            _markers.popitem(last=False)
+
+
+def mark_stored_values(variables: str) -> None:
+    """Mark the stores of a new row's objects, and warn once. `variables`: its JSON."""
+    for object_id in _REFERENCE.findall(variables) if MEMBER in variables else ():
         _warn_once()
+        if mark := _markers.get(object_id):
+            mark()
 
 
 @functools.cache
 def _warn_once() -> None:
     logging.getLogger("millrace.outbox").warning(
-        "An outbox row refers to a stored value, which a sweep deletes if the row waits beyond "
-        "--older-than. Give each sweep the rows with --keep, or encode them with a codec that "
-        "only seals"
+        "An outbox row refers to a stored value, and a sweep does not see the table. Give each "
+        "sweep the rows with --keep, or encode them with a codec that only seals"
     )

@@ -109,6 +109,7 @@ class Journal:
         unread, self._unread = self._unread, ()
         for entry in await codec.decode_entries(unread):
             self._add(entry)
+        codec.names.continue_journal()
 
     def write(self, entries: list[pb.NewEntry], *, park: bool) -> None:
         """Begin a write. The caller waits until none is under way."""
@@ -173,8 +174,8 @@ class Journal:
             except MillraceError as error:
                 self._fail(error)
                 return False
-            for entry, written in zip(request.entries, entries, strict=True):
-                entry.MergeFrom(written)
+            del request.entries[:]
+            request.entries.extend(entries)
         return True
 
     async def _decode(self, answer: pb.WriteJournalResponse) -> None:

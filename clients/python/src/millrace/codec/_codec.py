@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from millrace._json import dump_variables
 from millrace._numbers import read_exactly
+from millrace._outbox.stored_values import offer_to_outboxes
 from millrace.codec._envelope import INHERITED
 from millrace.codec._jobs import around
+from millrace.codec._marks import add_mark
 from millrace.codec._options import Encrypt, Offload
 from millrace.codec._pack import pack
 from millrace.codec._reader import Reader
@@ -28,13 +31,17 @@ class Codec:
         if not isinstance(offload, Offload | None) or not isinstance(encrypt, Encrypt | None):
             raise TypeError("Expected offload=Offload(...) and encrypt=Encrypt(...)")
         self._offload, self._encrypt = offload, encrypt
+        self._has_marked_rows = False
 
     def encode(self, variables: Record) -> dict[str, Any]:
         """Seal and store variables that go to the broker in another way, such as by REST.
 
         It blocks while it asks the stores, and raises `CodecError`.
         """
-        return self._open().write(pack(variables))
+        written = self._open().write(pack(variables))
+        if self._offload is not None:
+            offer_to_outboxes(dump_variables(written), self._mark_rows)
+        return written
 
     def decode(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Open and load variables that have come in another way. It blocks like `encode`."""
@@ -43,6 +50,10 @@ class Codec:
     def decode_text(self, text: str) -> str:
         """Open what `Encrypt.texts` has sealed in a text, such as an incident's. It blocks, too."""
         return open_texts(self._open().contents(), text)
+
+    def _mark_rows(self) -> None:
+        if self._offload is not None and not self._has_marked_rows:
+            self._has_marked_rows = add_mark(self._offload.store, "outbox-rows")
 
     def _open(self, read_number: ReadNumber = read_exactly) -> Session:
         return Session(self._offload, self._encrypt, read_number)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import hmac
 import os
 from typing import TYPE_CHECKING
 
@@ -48,6 +49,11 @@ class Contents:
             self._object_store().put(object_id, content)
         digest = hashlib.sha256(content).hexdigest()
         return {**fields, "object": object_id, "size": len(content), "sha256": digest}
+
+    def name_digest(self, name: str, subject: str) -> str:
+        """Return a digest that only the subject's key can make, in 32 hexadecimal digits."""
+        text = f"{MEMBER}:name\n{name}".encode()
+        return hmac.digest(self._current_key(subject).key, text, "sha256").hex()[:32]
 
     def read(self, fields: Fields) -> bytes:
         """Return the payload of checked fields."""

@@ -6,13 +6,15 @@ import json
 import os
 from typing import TYPE_CHECKING
 
+from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace.codec._envelope import fields_of
 from millrace.codec._fragments import MARK
+from millrace.codec._matched_keys import check_keys
 from millrace.codec._texts import seal_text
-from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
-    from millrace._contract.millrace.v1 import journal_pb2 as pb
+    from collections.abc import Callable
+
     from millrace.codec._contents import Contents
     from millrace.codec._secrets import Secrets
 
@@ -20,17 +22,53 @@ _HEAD = '[{"millrace:codec":{"v":2}},'
 """An earlier codec refuses this version. It would not find the step, and would run it again."""
 _SHOWN_BYTES_MAX = 200
 """Leaves room for the random part of an alias."""
+_DIGEST_HEAD = f"{MARK}:"
+"""Begins the aliases of a journal in which all names are sealed."""
+_HOLDER_OCCURRENCE = 1_000_000
+"""Of a step that only holds a name. No handler reaches it, because a journal has fewer entries."""
 
 
 class EntryNames:
     """Its methods change the entry, and block while they ask the key store."""
 
-    def __init__(self, secrets: Secrets) -> None:
-        self._secrets = secrets
+    def __init__(self, secrets: Secrets, *, seals_texts: bool) -> None:
+        self._secrets, self._seals_texts = secrets, seals_texts
+        self._seals_all: bool | None = None
+        """The journal decides, not the option: a worker does not see open entries, and would open
+        one again under another name."""
         self._aliases: dict[str, str] = {}
         self._names: dict[str, str] = {}
         self._firsts: dict[tuple[int, int, str], str] = {}
         """The name in the journal that each entry had first."""
+
+    def continue_journal(self) -> None:
+        """Note that the job has come with a journal, after its entries were revealed."""
+        self._seals_all = bool(self._seals_all)
+
+    def prepare(
+        self, entry: pb.NewEntry, contents: Contents, subject_of: Callable[[], str | None]
+    ) -> list[pb.NewEntry]:
+        """Check the keys of a new entry. Return the steps that must precede it to hold its name."""
+        if self._seals_all is None:
+            self._seals_all = self._seals_texts and subject_of() is not None
+        if entry.HasField("wait"):
+            entry.wait.message_name = entry.wait.message_name or entry.name
+        keys = (entry.wait.message_name, entry.wait.correlation_key, entry.step.failure.code)
+        # In any other journal the entry may be open already.
+        check_keys(keys, self._secrets, refuses=self._seals_all and self._seals_texts)
+        if not self._seals_all or (subject := subject_of()) is None:
+            return []
+        if entry.name not in self._aliases:
+            self._aliases[entry.name] = _DIGEST_HEAD + contents.name_digest(entry.name, subject)
+        if entry.HasField("step") or self._aliases[entry.name] in self._names:
+            return []
+        holder = pb.NewEntry(name=entry.name, occurrence=_HOLDER_OCCURRENCE)
+        self.hide_step(holder, contents, subject)
+        return [holder]
+
+    def is_hidden(self, name: str) -> bool:
+        """Return whether a step of this name gets an alias."""
+        return name in self._aliases or self._secrets.are_in(name)
 
     def hide_step(self, entry: pb.NewEntry, contents: Contents, subject: str) -> None:
         """Give a step an alias, and move its name into its value."""
@@ -41,14 +79,11 @@ class EntryNames:
         entry.name = self._aliases.setdefault(entry.name, f"{shown}#{os.urandom(8).hex()}")
 
     def hide_open(self, entry: pb.NewEntry) -> None:
-        """Give the sleep between two tries the alias of its step. Warn of other sealed values."""
-        if entry.HasField("sleep") and entry.name in self._aliases:
+        """Give a sleep, wait or call its alias. The sleep between two tries has its step's."""
+        if (self._seals_all or entry.HasField("sleep")) and entry.name in self._aliases:
             entry.name = self._aliases[entry.name]
-        elif any(map(self._secrets.are_in, (entry.name, entry.wait.correlation_key))):
-            warn_once(
-                f"The name or key of a {entry.WhichOneof('kind')} has a sealed value, which the "
-                "broker stores in plain. Use an id"
-            )
+        else:
+            check_keys([entry.name], self._secrets, refuses=False)
 
     def reveal(self, entry: pb.JournalEntry, contents: Contents) -> None:
         """Give an entry the name that its handler knows. They come in the order of the journal."""
@@ -56,6 +91,7 @@ class EntryNames:
             sealed, end = json.JSONDecoder().raw_decode(entry.value, len(_HEAD))
             self._names[entry.name] = contents.read(fields_of(sealed)).decode()
             self._aliases.setdefault(self._names[entry.name], entry.name)
+            self._seals_all = self._seals_all or entry.name.startswith(_DIGEST_HEAD)
             entry.value = entry.value[end + 1 : -1]
         name = self._names.get(entry.name, entry.name)
         first = self._firsts.setdefault((entry.kind, entry.occurrence, name), entry.name)

@@ -58,11 +58,15 @@ async def _encoded(error: BaseException, session: Session) -> Exception | None:
     chosen = deciding(error)
     if isinstance(chosen, CodecError):
         return codec_failure(chosen)
-    if not isinstance(chosen, BpmnError | RetryableError) or chosen.variables is None:
+    if not isinstance(chosen, BpmnError | RetryableError):
         return None
     variables, note = None, ""
+    keys = [chosen.code] if isinstance(chosen, BpmnError) else []
     try:
-        variables = await session.encode(chosen.variables)
+        if chosen.variables is None:
+            session.check_keys(*keys)
+            return None
+        variables = await session.encode(chosen.variables, *keys)
     except MillraceError as problem:
         if isinstance(chosen, BpmnError):
             return codec_failure(problem)

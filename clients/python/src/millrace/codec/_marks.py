@@ -8,11 +8,12 @@ import math
 import threading
 import time
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import admin_pb2 as pb
+from millrace.codec._warning import warn_once
 
 if TYPE_CHECKING:
     from millrace._connection import Connection
@@ -57,15 +58,25 @@ class Owner:
 
     def mark(self, store: object) -> None:
         """Note in an object store that the cluster uses it."""
-        mark = getattr(store, "mark_cluster", None)
-        if mark and (identity := self.identity()) and store not in self._cluster.marked:
-            # A store whose policy allows only objects still works, and the next write tries again.
-            with contextlib.suppress(Exception):
-                mark(identity)
-                self._cluster.marked.append(store)
+        identity = self.identity() if hasattr(store, "mark_cluster") else ""
+        if identity and store not in self._cluster.marked and add_mark(store, identity):
+            self._cluster.marked.append(store)
 
     def _ask(self) -> str:
         call = self._connection.call(
             _IDENTITY, pb.GetClusterIdentityRequest(), deadline=_WAIT_SECONDS_MAX, is_repeated=False
         )
         return asyncio.run_coroutine_threadsafe(call, self._loop).result(_WAIT_SECONDS_MAX).identity
+
+
+def add_mark(store: Any, mark: str) -> bool:
+    """Return whether the store has taken it. One whose policy allows only objects still works."""
+    try:
+        store.mark_cluster(mark)
+    except Exception as error:
+        warn_once(
+            f"The object store has not taken a mark ({type(error).__name__}), so a sweep may "
+            "delete objects that are still needed. Allow this program to create '.cluster-*' there"
+        )
+        return False
+    return True

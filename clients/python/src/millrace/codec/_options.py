@@ -75,9 +75,10 @@ class Encrypt:
     """Name of the variable that says whose data it is, such as `customerId`. Its value, a text or
     a whole number, stays readable."""
     texts: bool | None = None
-    """Seals the error messages, stack traces, log lines and progress of each job with a subject;
-    `Codec.decode_text` opens them. With False only recognized values are replaced in them. The
-    default is the same, with a warning at the first such text."""
+    """Seals the error messages, stack traces, log lines and progress of each job with a subject,
+    and the names of its steps, sleeps, waits and calls; `Codec.decode_text` opens them. It refuses
+    an id, key or code that contains a sealed value. False replaces only recognized values in texts,
+    and warns of keys. The default is the same, and warns of texts, too."""
 
     def __post_init__(self) -> None:
         if importlib.util.find_spec("cryptography") is None:

@@ -18,14 +18,19 @@ _HEAD_LENGTH = 16
 """So many characters at its beginning give a value away that was cut."""
 _BASE64_BYTES = range(5, 257)
 """Of a value that is recognized in Base64."""
+_KEY_PART_LENGTH_MIN = 8
+"""A key could contain a shorter value by chance, so that one counts only as the whole key."""
+_KEY_VALUE_LENGTH_MAX = 256
+"""Longer values are not looked for in keys."""
 _ESCAPED = re.compile(r"""["'\\\x00-\x1f\x7f-\x9f]""")
 
 
 class Secrets:
-    """Any thread may use it. `includes_results`: those of steps count like named values."""
+    """Any thread may use it."""
 
-    def __init__(self, *, includes_results: bool) -> None:
-        self._includes_results = includes_results
+    def __init__(self) -> None:
+        self._names: dict[str, str] = {}
+        """The names of values, by the form in which keys are compared with them."""
         self._fragments = Fragments()
         self._whole: set[str] = set()
         """The values that keep a name out of the journal, although they have no fragments."""
@@ -41,24 +46,33 @@ class Secrets:
             least = _LENGTH_MIN if name else _RESULT_LENGTH_MIN
             texts = (str(value), *_ESCAPED.split(str(value)))
             self._texts.update([text for text in texts if len(text) >= least])
-            is_personal = (name or self._includes_results) and len(str(value)) >= least
-            if is_personal:
-                self._add_personal(str(value))
+            if name and len(str(value)) >= least:
+                self._add_personal(str(value), name)
 
     @property
     def is_empty(self) -> bool:
         """Whether the job has opened nothing that a text could give away."""
         return not self._texts
 
-    def _add_personal(self, value: str) -> None:
+    def _add_personal(self, value: str, name: str) -> None:
+        if len(value) <= _KEY_VALUE_LENGTH_MAX and len(folded := _folded(value)) >= _LENGTH_MIN:
+            self._names[folded] = name
         if not self._fragments.add(value):
             self._whole.add(value)
         forms = _base64_forms(value.encode(errors="replace"))
         self._texts.update(forms)
         self._whole.update(forms)
 
+    def name_in(self, key: str) -> str | None:
+        """Return the name of a sealed value that a key has for certain."""
+        folded = _folded(key)
+        for value, name in self._names.copy().items():
+            if value == folded or (len(value) >= _KEY_PART_LENGTH_MIN and value in folded):
+                return name
+        return None
+
     def are_in(self, name: str) -> bool:
-        """Return whether a name or a key has a sealed value."""
+        """Return whether a name or a key seems to have a sealed value."""
         return self._fragments.redact(name) != name or any(v in name for v in self._whole.copy())
 
     def redact(self, text: str) -> str:
@@ -70,6 +84,10 @@ class Secrets:
             first, *others = text.split(secret[:_HEAD_LENGTH])
             text = MARK.join([first, *(_behind(part, secret[_HEAD_LENGTH:]) for part in others)])
         return self._fragments.redact(text)
+
+
+def _folded(text: str) -> str:
+    return "".join(filter(str.isalnum, text.lower()))
 
 
 def _base64_forms(value: bytes) -> list[str]:

@@ -15,6 +15,7 @@ from millrace.codec._entry_names import EntryNames
 from millrace.codec._envelope import INHERITED, MEMBER, binary_envelope
 from millrace.codec._errors import of_variable
 from millrace.codec._marks import Owner
+from millrace.codec._matched_keys import check_keys, note_sealed
 from millrace.codec._pack import pack
 from millrace.codec._reader import Reader
 from millrace.codec._secrets import Secrets
@@ -46,8 +47,8 @@ class Session:
         self.offload, self._encrypt, self.read_number = offload, encrypt, read_number
         self._seals_texts = encrypt is not None and bool(encrypt.texts)
         self._warns_of_texts = encrypt is not None and encrypt.texts is None
-        self.subjects, self.secrets = Subjects(encrypt), Secrets(includes_results=self._seals_texts)
-        self._names = EntryNames(self.secrets)
+        self.subjects, self.secrets = Subjects(encrypt), Secrets()
+        self.names = EntryNames(self.secrets, seals_texts=self._seals_texts)
         self._has_job = False
         self._owner: Owner | None = None
         self._seal_text: Callable[[str, int], str] | None = None
@@ -60,20 +61,27 @@ class Session:
         """Return the stores for one set of values."""
         return Contents(self.offload, self._encrypt, self._owner)
 
-    async def encode(self, variables: object) -> dict[str, Any]:
-        """Seal and store variables."""
-        return await self.encode_packed(pack(variables))
+    async def encode(self, variables: object, *keys: object) -> dict[str, Any]:
+        """Seal and store variables. `keys` go to the broker with them, in plain."""
+        return await self.encode_packed(pack(variables), *keys)
 
-    async def encode_packed(self, packed: object) -> dict[str, Any]:
+    async def encode_packed(self, packed: object, *keys: object) -> dict[str, Any]:
         """Seal and store packed variables."""
-        return await asyncio.to_thread(self.write, packed)
+        return await asyncio.to_thread(self.write, packed, *keys)
 
-    def write(self, packed: object) -> dict[str, Any]:
+    def write(self, packed: object, *keys: object) -> dict[str, Any]:
         """Do the same, and block."""
         # A handler has only opened values, so what looks like an envelope there is data.
         if not self._has_job and isinstance(packed, dict) and is_encoded(packed, self.subjects):
             packed = self._reopened(with_given_names(packed))
+        if any(keys) and self._encrypt is not None:
+            note_sealed(packed, self.subjects, self.secrets)
+            self.check_keys(*keys)
         return Writer(self).variables(packed)
+
+    def check_keys(self, *keys: object) -> None:
+        """Raise or warn if a text that the broker must match has a sealed value."""
+        check_keys(keys, self.secrets, refuses=self._seals_texts)
 
     def _reopened(self, variables: dict[str, Any]) -> dict[str, Any]:
         """Pack encoded variables. Their objects are checked and passed on, not uploaded again."""
@@ -122,7 +130,7 @@ class Session:
 
     async def encode_entries(self, entries: Sequence[pb.NewEntry]) -> list[pb.NewEntry]:
         """Seal and store the packed values of new entries."""
-        return await asyncio.to_thread(lambda: [self._encode_entry(one) for one in entries])
+        return await asyncio.to_thread(self._encode_entries, entries)
 
     async def decode_entries(self, entries: Sequence[pb.JournalEntry]) -> list[pb.JournalEntry]:
         """Return entries with packed values."""
@@ -130,13 +138,19 @@ class Session:
             return [self._decode_entry(one) for one in entries]
         return await asyncio.to_thread(lambda: [self._decode_entry(one) for one in entries])
 
-    def _encode_entry(self, packed: pb.NewEntry) -> pb.NewEntry:
-        entry = copy.copy(packed)
+    def _encode_entries(self, entries: Sequence[pb.NewEntry]) -> list[pb.NewEntry]:
+        contents, written = self.contents(), []
+        for entry in map(copy.copy, entries):
+            written += self.names.prepare(entry, contents, self.subjects.of_step)
+            written.append(self._encode_entry(entry))
+        return written
+
+    def _encode_entry(self, entry: pb.NewEntry) -> pb.NewEntry:
         if entry.HasField("step"):
             with of_variable(entry.name):
                 self._encode_step(entry)
             return entry
-        self._names.hide_open(entry)
+        self.names.hide_open(entry)
         if entry.HasField("call"):
             variables = Writer(self).variables(load_variables(entry.call.variables or "{}"))
             if not self.subjects.named_by(variables) and (subject := self.subjects.of_calls()):
@@ -152,13 +166,13 @@ class Session:
             value = load_variables(f'{{"result":{step.value}}}')["result"]
             # A result has no name that could say whether it is secret.
             step.value = value_text(Writer(self).value(value, self.subjects.of_step(value)))
-        if self.secrets.are_in(entry.name) and (subject := self.subjects.of_step(value)):
-            self._names.hide_step(entry, self.contents(), subject)
+        if self.names.is_hidden(entry.name) and (subject := self.subjects.of_step(value)):
+            self.names.hide_step(entry, self.contents(), subject)
 
     def _decode_entry(self, written: pb.JournalEntry) -> pb.JournalEntry:
         entry = copy.copy(written)
         with of_variable(entry.name):
-            self._names.reveal(entry, self.contents())
+            self.names.reveal(entry, self.contents())
             if self._seals_texts and entry.failure.message:
                 entry.failure.message = open_texts(self.contents(), entry.failure.message)
             if MEMBER not in entry.value and INHERITED not in entry.value:

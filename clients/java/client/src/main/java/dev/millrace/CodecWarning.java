@@ -5,7 +5,12 @@ import org.slf4j.LoggerFactory;
 
 /** What the codec cannot protect, and must not refuse because released programs do it. */
 enum CodecWarning {
-  PLAIN_NAME("the broker stores a sealed value in the name or key of a step or wait: use an id"),
+  PLAIN_NAME(
+      "the broker stores an id, key, tag, code or name in plain, and it seems to have a sealed"
+          + " value: use an id that is no secret"),
+  NO_MARK(
+      "the object store has not taken a mark, so a sweep may delete objects that are still"
+          + " needed: allow this program to create .cluster-* there"),
   PLAIN_TEXT(
       "a job with sealed values has sent an error or a log line in plain, with only the"
           + " recognized values replaced: use sealTexts to seal such texts"),
@@ -26,8 +31,12 @@ enum CodecWarning {
   }
 
   void logOnce() {
+    logOnce(null);
+  }
+
+  void logOnce(Throwable cause) {
     if (!isLogged.getAndSet(true)) {
-      LoggerFactory.getLogger(VariableCodec.class).warn(message);
+      LoggerFactory.getLogger(VariableCodec.class).warn(message, cause);
     }
   }
 }

@@ -70,12 +70,22 @@ final class Coding {
     return Tree.text(members);
   }
 
-  String encode(String variables, Binaries binaries) {
+  String encode(String variables, Binaries binaries, String... keys) {
     if (ofJob == null && variables.contains(JobTexts.ENVELOPE_HEAD)) {
       CodecWarning.ENVELOPE_AS_DATA.logOnce();
     }
-    return Tree.text(
-        new CodecWriter(subjects()).variables((Map<?, ?>) Tree.of(variables, binaries)));
+    var tree = (Map<?, ?>) Tree.of(variables, binaries);
+    checkKeys(tree, keys);
+    return Tree.text(new CodecWriter(subjects()).variables(tree));
+  }
+
+  /** Throws or warns if a key has a sealed value of the job, or of these variables. */
+  void checkKeys(Map<?, ?> variables, String... keys) {
+    if (codec.keys != null && !Stream.of(keys).allMatch(String::isEmpty)) {
+      var subjects = subjects();
+      MatchedKeys.noteSealed(variables, "", subjects);
+      subjects.secrets.keys.check(codec.sealsTexts, keys);
+    }
   }
 
   String encodeResult(Object tree) {

@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import javax.crypto.Cipher;
+import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -61,6 +62,18 @@ final class Contents {
           return id;
         });
     return new Envelope(isBytes, seal, null, new Reference(id, content.length, digestOf(content)));
+  }
+
+  /** A digest of a name that only the subject's key can make, in 32 hexadecimal digits. */
+  String nameDigest(String name, String subject) {
+    try {
+      var mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(currentKey(subject).secret(), mac.getAlgorithm()));
+      var text = (Envelope.MEMBER + ":name\n" + name).getBytes(StandardCharsets.UTF_8);
+      return HexFormat.of().formatHex(mac.doFinal(text), 0, ID_BYTES);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("expected Java to have HMAC-SHA256", e);
+    }
   }
 
   byte[] read(Envelope envelope) {

@@ -41,7 +41,7 @@ final class Enqueuer {
   private EnqueueJobRequest.Builder requestOf(NewJob<?> job) {
     return job.request
         .clone()
-        .setVariables(client.write(job.input))
+        .setVariables(client.write(job.input, job.request.getId()))
         .setTenantId(client.tenant(null));
   }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Seals the messages of one job and the names of its steps, where that is needed. */
 final class JobTexts {
@@ -17,12 +18,25 @@ final class JobTexts {
   /** Leaves room for the random part of an alias. */
   private static final int SHOWN_LENGTH_MAX = 200;
 
+  /** Begins the aliases of a journal in which all names are sealed. */
+  private static final String DIGEST_HEAD = Secrets.MARK + ":";
+
+  /** Of a step that only holds a name. No handler reaches it: a journal has fewer entries. */
+  private static final int HOLDER_OCCURRENCE = 1_000_000;
+
   private final Subjects subjects;
+  private final AtomicBoolean hasJournal = new AtomicBoolean();
   private final Map<String, String> aliases = new ConcurrentHashMap<>();
   private final Map<String, String> names = new ConcurrentHashMap<>();
 
   /** Null unless the codec seals texts, and the job has a subject. */
   private volatile SealedTexts sealed;
+
+  /**
+   * The journal decides, not the option: a worker does not see open entries, and would open one
+   * again under another name.
+   */
+  private volatile boolean sealsAll;
 
   JobTexts(Subjects subjects) {
     this.subjects = subjects;
@@ -47,22 +61,53 @@ final class JobTexts {
     }
   }
 
-  /** The entry as the broker gets it. */
-  NewEntry hide(NewEntry entry) {
-    // An earlier worker would not find an alias, and run the step again. So it takes the option.
-    if (entry.hasStep() && subjects.codec.sealsTexts) {
-      return hideStep(entry.toBuilder()).build();
+  /** The job has come with a journal, whose entries were revealed. */
+  void continueJournal() {
+    hasJournal.set(true);
+  }
+
+  /** The entry as the broker gets it, behind the step that holds its name if it needs one. */
+  List<NewEntry> hide(NewEntry plain) {
+    if (!hasJournal.getAndSet(true) && sealed != null) {
+      sealsAll = true;
     }
-    warnIfPlain(entry.getStep().getFailure().getMessage());
+    var entry = withCheckedKeys(plain.toBuilder());
     var name = entry.getName();
-    if (entry.hasSleep() && aliases.containsKey(name)) {
-      return entry.toBuilder().setName(aliases.get(name)).build();
+    var subject = sealsAll ? subjects.ofSteps() : null;
+    if (subject != null && !aliases.containsKey(name)) {
+      var digest = new Contents(subjects.codec).nameDigest(name, subject);
+      aliases.putIfAbsent(name, DIGEST_HEAD + digest);
     }
-    var key = entry.getWait().getCorrelationKey();
-    if (subjects.secrets.areIn(name) || subjects.secrets.areIn(key)) {
-      CodecWarning.PLAIN_NAME.logOnce();
+    return entry.hasStep() ? List.of(hideStep(entry).build()) : hideOpen(entry);
+  }
+
+  private NewEntry.Builder withCheckedKeys(NewEntry.Builder entry) {
+    if (entry.hasWait() && entry.getWait().getMessageName().isEmpty()) {
+      entry.getWaitBuilder().setMessageName(entry.getName());
     }
+    // In any other journal the entry may be open already.
+    subjects.secrets.keys.check(
+        sealsAll && subjects.codec.sealsTexts,
+        entry.getWait().getMessageName(),
+        entry.getWait().getCorrelationKey(),
+        entry.getStep().getFailure().getCode());
     return entry;
+  }
+
+  private List<NewEntry> hideOpen(NewEntry.Builder entry) {
+    var name = entry.getName();
+    // The sleep between two tries has the alias of its step.
+    var alias = sealsAll || entry.hasSleep() ? aliases.get(name) : null;
+    if (alias == null) {
+      subjects.secrets.keys.check(false, name);
+      return List.of(entry.build());
+    }
+    var hidden = entry.setName(alias).build();
+    if (!sealsAll || names.containsKey(alias)) {
+      return List.of(hidden);
+    }
+    var holder = NewEntry.newBuilder().setName(name).setOccurrence(HOLDER_OCCURRENCE);
+    return List.of(hideStep(holder).build(), hidden);
   }
 
   private NewEntry.Builder hideStep(NewEntry.Builder entry) {
@@ -72,7 +117,10 @@ final class JobTexts {
       failure.setMessage(seal(failure.getMessage(), SealedTexts.MESSAGE_BYTES_MAX));
     }
     var name = entry.getName();
-    if (!subjects.secrets.areIn(name)) {
+    // An earlier worker would not find an alias, and run the step again. So it takes the option.
+    var isSecret = subjects.codec.sealsTexts && subjects.secrets.areIn(name);
+    if (!isSecret && !aliases.containsKey(name)) {
+      subjects.secrets.keys.check(false, name);
       return entry;
     }
     CodecWarning.SEALED_NAME.logOnce();
@@ -100,6 +148,9 @@ final class JobTexts {
     if (written.getValue().startsWith(ALIAS_HEAD)) {
       var parts = (List<?>) Tree.of(written.getValue());
       var name = SealedTexts.open(subjects.codec, parts.get(1));
+      if (written.getName().startsWith(DIGEST_HEAD)) {
+        sealsAll = true;
+      }
       names.put(written.getName(), name);
       aliases.putIfAbsent(name, written.getName());
       entry.setValue(parts.size() > 2 ? Tree.text(parts.get(2)) : "");

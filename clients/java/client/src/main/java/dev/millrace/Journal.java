@@ -5,6 +5,7 @@ import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.JournalGrpc;
 import dev.millrace.contract.v1.JournalState;
+import dev.millrace.contract.v1.NewEntry;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import dev.millrace.contract.v1.WriteJournalResponse;
 import java.time.Duration;
@@ -74,6 +75,9 @@ final class Journal {
     }
     var state = stateOf(wire, session.client.json);
     addAll(state.getSettledList());
+    if (texts != null && wire.getCustomHeaders().contains(HEADER)) {
+      texts.continueJournal();
+    }
     parkDelayMs = state.getParkDelayMs();
     decodedToken = wire.getJobLeaseToken();
   }
@@ -109,8 +113,7 @@ final class Journal {
   WriteJournalResponse write(WriteJournalRequest.Builder request) throws InterruptedException {
     var part = WriteJournalRequest.newBuilder().setKnown(request.getKnown());
     var size = 0;
-    for (var plain : request.getEntriesList()) {
-      var entry = texts == null ? plain : texts.hide(plain);
+    for (var entry : hidden(request.getEntriesList())) {
       if (size > 0 && size + entry.getSerializedSize() > PART_BYTES_MAX) {
         if (writePart(part) == null) {
           return null;
@@ -123,6 +126,10 @@ final class Journal {
     }
     // Only the last part parks. Its answer has all that has settled beyond what is known.
     return writePart(part.setPark(request.getPark()));
+  }
+
+  private List<NewEntry> hidden(List<NewEntry> plain) {
+    return texts == null ? plain : plain.stream().map(texts::hide).flatMap(List::stream).toList();
   }
 
   private WriteJournalResponse writePart(WriteJournalRequest.Builder request)

@@ -56,13 +56,16 @@ final class Json {
     return coding == null ? declared : coding.fetched(declared);
   }
 
-  /** Writes variables for the broker, through the codec if there is one. */
-  String encode(Object variables) {
+  /** Writes variables through the codec, if there is one. The keys go with them, in plain. */
+  String encode(Object variables, String... keys) {
+    if (coding != null && variables == null) {
+      coding.checkKeys(Map.of(), keys);
+    }
     if (coding == null || variables == null) {
       return write(variables);
     }
     var binaries = new Binaries();
-    return coding.encode(write(variables, binaries), binaries);
+    return coding.encode(write(variables, binaries), binaries, keys);
   }
 
   /** Writes the variables of a call, with the subject that it inherits. */
@@ -119,9 +122,9 @@ final class Json {
   }
 
   /** Writes with the errors of the client. */
-  String writeForCall(Object variables, boolean isCoded) {
+  String writeForCall(Object variables, boolean isCoded, String... keys) {
     try {
-      return isCoded ? encode(variables) : write(variables);
+      return isCoded ? encode(variables, keys) : write(variables);
     } catch (IllegalArgumentException e) {
       throw new MillraceException(ErrorCode.INVALID_ARGUMENT, "", e.getMessage(), e);
     } catch (CodecException e) {

@@ -268,7 +268,8 @@ public final class MillraceClient implements AutoCloseable {
             .setProcessDefinitionKey(instance.processDefinitionKey)
             .setVersion(instance.version)
             .setVariables(
-                json.forTenant(tenant(instance.tenantId)).writeForCall(instance.variables, true))
+                json.forTenant(tenant(instance.tenantId))
+                    .writeForCall(instance.variables, true, instance.keys()))
             .addAllTags(instance.tags)
             .setTenantId(tenant(instance.tenantId));
     if (instance.businessId != null) {
@@ -335,7 +336,8 @@ public final class MillraceClient implements AutoCloseable {
             .setCorrelationKey(message.correlationKey)
             .setTimeToLive(message.timeToLive.toMillis())
             .setMessageId(message.id)
-            .setVariables(write(message.variables))
+            .setVariables(
+                write(message.variables, message.name, message.correlationKey, message.id))
             .setTenantId(tenant(null))
             .build();
     return call(GatewayGrpc.getPublishMessageMethod(), request).getKey();
@@ -346,7 +348,7 @@ public final class MillraceClient implements AutoCloseable {
     var request =
         BroadcastSignalRequest.newBuilder()
             .setSignalName(name)
-            .setVariables(write(variables))
+            .setVariables(write(variables, name))
             .setTenantId(tenant(null))
             .build();
     return call(GatewayGrpc.getBroadcastSignalMethod(), request).getKey();
@@ -388,7 +390,7 @@ public final class MillraceClient implements AutoCloseable {
             .setJobKey(jobKey)
             .setErrorCode(error.getCode())
             .setErrorMessage(error.getText())
-            .setVariables(write(error.getVariables()))
+            .setVariables(write(error.getVariables(), error.getCode()))
             .build());
   }
 
@@ -466,8 +468,8 @@ public final class MillraceClient implements AutoCloseable {
     return call(GatewayGrpc.getTopologyMethod(), TopologyRequest.getDefaultInstance());
   }
 
-  String write(Object variables) {
-    return json.writeForCall(variables, true);
+  String write(Object variables, String... keys) {
+    return json.writeForCall(variables, true, keys);
   }
 
   <T> T read(String text, Type type, String method) {

@@ -1,6 +1,7 @@
 package dev.millrace;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The process to start.
@@ -71,5 +72,11 @@ public final class NewInstance {
   public NewInstance requestId(String requestId) {
     this.requestId = requestId;
     return this;
+  }
+
+  /** What the broker must match. */
+  String[] keys() {
+    var ids = Stream.of(businessId, requestId).flatMap(Stream::ofNullable);
+    return Stream.concat(ids, tags.stream()).toArray(String[]::new);
   }
 }

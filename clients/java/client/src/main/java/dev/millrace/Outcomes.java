@@ -63,7 +63,7 @@ final class Outcomes {
           ThrowErrorOutcome.newBuilder()
               .setCode(error.getCode())
               .setMessage(shortened(error.getText()))
-              .setVariables(json.encode(error.getVariables()));
+              .setVariables(json.encode(error.getVariables(), error.getCode()));
       return new Verdict(Outcome.newBuilder().setThrowError(fields), null);
     } catch (IllegalArgumentException e) {
       return permanent(e);

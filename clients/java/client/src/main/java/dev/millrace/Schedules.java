@@ -35,7 +35,8 @@ public final class Schedules {
   /** Creates a schedule, or replaces its settings. Returns false if it had these settings. */
   public boolean set(NewSchedule schedule) {
     var request = SetScheduleRequest.newBuilder().setId(schedule.id).setTenantId(tenantId);
-    request.setSettings(schedule.settings.clone().setVariables(client.write(schedule.variables)));
+    request.setSettings(
+        schedule.settings.clone().setVariables(client.write(schedule.variables, schedule.id)));
     return client.call(SchedulesGrpc.getSetScheduleMethod(), request.build()).getChanged();
   }
 

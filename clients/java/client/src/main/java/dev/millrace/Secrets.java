@@ -43,12 +43,7 @@ final class Secrets {
   /** The values that keep a name out of the journal, although they have no fragments. */
   private final Set<String> whole = new HashSet<>();
 
-  /** The results of steps count like the values of sealed names. */
-  private final boolean includesResults;
-
-  Secrets(boolean includesResults) {
-    this.includesResults = includesResults;
-  }
+  final MatchedKeys keys = new MatchedKeys(this::areIn);
 
   /** A value without a name is the result of a step. */
   synchronized void add(Object tree, String name) {
@@ -59,16 +54,17 @@ final class Secrets {
     } else if (tree instanceof Literal literal && !literal.text().matches("true|false")) {
       add(literal.text(), name);
     } else if (tree instanceof String text) {
-      addText(text, name.isEmpty());
+      addText(text, name);
     }
   }
 
-  private void addText(String text, boolean isResult) {
-    var least = isResult ? RESULT_LENGTH_MIN : LENGTH_MIN;
+  private void addText(String text, String name) {
+    var least = name.isEmpty() ? RESULT_LENGTH_MIN : LENGTH_MIN;
     if (text.length() >= least) {
       longestFirst.add(text);
       ESCAPED.splitAsStream(text).filter(one -> one.length() >= least).forEach(longestFirst::add);
-      if (!isResult || includesResults) {
+      if (!name.isEmpty()) {
+        keys.add(text, name);
         addPersonal(text);
       }
     }
@@ -98,7 +94,7 @@ final class Secrets {
     return longestFirst.isEmpty();
   }
 
-  /** Whether a name or a key has a sealed value. */
+  /** Whether a name or a key seems to have a sealed value. */
   synchronized boolean areIn(String name) {
     return !fragments.redact(name).equals(name) || whole.stream().anyMatch(name::contains);
   }

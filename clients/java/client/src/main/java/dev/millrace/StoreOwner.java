@@ -84,7 +84,7 @@ record StoreOwner(Cluster cluster, String tenantId) {
         isMarked = true;
       } catch (IOException | RuntimeException e) {
         // A store whose policy allows only objects still works, and the next write tries again.
-        LOG.debug("the object store has not taken the mark of the cluster", e);
+        CodecWarning.NO_MARK.logOnce(e);
       }
     }
   }

@@ -17,7 +17,7 @@ final class Subjects {
   static final String INHERITED = "millrace:subject";
 
   final VariableCodec codec;
-  final Secrets secrets;
+  final Secrets secrets = new Secrets();
 
   private final Map<String, Set<String>> arrived = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
   private final Set<String> all = new LinkedHashSet<>();
@@ -28,7 +28,6 @@ final class Subjects {
   /** Takes the variables of a job as the broker has them; outside of a job, none. */
   Subjects(VariableCodec codec, Map<?, ?> variables) {
     this.codec = codec;
-    secrets = new Secrets(codec.sealsTexts);
     notice("", variables);
     ofJob = codec.subjectName == null ? null : subjectOfJob(variables);
   }

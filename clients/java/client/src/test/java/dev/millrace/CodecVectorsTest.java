@@ -15,6 +15,8 @@ import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.millrace.CodecException.Failure;
+import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.SleepEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,6 +70,21 @@ class CodecVectorsTest {
         VariableCodec.create()
             .offload(ObjectStore.folder(objects), vectors.at("/settings/threshold").asInt())
             .encrypt(SubjectKeyStore.folder(keys), "customerId", "iban");
+  }
+
+  @Test
+  void onlyANewJournalGetsSealedNames() {
+    var sleep = NewEntry.newBuilder().setName("Zoë").setSleep(SleepEntry.getDefaultInstance());
+    for (var hasJournal : List.of(false, true)) {
+      var texts =
+          new Coding(codec.sealTexts(), MAPPER).forJob("{\"customerId\":17}", List.of()).texts;
+      texts.prepare();
+      if (hasJournal) {
+        texts.continueJournal();
+      }
+      var expected = hasJournal ? "Zoë" : vectors.get("alias").asText();
+      assertEquals(expected, texts.hide(sleep.build()).get(0).getName());
+    }
   }
 
   private Path folderOf(JsonNode subject) throws IOException {

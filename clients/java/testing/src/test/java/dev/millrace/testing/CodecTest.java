@@ -6,9 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.millrace.BpmnError;
 import dev.millrace.Job;
 import dev.millrace.JobFailure;
+import dev.millrace.Message;
 import dev.millrace.MillraceClient;
+import dev.millrace.MillraceException;
+import dev.millrace.NewInstance;
 import dev.millrace.NewJob;
 import dev.millrace.NoResult;
 import dev.millrace.ObjectStore;
@@ -22,7 +26,9 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall;
 import io.grpc.MethodDescriptor;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +41,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sealed and stored values on their way through a broker. */
@@ -45,6 +52,7 @@ class CodecTest {
   private static final Duration WAIT = Duration.ofSeconds(50);
   private static final Duration MOMENT = Duration.ofMillis(1);
   private static final String IBAN = "DE02120300000000202051";
+  private static final Map<String, Object> SECRET = Map.of("customerId", 17, "iban", IBAN);
 
   private final List<String> sent = new CopyOnWriteArrayList<>();
   private final List<String> steps = new CopyOnWriteArrayList<>();
@@ -67,6 +75,11 @@ class CodecTest {
   }
 
   private record FailingOnce(ObjectStore store, AtomicBoolean isDown) implements ObjectStore {
+    @Override
+    public void markCluster(String identity) throws IOException {
+      throw new IOException("marks are denied");
+    }
+
     @Override
     public void put(String id, byte[] content) throws IOException {
       if (isDown.getAndSet(false)) {
@@ -207,12 +220,16 @@ class CodecTest {
   private Object payByName(Job job) throws Exception {
     var name = "pay-" + job.<Claim>variables(Claim.class).iban();
     job.step(name, Map.class, step -> Map.of("customerId", 18, "isNew", steps.add("pay")));
-    throw JobFailure.permanent("Lovelace " + job.call("find", NewJob.of("find", Map.of())));
+    job.sleep("Lovelace-sleep", MOMENT);
+    job.waitFor("Lovelace-wait", "paid", "17", null, Map.class);
+    job.waitFor("sent", "17", null, Map.class);
+    throw JobFailure.permanent(
+        "Lovelace " + job.call("Lovelace-call", NewJob.of("find", Map.of())));
   }
 
   private static Object find(Job job) throws Exception {
     job.log().warn("Lovelace");
-    job.step("find", String.class, step -> IBAN);
+    job.step("Lovelace-step", String.class, step -> IBAN);
     return Map.of("names", job.<Map<?, ?>>variables(Map.class).size());
   }
 
@@ -224,6 +241,10 @@ class CodecTest {
     try (var client = settings.intercept(new Recorder()).build();
         var ignored = Worker.builder(client).handle("by-name", this::payByName).start();
         var unused = Worker.builder(client).handle("find", CodecTest::find).start()) {
+      for (var name : List.of("paid", "sent")) {
+        client.publishMessage(
+            Message.of(name).correlationKey("17").timeToLive(Duration.ofHours(1)));
+      }
       var run = client.enqueue(NewJob.of("by-name", Map.of("customerId", 17, "iban", IBAN)));
       var text = assertThrows(NoResult.class, () -> client.result(run, WAIT)).getMessage();
       var envelope = text.substring(text.indexOf('{'), text.lastIndexOf('}') + 1);
@@ -233,6 +254,94 @@ class CodecTest {
     assertEquals(List.of("pay"), steps);
     assertEquals(1, keys.delete("18"));
     assertFalse(sent.stream().anyMatch(one -> one.contains(IBAN) || one.contains("Lovelace")));
+  }
+
+  private static Object waitByIban(Job job) throws InterruptedException {
+    job.waitFor("paid", job.<Claim>variables(Claim.class).iban(), MOMENT, Map.class);
+    return null;
+  }
+
+  private static Object throwIban(Job job) {
+    throw new BpmnError(job.<Claim>variables(Claim.class).iban());
+  }
+
+  @Test
+  void sealedValuesInKeysAreRefused(@TempDir Path folder) {
+    var codec =
+        VariableCodec.create()
+            .encrypt(SubjectKeyStore.folder(folder), "customerId", "iban")
+            .sealTexts();
+    var settings = MillraceClient.builder().address("grpc://" + BROKER.address()).codec(codec);
+    var refusal = "found that of 'iban'";
+    try (var client = settings.intercept(new Recorder()).build();
+        var ignored =
+            Worker.builder(client)
+                .handle("key", CodecTest::waitByIban)
+                .handle("code", CodecTest::throwIban)
+                .start()) {
+      for (var command :
+          List.<Executable>of(
+              () -> client.enqueue(NewJob.of("key", Map.of("all", List.of(SECRET))).id("a" + IBAN)),
+              () ->
+                  client.publishMessage(Message.of("paid").correlationKey(IBAN).variables(SECRET)),
+              () -> client.createInstance(NewInstance.of("pay").businessId(IBAN).variables(SECRET)),
+              () -> client.broadcastSignal(IBAN, SECRET))) {
+        assertTrue(assertThrows(MillraceException.class, command).getMessage().contains(refusal));
+      }
+      for (var type : List.of("key", "code")) {
+        var run = client.enqueue(NewJob.of(type, SECRET));
+        var text = assertThrows(NoResult.class, () -> client.result(run, WAIT)).getMessage();
+        var envelope = text.substring(text.indexOf('{'), text.lastIndexOf('}') + 1);
+        var opened = new String(codec.decode(envelope, byte[].class), StandardCharsets.UTF_8);
+        assertTrue(opened.contains(refusal), opened);
+      }
+    }
+    assertFalse(sent.stream().anyMatch(one -> one.contains(IBAN)));
+  }
+
+  /** A process logs each once, and another test may have been first. */
+  private static void forgetWarnings() throws ReflectiveOperationException {
+    var warnings = Class.forName("dev.millrace.CodecWarning");
+    var isLogged = warnings.getDeclaredField("isLogged");
+    isLogged.setAccessible(true); // NOPMD - Only a test may reset it.
+    for (var warning : warnings.getEnumConstants()) {
+      ((AtomicBoolean) isLogged.get(warning)).set(false);
+    }
+  }
+
+  private static Object serveSeveral(Job job) throws InterruptedException {
+    var opened = job.variables();
+    job.log().warn(opened);
+    job.step("pay", String.class, step -> "done");
+    return null;
+  }
+
+  @Test
+  void whatStaysUnprotectedCausesWarnings(@TempDir Path folder) throws Exception {
+    var codec =
+        VariableCodec.create()
+            .offload(new FailingOnce(ObjectStore.folder(folder), isDown), 1_000)
+            .encrypt(SubjectKeyStore.folder(folder), "customerId", "iban");
+    var settings = MillraceClient.builder().address("grpc://" + BROKER.address()).codec(codec);
+    var lines = new ByteArrayOutputStream();
+    var before = System.err; // NOPMD: CloseResource. The stream belongs to the process.
+    forgetWarnings();
+    System.setErr(new PrintStream(lines, true, StandardCharsets.UTF_8));
+    try (var client = settings.build();
+        var ignored = Worker.builder(client).handle("several", CodecTest::serveSeveral).start()) {
+      var payees = Map.of("all", List.of(SECRET, Map.of("customerId", 18, "iban", IBAN)));
+      client.result(client.enqueue(NewJob.of("several", payees).id(IBAN)), WAIT);
+      client.broadcastSignal("data", Map.of("a", Map.of("millrace:codec", Map.of("v", 1))));
+      // A writer does not wait long for the identity, and asks again later.
+      while (!lines.toString(StandardCharsets.UTF_8).contains("marks are denied")) {
+        client.broadcastSignal("mark", Map.of("scan", new byte[2_000]));
+      }
+    } finally {
+      System.setErr(before);
+    }
+    for (var part : List.of("seems to have", "use sealTexts", "several subjects", "sent as data")) {
+      assertTrue(lines.toString(StandardCharsets.UTF_8).contains(part), part);
+    }
   }
 
   @Test

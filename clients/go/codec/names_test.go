@@ -1,0 +1,50 @@
+// Which journals get sealed names, and the warnings of keys and marks.
+
+package codec
+
+import (
+	"context"
+	"io/fs"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"millrace.dev/clients/go/internal/variables"
+)
+
+func TestOnlyANewJournalGetsSealedNames(t *testing.T) {
+	c, vectors := withVectors(t)
+	for hasJournal, expected := range map[bool]string{false: vectors.Alias, true: "Zoë"} {
+		job := c.WithSealedTexts().Open().(variables.JobSession)
+		must(job.DecodeJob(t.Context(), `{"customerId":17}`, nil))
+		if hasJournal {
+			job.ContinueJournal()
+		}
+		check(job.PrepareEntry(t.Context(), "Zoë"))
+		if got := must(job.HideOpen(t.Context(), "Zoë", false)); got.Name != expected {
+			t.Errorf("expected %s, but got %+v", expected, got)
+		}
+	}
+}
+
+type deniedMarks struct{}
+
+func (deniedMarks) Identity(context.Context) string { return "a" }
+
+func (deniedMarks) Mark(context.Context, func(context.Context, string) error) error {
+	return fs.ErrPermission
+}
+
+func TestAPlainKeyAndAFailedMarkWarn(t *testing.T) {
+	c, _ := withVectors(t)
+	var log strings.Builder
+	call, values := c.Open().(variables.JobSession), claim{CustomerID: 17, IBAN: iban, Scan: make([]byte, 10_000)}
+	call.WriteFor(variables.Owner{Cluster: deniedMarks{}, JobLog: slog.New(slog.NewTextHandler(&log, nil))})
+	for range 2 {
+		check(call.CheckKeys(values, iban))
+		must(call.Encode(t.Context(), values))
+	}
+	if strings.Count(log.String(), plainKeyWarning) != 1 || strings.Count(log.String(), noMarkWarning) != 1 {
+		t.Errorf("expected each warning once, but got %s", log.String())
+	}
+}

@@ -1,0 +1,35 @@
+/** Keeps sealed values out of the texts that the broker must match. See "Keys" in docs/reference/codec-format.md. */
+import { CodecError } from './errors.ts';
+import { isMembers } from './pack.ts';
+import { KEY_VALUE_LENGTH_MAX, type Secrets } from './secrets.ts';
+import type { Subjects } from './subjects.ts';
+import { warnOnce } from './warning.ts';
+
+/** A text or number, and the sealed name under which it stands. */
+export type SealedValue = readonly [value: string, name: string];
+
+/** Lists those of packed variables. `sealedName` is that of the member around them. */
+export function sealedValuesIn(packed: unknown, subjects: Subjects, sealedName?: string): readonly SealedValue[] {
+  if (Array.isArray(packed)) return packed.flatMap((item) => sealedValuesIn(item, subjects, sealedName));
+  if (isMembers(packed))
+    return Object.entries(packed).flatMap(([name, part]) => sealedValuesIn(part, subjects, subjects.isSealed(name) ? name : sealedName));
+  if (sealedName === undefined || !(typeof packed === 'string' || typeof packed === 'number' || typeof packed === 'bigint')) return [];
+  return `${packed}`.length > KEY_VALUE_LENGTH_MAX ? [] : [[`${packed}`, sealedName]];
+}
+
+/** Throws for a certain match if it `refuses`, and warns of any other. `place` says what the keys are. */
+export function checkKeys(
+  keys: readonly string[],
+  secrets: Secrets,
+  refuses: boolean,
+  place = 'an id, key, tag, code or message name',
+): void {
+  const cure = 'Use an id that is no secret, such as the subject';
+  for (const key of keys) {
+    const name = secrets.nameIn(key);
+    if (name !== undefined && refuses)
+      throw new CodecError('malformed', `Expected no sealed value in ${place}, which stays plain, but found that of '${name}'. ${cure}`);
+    if (name !== undefined || secrets.areIn(key))
+      warnOnce('MILLRACE_CODEC_PLAIN_NAME', `The broker stores ${place} in plain, and it seems to have a sealed value. ${cure}`);
+  }
+}

@@ -1,0 +1,57 @@
+/** Notes in a store that its objects are referred to from outside of the cluster. See "Marks" in docs/reference/codec-format.md. */
+import { stringifyJson } from '@millrace/client';
+import type { ObjectStore } from './stores.ts';
+import { warnOfFailedMark } from './warning.ts';
+
+/** They stand among the identities of clusters. */
+export const OUTSIDE_MARKS = ['outbox-rows', 'dead-letters'] as const;
+type OutsideMark = (typeof OUTSIDE_MARKS)[number];
+
+/** An outbox finds the stores of so many objects that `encode` has returned last. */
+const OBJECTS_MAX = 10_000;
+const REFERENCE = /"object":"([0-9a-f]{32})"/g;
+
+/** By the id of an object, oldest first. An outbox has no codec, and reads it. */
+const outboxMarkers = ((globalThis as Record<symbol, Map<string, () => Promise<void>> | undefined>)[
+  Symbol.for('millrace.codec.outboxMarkers')
+] ??= new Map());
+
+export class OutsideMarks {
+  readonly #store: ObjectStore | undefined;
+  readonly #marked = new Set<OutsideMark>();
+  readonly #markRows = (): Promise<void> => this.#mark('outbox-rows');
+
+  constructor(store: ObjectStore | undefined) {
+    this.#store = store;
+  }
+
+  /** Lets an outbox of this process mark the store, should it get these variables. */
+  offerToOutboxes(encoded: object): object {
+    for (const id of this.#idsIn(encoded)) {
+      outboxMarkers.set(id, this.#markRows);
+      if (outboxMarkers.size > OBJECTS_MAX) outboxMarkers.delete(outboxMarkers.keys().next().value);
+    }
+    return encoded;
+  }
+
+  async markDeadLetter(encoded: object): Promise<void> {
+    if (this.#idsIn(encoded).length > 0) await this.#mark('dead-letters');
+  }
+
+  #idsIn(encoded: object): readonly string[] {
+    const text = (this.#store && stringifyJson(encoded)) ?? '';
+    // A part of a string would keep the whole text in memory.
+    return Array.from(text.matchAll(REFERENCE), ([, id = '']) => Buffer.from(id, 'hex').toString('hex'));
+  }
+
+  async #mark(mark: OutsideMark): Promise<void> {
+    if (this.#marked.has(mark)) return;
+    try {
+      if (this.#store?.clusterMarks === undefined) return warnOfFailedMark('it has no clusterMarks');
+      await this.#store.clusterMarks.add(mark);
+      this.#marked.add(mark);
+    } catch (error) {
+      warnOfFailedMark(error);
+    }
+  }
+}
