@@ -142,7 +142,7 @@ export default {
       comment: 'the broker starts without these packages; a command loads the one that it needs',
       severity: 'error',
       from: { path: '^broker/' },
-      to: { path: '^(agent|codec|outbox|webhook|mcp|http-tasks)/', dynamic: false },
+      to: { path: '^(agent|codec|outbox|webhook|nestjs|mcp|http-tasks)/', dynamic: false },
     },
     border('broker-knows-no-worker', 'the broker does not know who works for it', ['^broker/'], ['^(workers|test)/']),
     border(
@@ -222,7 +222,8 @@ export default {
     border('service-uses-no-server', 'operations know no transport', [`${shell}gateway/service/`], ['^(node:)?(net|tls|https?|http2)$']),
 
     only('ai', '^agent/'),
-    only('rxjs', '^workers/'),
+    only('@nestjs', '^nestjs/'),
+    only('rxjs', '^(workers|nestjs)/'),
     only('@grpc', `^(proto|clients)/|^workers/src/testing/|^broker/src/gen/|${shell}api/`),
     only('rocksdb-native', `${shell}partition/store/`),
     only('libsql', `${shell}downstream/read-model/`),

@@ -4,7 +4,7 @@ import { dirname, isAbsolute, join, relative } from 'node:path';
 import { root } from './run.mjs';
 
 /** Packages with both forms. The broker is a program and has ES modules only. */
-export const dualPackages = ['proto', 'bpmn', 'clients/typescript', 'workers', 'agent', 'codec', 'outbox', 'webhook'];
+export const dualPackages = ['proto', 'bpmn', 'clients/typescript', 'workers', 'agent', 'codec', 'outbox', 'webhook', 'nestjs'];
 
 /** Dependencies that are ES modules only, which Jest cannot `require`. They are bundled, with what they import. */
 const BUNDLED = new Set(['bpmn-moddle', 'p-retry']);

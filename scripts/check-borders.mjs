@@ -15,6 +15,7 @@ const folders = [
   'codec/src',
   'outbox/src',
   'webhook/src',
+  'nestjs/src',
   'conformance/src',
   'http-tasks/src',
   'mcp/src',

@@ -22,6 +22,7 @@ const compiledFolders = [
   'codec',
   'outbox',
   'webhook',
+  'nestjs',
   'conformance',
   'http-tasks',
   'mcp',

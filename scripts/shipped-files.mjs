@@ -20,6 +20,7 @@ export const publicPackages = [
   'codec',
   'outbox',
   'webhook',
+  'nestjs',
   'broker',
   'conformance',
   'http-tasks',

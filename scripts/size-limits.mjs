@@ -20,6 +20,7 @@ const ACCEPTED_KILOBYTES = {
   codec: 43,
   outbox: 14,
   webhook: 8,
+  nestjs: 4,
   'clients/typescript with dependencies': 904,
   'workers with dependencies': 1_155,
   page: 1_282,

@@ -13,7 +13,7 @@ import { setUp } from './set-up.mjs';
 
 const STEP_MAX_MS = 5 * 60_000;
 const EXAMPLES = ['nestjs', 'nextjs', 'fastapi', 'django', 'tracing'];
-const PACKAGES = ['proto', 'clients/typescript', 'workers'];
+const PACKAGES = ['proto', 'clients/typescript', 'workers', 'nestjs'];
 const QUIET = { NEXT_TELEMETRY_DISABLED: '1', PIP_DISABLE_PIP_VERSION_CHECK: '1', npm_config_update_notifier: 'false' };
 
 const folder = resolve(sharedCache, 'recipes');

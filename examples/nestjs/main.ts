@@ -1,6 +1,7 @@
 /** A NestJS application whose worker starts and drains with it. docs/guide/frameworks.md explains it. */
-import { createClient, defineJob } from '@millrace/client';
-import { type RunningWorker, worker } from '@millrace/worker';
+import { type Client, defineJob } from '@millrace/client';
+import { InjectClient, MillraceModule, MillraceWorker, OnJob } from '@millrace/nestjs';
+import type { Job, StepContext } from '@millrace/worker';
 import { Body, Controller, Get, Injectable, Module, Param, Post, ServiceUnavailableException } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Mailer } from './mailer.js';
@@ -9,50 +10,45 @@ const sendMail = defineJob<{ to: string }, { id: string }>('send-mail');
 
 @Injectable()
 class Jobs {
-  readonly client = createClient();
-  running?: RunningWorker;
-
   constructor(private readonly mailer: Mailer) {}
 
-  onApplicationBootstrap() {
-    this.running = worker()
-      .task(sendMail, (job, ctx) => this.mailer.send(job.variables.to, ctx.signal))
-      .run();
-  }
-
-  async onModuleDestroy() {
-    await this.running?.drain({ deadline: '20s' });
-  }
-
-  async onApplicationShutdown() {
-    await this.client.close();
+  @OnJob(sendMail)
+  send(job: Job<{ to: string }>, ctx: StepContext) {
+    return this.mailer.send(job.variables.to, ctx.signal);
   }
 }
 
 @Controller()
 class Routes {
-  constructor(private readonly jobs: Jobs) {}
+  constructor(
+    @InjectClient() private readonly client: Client,
+    private readonly worker: MillraceWorker,
+  ) {}
 
   @Post('mails')
   async enqueue(@Body('to') to: string) {
-    const { key } = await this.jobs.client.enqueue(sendMail, { to });
+    const { key } = await this.client.enqueue(sendMail, { to });
     return { key };
   }
 
   @Get('mails/:key')
   result(@Param('key') key: string) {
-    return this.jobs.client.result(key, { timeout: '5s' });
+    return this.client.result(key, { timeout: '5s' });
   }
 
   @Get('health')
   health() {
-    const health = this.jobs.running?.health();
-    if (!health?.ready) throw new ServiceUnavailableException(health);
+    const health = this.worker.health();
+    if (!health.ready) throw new ServiceUnavailableException(health);
     return health;
   }
 }
 
-@Module({ providers: [Mailer, Jobs], controllers: [Routes] })
+@Module({
+  imports: [MillraceModule.forRoot({ worker: { drainDeadline: '20s' } })],
+  providers: [Mailer, Jobs],
+  controllers: [Routes],
+})
 class AppModule {}
 
 const app = await NestFactory.create(AppModule);

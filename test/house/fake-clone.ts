@@ -17,7 +17,7 @@ if (existsSync('slow')) {
   return;
 }
 if (existsSync('broken')) { console.log('error TS1: it is broken'); process.exit(2); }
-for (const folder of ['proto', 'bpmn', 'broker', 'clients/typescript', 'workers', 'agent', 'codec', 'outbox', 'webhook', 'conformance', 'http-tasks', 'mcp']) mkdirSync(folder + '/dist', { recursive: true });
+for (const folder of ['proto', 'bpmn', 'broker', 'clients/typescript', 'workers', 'agent', 'codec', 'outbox', 'webhook', 'nestjs', 'conformance', 'http-tasks', 'mcp']) mkdirSync(folder + '/dist', { recursive: true });
 appendFileSync('calls.txt', 'compile ');
 `;
 const generator = `

@@ -14,6 +14,7 @@ const packages = [
   'codec/',
   'outbox/',
   'webhook/',
+  'nestjs/',
   'conformance/',
   'http-tasks/',
   'mcp/',
