@@ -1,11 +1,12 @@
 /** The table of projections, and the function that projects the records of the log. */
 
 import { ReusingBatchReader } from '../../../../core/protocol/batch-codec.ts';
+import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import { eventNumber, eventNumberOf, hasCaller } from '../../../../core/protocol/record-codec.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { OBJECT_REFERENCE_LEVEL } from '../../../../core/protocol/values/object-reference.ts';
 import type { PackedRecords } from '../../../partition/replica/records/packed-records.ts';
-import { HAS_JOB_PHASES } from '../meta.ts';
+import { HAS_JOB_PHASES, HAS_RUNS } from '../meta.ts';
 import { batchOperations } from './batch-operations.ts';
 import { noteConditions, noteStackTrace } from './causes.ts';
 import { projectDeed } from './deeds.ts';
@@ -71,6 +72,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
     CONFIGURED(tables, { value, timestampMs }) {
       tables.level = value.level;
       if (value.level >= JOB_PHASES_LEVEL) tables.marks.add(HAS_JOB_PHASES);
+      if (value.level >= RUNS_LEVEL) tables.marks.add(HAS_RUNS);
       if (value.level >= OBJECT_REFERENCE_LEVEL) beginReleases(tables, timestampMs);
     },
   },
