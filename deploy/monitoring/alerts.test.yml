@@ -4,6 +4,24 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
+      - series: 'millrace_runs_failed_total{type="sync", instance="a"}'
+        values: _x5 1x30 2x5
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MillraceRunsFailed
+        exp_alerts: &runsFailed
+          - exp_labels: { severity: warning, type: sync }
+            exp_annotations:
+              summary: Runs of sync have failed for good in the last 15 minutes
+              description: List them with 'millrace runs --state failed'. After a fix, run 'millrace runs retry-all'.
+      - eval_time: 30m
+        alertname: MillraceRunsFailed
+        exp_alerts: []
+      - eval_time: 38m
+        alertname: MillraceRunsFailed
+        exp_alerts: *runsFailed
+  - interval: 1m
+    input_series:
       - series: 'millrace_partition_memory_bytes{partition="1", instance="a"}'
         values: 40x10
       - series: 'millrace_partition_memory_bytes{partition="2", instance="a"}'

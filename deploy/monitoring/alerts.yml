@@ -106,6 +106,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} instances of {{ $labels.process }} are stuck at {{ $labels.element }} ({{ $labels.type }})"
+      - alert: MillraceRunsFailed
+        # The first failure of a type creates its series, which increase() does not see.
+        expr: >-
+          sum by (type) (
+            (millrace_runs_failed_total unless millrace_runs_failed_total offset 15m) or increase(millrace_runs_failed_total[15m])
+          ) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Runs of {{ $labels.type }} have failed for good in the last 15 minutes
+          description: List them with 'millrace runs --state failed'. After a fix, run 'millrace runs retry-all'.
       - alert: MillraceJobsWaitTooLong
         expr: max by (process, type) (millrace_jobs_oldest_age_seconds) > 600
         for: 5m

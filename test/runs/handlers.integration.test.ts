@@ -51,9 +51,10 @@ test('a lost lease and an uncaught error end a run too, and a schedule goes on a
   const settings = { id: 'nightly', job: 'nightly', every: '1h', ...ONCE, keep: { failed: 864e6 } } as const;
   expect(await client.schedules.set(settings)).toMatchObject({ onExhausted: 'fail', keep: { failed: 864e6 } });
   await broker.advance('3h', { ignore: ['lost'] });
+  expect((await client.schedules.list({ failing: true })).schedules).toMatchObject([{ id: 'nightly', isPaused: false }]);
   await client.schedules.set({ ...settings, pauseOnFailure: true });
   await broker.advance('3h');
-  expect(await client.schedules.get('nightly')).toMatchObject({ isPaused: true });
+  expect(await client.schedules.get('nightly')).toMatchObject({ isPaused: true, lastRun: { state: 'incident', endedAsFailed: true } });
   await client.schedules.remove('nightly');
   expect(await client.runs.get(lost)).toMatchObject({ state: 'failed', hasIncident: false, error: expect.stringContaining('lease') });
   expect(await all(client.runs.list({ job: 'nightly' }))).toMatchObject(Array(4).fill({ state: 'failed', hasIncident: false }));

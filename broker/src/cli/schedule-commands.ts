@@ -123,7 +123,7 @@ function whenText({ cron, timeZone = 'UTC', every = 0 }: Schedule): string {
 
 function lastText({ lastRun, waiting, skipped }: Schedule): string {
   if (lastRun === undefined) return '-';
-  const state = lastRun.state === 'notStarted' ? 'not started' : lastRun.state;
+  const state = lastRun.state === 'notStarted' ? 'not started' : lastRun.endedAsFailed ? 'failed' : lastRun.state;
   const counts = `${skipped > 0 ? `, ${skipped} skipped since` : ''}${waiting > 0 ? `, ${waiting} waiting` : ''}`;
   return `${clockTime(lastRun.scheduledAt)} ${state}${counts}`;
 }
@@ -135,7 +135,8 @@ function stoppedText({ isPaused }: Schedule): string {
 function printFailures({ id, lastRun, pausedByRunKey }: Schedule): void {
   const see = `See \`millrace show ${lastRun?.key}\`.`;
   if (lastRun?.state === 'notStarted') print(`${id} could not start: ${lastRun.error}`);
-  if (lastRun?.state === 'incident') print(`${id} has an incident: ${lastRun.error}. ${see}`);
+  if (lastRun?.endedAsFailed) print(`${id} has failed. See \`millrace runs get ${lastRun.key}\`.`);
+  else if (lastRun?.state === 'incident') print(`${id} has an incident: ${lastRun.error}. ${see}`);
   if (lastRun?.failedAttempts !== undefined) print(`${id} is being retried after ${count(lastRun.failedAttempts, 'failure')}. ${see}`);
   if (pausedByRunKey !== undefined)
     print(`${id} is paused because its run ${pausedByRunKey} has failed: \`millrace schedule resume\` lets it go on.`);

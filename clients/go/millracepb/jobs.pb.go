@@ -101,6 +101,8 @@ const (
 	ResultState_RESULT_STATE_CANCELED ResultState = 3
 	// It, or an instance that it has called, has an open incident.
 	ResultState_RESULT_STATE_INCIDENT ResultState = 4
+	// A run has ended as failed. Only for a request with `accepts_failed`.
+	ResultState_RESULT_STATE_FAILED ResultState = 5
 )
 
 // Enum value maps for ResultState.
@@ -111,6 +113,7 @@ var (
 		2: "RESULT_STATE_COMPLETED",
 		3: "RESULT_STATE_CANCELED",
 		4: "RESULT_STATE_INCIDENT",
+		5: "RESULT_STATE_FAILED",
 	}
 	ResultState_value = map[string]int32{
 		"RESULT_STATE_UNSPECIFIED": 0,
@@ -118,6 +121,7 @@ var (
 		"RESULT_STATE_COMPLETED":   2,
 		"RESULT_STATE_CANCELED":    3,
 		"RESULT_STATE_INCIDENT":    4,
+		"RESULT_STATE_FAILED":      5,
 	}
 )
 
@@ -730,7 +734,9 @@ type GetResultRequest struct {
 	// Key of the instance.
 	ProcessInstanceKey int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
 	// How long to wait while it runs, ms. More than 50 s count as 50 s. Default: 0.
-	WaitMs        int64 `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	WaitMs int64 `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+	AcceptsFailed *bool `protobuf:"varint,3,opt,name=accepts_failed,json=acceptsFailed,proto3,oneof" json:"accepts_failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -779,6 +785,13 @@ func (x *GetResultRequest) GetWaitMs() int64 {
 	return 0
 }
 
+func (x *GetResultRequest) GetAcceptsFailed() bool {
+	if x != nil && x.AcceptsFailed != nil {
+		return *x.AcceptsFailed
+	}
+	return false
+}
+
 // What has become of the instance.
 type GetResultResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -791,7 +804,7 @@ type GetResultResponse struct {
 	Result string `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	// Only in the state INCIDENT.
 	Incident *ResultIncident `protobuf:"bytes,4,opt,name=incident,proto3,oneof" json:"incident,omitempty"`
-	// Only in the state CANCELED, of a run that has ended as failed: the message of its last error.
+	// Only in the state FAILED: the message of the last error.
 	Failure       *string `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1011,10 +1024,12 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x03run\x18\x03 \x01(\v2\x1f.millrace.v1.EnqueueJobResponseH\x00R\x03run\x88\x01\x01\x12*\n" +
 	"\x0estatus_details\x18\x04 \x01(\fH\x01R\rstatusDetails\x88\x01\x01B\x06\n" +
 	"\x04_runB\x11\n" +
-	"\x0f_status_details\"]\n" +
+	"\x0f_status_details\"\x9c\x01\n" +
 	"\x10GetResultRequest\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x17\n" +
-	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\"\x83\x02\n" +
+	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\x12*\n" +
+	"\x0eaccepts_failed\x18\x03 \x01(\bH\x00R\racceptsFailed\x88\x01\x01B\x11\n" +
+	"\x0f_accepts_failed\"\x83\x02\n" +
 	"\x11GetResultResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.millrace.v1.ResultStateR\x05state\x12\x16\n" +
@@ -1037,13 +1052,14 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x0eIF_EXISTS_KEEP\x10\x01\x12\x15\n" +
 	"\x11IF_EXISTS_REPLACE\x10\x02\x12\x12\n" +
 	"\x0eIF_EXISTS_FAIL\x10\x03\x12\x13\n" +
-	"\x0fIF_EXISTS_AFTER\x10\x04*\x97\x01\n" +
+	"\x0fIF_EXISTS_AFTER\x10\x04*\xb0\x01\n" +
 	"\vResultState\x12\x1c\n" +
 	"\x18RESULT_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RESULT_STATE_RUNNING\x10\x01\x12\x1a\n" +
 	"\x16RESULT_STATE_COMPLETED\x10\x02\x12\x19\n" +
 	"\x15RESULT_STATE_CANCELED\x10\x03\x12\x19\n" +
-	"\x15RESULT_STATE_INCIDENT\x10\x042\xf3\x01\n" +
+	"\x15RESULT_STATE_INCIDENT\x10\x04\x12\x17\n" +
+	"\x13RESULT_STATE_FAILED\x10\x052\xf3\x01\n" +
 	"\x04Jobs\x12M\n" +
 	"\n" +
 	"EnqueueJob\x12\x1e.millrace.v1.EnqueueJobRequest\x1a\x1f.millrace.v1.EnqueueJobResponse\x12P\n" +
@@ -1114,6 +1130,7 @@ func file_millrace_v1_jobs_proto_init() {
 	file_millrace_v1_jobs_proto_msgTypes[2].OneofWrappers = []any{}
 	file_millrace_v1_jobs_proto_msgTypes[3].OneofWrappers = []any{}
 	file_millrace_v1_jobs_proto_msgTypes[6].OneofWrappers = []any{}
+	file_millrace_v1_jobs_proto_msgTypes[7].OneofWrappers = []any{}
 	file_millrace_v1_jobs_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -825,8 +825,11 @@ type CallEntry struct {
 	Priority int32 `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
 	// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
 	FailWhenExhausted *bool `protobuf:"varint,8,opt,name=fail_when_exhausted,json=failWhenExhausted,proto3,oneof" json:"fail_when_exhausted,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
+	// that field, then finds no target and refuses the call.
+	NewerJobType  *string `protobuf:"bytes,9,opt,name=newer_job_type,json=newerJobType,proto3,oneof" json:"newer_job_type,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallEntry) Reset() {
@@ -926,6 +929,13 @@ func (x *CallEntry) GetFailWhenExhausted() bool {
 	return false
 }
 
+func (x *CallEntry) GetNewerJobType() string {
+	if x != nil && x.NewerJobType != nil {
+		return *x.NewerJobType
+	}
+	return ""
+}
+
 type isCallEntry_Target interface {
 	isCallEntry_Target()
 }
@@ -1007,7 +1017,7 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x0fcorrelation_key\x18\x02 \x01(\tR\x0ecorrelationKey\x12\"\n" +
 	"\n" +
 	"timeout_ms\x18\x03 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01B\r\n" +
-	"\v_timeout_ms\"\xc2\x02\n" +
+	"\v_timeout_ms\"\x80\x03\n" +
 	"\tCallEntry\x12\x1b\n" +
 	"\bjob_type\x18\x01 \x01(\tH\x00R\ajobType\x12\x1f\n" +
 	"\n" +
@@ -1017,9 +1027,11 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x0fbackoff_from_ms\x18\x05 \x01(\x03R\rbackoffFromMs\x12\"\n" +
 	"\rbackoff_to_ms\x18\x06 \x01(\x03R\vbackoffToMs\x12\x1a\n" +
 	"\bpriority\x18\a \x01(\x05R\bpriority\x123\n" +
-	"\x13fail_when_exhausted\x18\b \x01(\bH\x01R\x11failWhenExhausted\x88\x01\x01B\b\n" +
+	"\x13fail_when_exhausted\x18\b \x01(\bH\x01R\x11failWhenExhausted\x88\x01\x01\x12)\n" +
+	"\x0enewer_job_type\x18\t \x01(\tH\x02R\fnewerJobType\x88\x01\x01B\b\n" +
 	"\x06targetB\x16\n" +
-	"\x14_fail_when_exhausted*|\n" +
+	"\x14_fail_when_exhaustedB\x11\n" +
+	"\x0f_newer_job_type*|\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fENTRY_KIND_STEP\x10\x01\x12\x14\n" +

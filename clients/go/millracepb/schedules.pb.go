@@ -153,7 +153,7 @@ const (
 	ScheduleRunState_SCHEDULE_RUN_STATE_UNSPECIFIED ScheduleRunState = 0
 	// It has not ended.
 	ScheduleRunState_SCHEDULE_RUN_STATE_RUNNING ScheduleRunState = 1
-	// It has not ended, and has an incident.
+	// It has failed for good: it has an incident, or `ended_as_failed` is set.
 	ScheduleRunState_SCHEDULE_RUN_STATE_INCIDENT ScheduleRunState = 2
 	// It has completed.
 	ScheduleRunState_SCHEDULE_RUN_STATE_COMPLETED ScheduleRunState = 3
@@ -517,8 +517,10 @@ type ScheduleRun struct {
 	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	// Failures of its job since that last made progress. Absent for none.
 	FailedAttempts *int32 `protobuf:"varint,5,opt,name=failed_attempts,json=failedAttempts,proto3,oneof" json:"failed_attempts,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Only in the state INCIDENT: the run has ended, so there is no incident to resolve. Absent for false.
+	EndedAsFailed *bool `protobuf:"varint,6,opt,name=ended_as_failed,json=endedAsFailed,proto3,oneof" json:"ended_as_failed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduleRun) Reset() {
@@ -584,6 +586,13 @@ func (x *ScheduleRun) GetFailedAttempts() int32 {
 		return *x.FailedAttempts
 	}
 	return 0
+}
+
+func (x *ScheduleRun) GetEndedAsFailed() bool {
+	if x != nil && x.EndedAsFailed != nil {
+		return *x.EndedAsFailed
+	}
+	return false
 }
 
 // A timer start event of a deployed process.
@@ -1691,15 +1700,17 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\askipped\x18\b \x01(\x05R\askipped\x12.\n" +
 	"\x11paused_by_run_key\x18\t \x01(\x03H\x01R\x0epausedByRunKey\x88\x01\x01B\x11\n" +
 	"\x0f_next_run_at_msB\x14\n" +
-	"\x12_paused_by_run_key\"\x92\x02\n" +
+	"\x12_paused_by_run_key\"\xd3\x02\n" +
 	"\vScheduleRun\x12&\n" +
 	"\x0fscheduled_at_ms\x18\x01 \x01(\x03R\rscheduledAtMs\x125\n" +
 	"\x14process_instance_key\x18\x02 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x123\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x1d.millrace.v1.ScheduleRunStateR\x05state\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12,\n" +
-	"\x0ffailed_attempts\x18\x05 \x01(\x05H\x01R\x0efailedAttempts\x88\x01\x01B\x17\n" +
+	"\x0ffailed_attempts\x18\x05 \x01(\x05H\x01R\x0efailedAttempts\x88\x01\x01\x12+\n" +
+	"\x0fended_as_failed\x18\x06 \x01(\bH\x02R\rendedAsFailed\x88\x01\x01B\x17\n" +
 	"\x15_process_instance_keyB\x12\n" +
-	"\x10_failed_attempts\"\xa2\x01\n" +
+	"\x10_failed_attemptsB\x12\n" +
+	"\x10_ended_as_failed\"\xa2\x01\n" +
 	"\n" +
 	"StartTimer\x12\x1d\n" +
 	"\n" +

@@ -19,7 +19,7 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
   const { timeout = TIMEOUT_DEFAULT, ...ofCall } = options;
   const timeoutMs = parseDuration(timeout);
   const untilMs = performance.now() + timeoutMs;
-  const request = { processInstanceKey: keyToWire(key), waitMs: 0n };
+  const request = { processInstanceKey: keyToWire(key), waitMs: 0n, acceptsFailed: true };
   // A deadline of the caller's own must leave time for the answer.
   const sliceMs = Math.min(WAIT_MS_MAX, parseDuration(ofCall.deadline ?? transport.deadline ?? 2 * WAIT_MS_MAX) / 2);
   const waitMs = (): number => Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), sliceMs)));

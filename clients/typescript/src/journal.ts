@@ -125,7 +125,8 @@ function entryToWire(entry: NewJournalEntry): NewEntry {
     case 'call': {
       const { jobType, processId, variables, attempts = 0, priority = 0, failWhenExhausted } = entry;
       const backoff = { backoffFromMs: int64(entry.backoffFromMs) ?? 0n, backoffToMs: int64(entry.backoffToMs) ?? 0n };
-      return { name, occurrence, call: { jobType, processId, variables, attempts, priority, failWhenExhausted, ...backoff } };
+      const target = failWhenExhausted ? { newerJobType: jobType } : { jobType };
+      return { name, occurrence, call: { ...target, processId, variables, attempts, priority, failWhenExhausted, ...backoff } };
     }
     default:
       throw invalidArgument(`Expected the entry '${name}' to be of the kind step, sleep, wait or call`);

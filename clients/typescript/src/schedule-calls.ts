@@ -82,11 +82,20 @@ function warnOnce(id: string, warning: string): void {
 
 /** An earlier gateway drops the settings that it does not know. */
 function checkUnderstood(sent: wire.ScheduleSettings, stored: wire.ScheduleSettings | undefined): void {
-  if ((['startAtMs', 'endAtMs', 'pauseOnFailure'] as const).some((name) => sent[name] && !stored?.[name]))
+  const kept = newerSettings(stored);
+  const lost = newerSettings(sent).filter((name) => !kept.includes(name));
+  if (lost.length > 0)
     throw new MillraceError(
       'UNIMPLEMENTED',
-      'Expected a gateway that knows startAt, endAt and pauseOnFailure, but it has set the schedule without them. Pause it, and upgrade',
+      `Expected a gateway that knows ${lost.join(', ')}, but it has set the schedule without that. Pause it, and upgrade`,
     );
+}
+
+/** The names of those that need feature level 4. */
+function newerSettings(settings = wire.ScheduleSettings.create()): readonly string[] {
+  const { startAtMs: startAt, endAtMs: endAt, pauseOnFailure, jobOptions } = settings;
+  const all = { startAt, endAt, pauseOnFailure, ...(jobOptions && endOf(jobOptions)) };
+  return Object.entries(all).flatMap(([name, value]) => (value ? name : []));
 }
 
 async function list(call: Call, request: NonNullable<Parameters<Schedules['list']>[0]>, options?: CallOptions): Promise<ScheduleList> {
@@ -191,6 +200,7 @@ function scheduleOf(given: wire.Schedule | undefined): Schedule {
       state: STATES[Math.max(0, lastRun.state)] ?? 'unknown',
       error: lastRun.error || undefined,
       failedAttempts: lastRun.failedAttempts,
+      ...(lastRun.endedAsFailed && { endedAsFailed: true }),
     },
   };
 }

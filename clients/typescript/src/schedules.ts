@@ -72,6 +72,8 @@ export interface Schedule extends ScheduleSettings {
         readonly error: string | undefined;
         /** While it is being retried: the failures of its job since that last made progress. */
         readonly failedAttempts?: number | undefined;
+        /** In the state 'incident': the run had `onExhausted: 'fail'` and has ended. `client.runs.get(key)` has its error. */
+        readonly endedAsFailed?: boolean | undefined;
       })
     | undefined;
   /** Times that wait for the end of a run. */

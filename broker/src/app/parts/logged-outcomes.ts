@@ -49,6 +49,7 @@ class LoggedOutcomes {
     const instance = this.#instances.get(key);
     if (instance === undefined) return undefined;
     const outcome = { processInstanceKey, state: instance.state, result: '', failure: this.#failures.get(key) };
+    if (outcome.failure !== undefined) return { ...outcome, state: ResultState.RESULT_STATE_FAILED };
     if (instance.state === ResultState.RESULT_STATE_COMPLETED) {
       const variables = this.#variables.get(key);
       const result = instance.isJob ? variables?.get(RESULT_VARIABLE)?.value : documentOfVariables(variables?.values() ?? []);

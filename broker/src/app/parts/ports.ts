@@ -131,6 +131,7 @@ function managementView(assembly: Assembly): ManagementView {
     archive: () => assembly.find('archiver')?.status() ?? [],
     readModel: () => assembly.find('readModel'),
     jobWaits: replicas.jobWaits,
+    failedRuns: replicas.failedRuns.byType,
     partitionMetrics: (id) => replicas.metrics(id),
     gateway: () => assembly.find('gateway')?.context,
   };

@@ -42,6 +42,8 @@ export interface EngineAnswer {
 export type Effect =
   /** A job of this type is available. */
   | { readonly kind: 'jobsAvailable'; readonly type: string; readonly tenantId: string }
+  /** A run of this job type has ended as failed. */
+  | { readonly kind: 'runFailed'; readonly type: string; readonly tenantId: string }
   /** A job was canceled while this worker had it. */
   | {
       readonly kind: 'jobCanceled';

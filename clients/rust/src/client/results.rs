@@ -68,7 +68,7 @@ impl Client {
         loop {
             let policy = self.jobs_policy("GetResult");
             let policy = Policy { timeout: policy.timeout + left().min(WAIT_MAX), ..policy };
-            let answer = match self.repeat(policy, GetResultRequest { process_instance_key: key, wait_ms: 0 }, send).await {
+            let answer = match self.repeat(policy, GetResultRequest { process_instance_key: key, ..Default::default() }, send).await {
                 Ok(answer) => answer,
                 // A wait can outlast the retries of one call.
                 Err(error) if error.is_retryable() && !left().is_zero() => {

@@ -23,13 +23,14 @@ export function endRun(p: Processing, key: number): void {
 export function exhaustJob(context: ElementContext, failure: Failure, jobKey: number, elementId?: string): void {
   const { p } = context;
   const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = context.instance;
-  const run = p.state.jobs.get(jobKey)?.value.run;
+  const { run, type = '' } = p.state.jobs.get(jobKey)?.value ?? {};
   const root = p.state.elements.get(processInstanceKey);
   // A migration may have made it the task of a deployed process.
   if (run?.failsWhenExhausted !== true || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
     return raiseIncident(context, failure, jobKey, elementId);
   const failed = { jobKey, errorMessage: failure.problem, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey) };
   p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed });
+  p.effects.push({ kind: 'runFailed', type, tenantId });
   settleCall(p, root, () => ({ isFailed: true, failureType: 'Failed', failureMessage: failure.problem }));
   endRun(p, processInstanceKey);
 }

@@ -18,7 +18,7 @@ export function noteRunEvents(p: Processing, from: number): void {
     if (record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED') noteEnd(p, record);
     else if (notesFailures && record.valueType === 'INCIDENT') noteIncident(p, record);
     else if (notesFailures && record.valueType === 'JOB') noteAttempt(p, record);
-    else if (record.valueType === 'RUN' && record.intent === 'FAILED') noteFailure(p, record.key, record.value);
+    else if (record.valueType === 'RUN' && record.intent === 'FAILED') noteFailedEnd(p, record);
   }
 }
 
@@ -26,6 +26,15 @@ function noteEnd(p: Processing, { key, intent }: AnyRecord): void {
   const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(key));
   draft?.runEnded(intent === 'ELEMENT_COMPLETED' ? 'COMPLETED' : 'CANCELED');
   draft?.save();
+}
+
+/** The termination that follows no longer finds the schedule. */
+function noteFailedEnd(p: Processing, { key, value }: RecordOf<'RUN'>): void {
+  const draft = ScheduleDraft.of(p, p.state.schedules.ofRun(key));
+  if (draft === undefined) return noteFailure(p, key, value);
+  draft.runEnded('FAILED');
+  draft.runFailed(key);
+  draft.save();
 }
 
 function noteIncident(p: Processing, { intent, value }: RecordOf<'INCIDENT'>): void {
@@ -36,7 +45,7 @@ function noteIncident(p: Processing, { intent, value }: RecordOf<'INCIDENT'>): v
   if (draft === undefined && intent === 'CREATED') noteFailure(p, runKey, p.state.creations.get(runKey)?.value);
 }
 
-/** A schedule follows only its last run. An earlier one, and one that ends as failed, finds it by its business id. */
+/** A schedule follows only its last run. An earlier one finds it by its business id. */
 function noteFailure(p: Processing, runKey: number, run: BusinessId | undefined): void {
   const { schedules } = p.state;
   if (run?.businessId.startsWith(TEXT_PREFIX) !== true) return;

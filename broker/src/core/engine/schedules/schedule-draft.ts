@@ -167,7 +167,7 @@ export class ScheduleDraft {
     }
   }
 
-  runEnded(state: 'COMPLETED' | 'CANCELED' | 'UNSPECIFIED'): void {
+  runEnded(state: 'COMPLETED' | 'CANCELED' | 'FAILED' | 'UNSPECIFIED'): void {
     this.#skipOverlapped();
     this.progress.runKey = -1;
     this.progress.lastRun = { ...this.progress.lastRun, state, failedAttempts: 0 };

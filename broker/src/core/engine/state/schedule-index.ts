@@ -10,7 +10,8 @@ const [ALL, SUSPECTS] = [0, 1];
 const NAMES_PER_READ = 128;
 
 export function isFailing({ lastRun, pausedByKey }: Pick<ScheduleProgress, 'lastRun' | 'pausedByKey'>): boolean {
-  return lastRun.state === 'INCIDENT' || lastRun.state === 'NOT_STARTED' || lastRun.failedAttempts > 0 || pausedByKey >= 0n;
+  const { state, failedAttempts } = lastRun;
+  return state === 'INCIDENT' || state === 'FAILED' || state === 'NOT_STARTED' || failedAttempts > 0 || pausedByKey >= 0n;
 }
 
 export class ScheduleIndex {

@@ -24,7 +24,7 @@ type Named<T> = Field<T> & ShapeValues<T>;
 export const OVERLAPS = ['SKIP', 'ALLOW', 'QUEUE', 'REPLACE'] as const;
 export const MISSED_RULES = ['ONCE', 'SKIP', 'ALL'] as const;
 /** UNSPECIFIED: the schedule has moved without it. Below level 4, only answers have INCIDENT. */
-const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED'] as const;
+const RUN_STATES = ['UNSPECIFIED', 'RUNNING', 'INCIDENT', 'COMPLETED', 'CANCELED', 'NOT_STARTED', 'FAILED'] as const;
 
 /** From this level on, a schedule notes the failures of its runs, and neither they nor a backfill make it skip a time. */
 export const KEPT_TIMES_LEVEL = 4;
@@ -62,7 +62,7 @@ export const scheduleSettings: Named<ScheduleSettings> = settings;
 const scheduleRun = shape({
   timeMs: int(-1),
   instanceKey: remoteKey(),
-  state: word(RUN_STATES, 'UNSPECIFIED'),
+  state: word(RUN_STATES, 'UNSPECIFIED', { FAILED: 4 }),
   error: text(),
   /** Failures of its job since that last made progress. */
   failedAttempts: since(4, int()),

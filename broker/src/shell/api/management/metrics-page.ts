@@ -17,7 +17,7 @@ import { addExporterMetrics, addProcessMetrics } from './process-metrics.ts';
 import { metricsText } from './public-metrics.ts';
 import { addScheduleMetrics } from './schedule-metrics.ts';
 import { addSecurityMetrics } from './security-metrics.ts';
-import { addBacklogMetrics, addWorkerMetrics, jobWaitText } from './worker-metrics.ts';
+import { addBacklogMetrics, addRunMetrics, addWorkerMetrics, jobWaitText } from './worker-metrics.ts';
 
 /** The metrics of a broker, and the counters of partitions that are among them. */
 interface Metrics {
@@ -55,6 +55,7 @@ function createRegistry(view: ManagementView): Registry {
   addScheduleMetrics(registry, view);
   addProcessMetrics(registry, view);
   addBacklogMetrics(registry, view);
+  addRunMetrics(registry, view);
   addSecurityMetrics(registry, view);
   return registry;
 }

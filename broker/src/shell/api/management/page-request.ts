@@ -55,6 +55,8 @@ export interface ManagementView extends ProcessView, ExporterHost {
   /** Undefined without a read model, and until it is open. */
   readModel(): ReadModel | undefined;
   readonly jobWaits?: JobWaits;
+  /** Runs that have ended as failed while this broker led their partitions, by job type. */
+  readonly failedRuns?: ReadonlyMap<string, number>;
   /** Counters of a partition. */
   partitionMetrics(id: number): Readonly<Record<string, number>>;
   gateway(): GatewayContext | undefined;

@@ -1,5 +1,5 @@
 /** Metrics of workers, and of the jobs that wait for them. Only the leader of a partition counts its jobs. */
-import { Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from 'prom-client';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Refusal } from '../../gateway/service/refusal.ts';
 import { countJobs } from '../../gateway/service/workers/job-backlog.ts';
@@ -39,6 +39,19 @@ export function addBacklogMetrics(registry: Registry, view: ManagementView): voi
       for (const one of isProblem<Refusal>(counts) ? [] : counts)
         for (const name of JOB_COUNTS)
           this.inc({ ...bounded({ type: one.type }, one.tenantId), state: name === 'backingOff' ? 'backing_off' : name }, one[name]);
+    },
+  });
+}
+
+export function addRunMetrics(registry: Registry, view: ManagementView): void {
+  new Counter({
+    name: 'millrace_runs_failed_total',
+    help: 'Runs that have ended as failed, by type; those with an incident are in millrace_incidents_open',
+    labelNames: ['type'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [type, count] of view.failedRuns ?? []) this.inc({ type }, count);
     },
   });
 }

@@ -6,6 +6,7 @@
 import type { DiskState } from '../../../core/membership/properties.ts';
 import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
+import { FailedRuns } from '../../partition/replica/jobs/failed-runs.ts';
 import { JobWaits } from '../../partition/replica/jobs/job-waits.ts';
 import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../../partition/replica/open-options.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
@@ -74,6 +75,7 @@ export class LocalReplicas {
   readonly folder: ReplicaFolder | undefined;
   readonly featureLevel: FeatureLevel;
   readonly jobWaits = new JobWaits();
+  readonly failedRuns = new FailedRuns();
   /** The exporters set it before the replicas are opened. */
   exportProgress: ExportProgress = NO_EXPORTERS;
   /** The link to other clusters sets it before the replicas are opened. */
@@ -175,6 +177,7 @@ export class LocalReplicas {
       fleetLink: this.fleetLink,
       isLedHere: (partitionId) => this.leading(partitionId) !== undefined,
       jobWaits: this.jobWaits,
+      runFailed: (type, tenantId) => this.failedRuns.add(type, tenantId),
       metrics,
     });
     if (isProblem(opened)) return opened;

@@ -156,6 +156,8 @@ export interface OpenPartitionOptions {
   partitionsChanged?(): void;
   /** Counts how long the jobs that the leader gives out have waited. */
   readonly jobWaits?: JobWaits;
+  /** The leader calls it for each run that has ended as failed. */
+  readonly runFailed?: (type: string, tenantId: string) => void;
   /** How a leader reaches the other clusters of its fleet. Default: it does not. */
   readonly fleetLink?:
     | {

@@ -14,7 +14,7 @@ import { tenantId } from './common-members.ts';
 import { endMembers, endToWire } from './run-options.ts';
 
 /** In the order of `ResultState`. */
-const STATES = ['RUNNING', 'COMPLETED', 'CANCELED', 'INCIDENT'] as const;
+const STATES = ['RUNNING', 'COMPLETED', 'CANCELED', 'INCIDENT', 'FAILED'] as const;
 
 /** In the order of `IfExists`. */
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'] as const;
@@ -97,7 +97,7 @@ export const enqueueOperations: readonly Operation[] = [
     async run(request, _body, { gateway }) {
       const wait = request.query.get('waitMs') ?? '0';
       if (!/^\d{1,15}$/.test(wait)) throw invalidRequest(`waitMs is '${wait}': use a whole number of milliseconds`);
-      const asked = { processInstanceKey: BigInt(request.path['processInstanceKey'] ?? 0), waitMs: BigInt(wait) };
+      const asked = { processInstanceKey: BigInt(request.path['processInstanceKey'] ?? 0), waitMs: BigInt(wait), acceptsFailed: true };
       const { state, result, ...rest } = accepted(await getResult(asked, gateway, requesterOf(request)));
       return {
         body: writeJson({

@@ -34,7 +34,9 @@ const settings = {
   pauseOnFailure: optional(flag),
 };
 const run = { scheduledAt: date, processInstanceKey: optional(key) };
-const lastRun = optional(object({ ...run, state: word(STATES), error: someText, failedAttempts: someInteger }));
+const lastRun = optional(
+  object({ ...run, state: word(STATES), error: someText, failedAttempts: someInteger, endedAsFailed: optional(flag) }),
+);
 const schedule = object({
   ...named,
   ...settings,
@@ -86,6 +88,7 @@ function scheduleToJson(given: Schedule | undefined): object {
       state: STATES[Math.max(0, last.state)],
       error: last.error || undefined,
       failedAttempts: last.failedAttempts,
+      endedAsFailed: last.endedAsFailed,
     },
   };
 }

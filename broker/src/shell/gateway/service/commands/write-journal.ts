@@ -153,7 +153,7 @@ function waitOf({ messageName, correlationKey, timeoutMs }: proto.WaitEntry, nam
 }
 
 function callOf(call: proto.CallEntry): Members {
-  const { jobType = '', processId, variables, attempts, backoffFromMs, backoffToMs, priority } = call;
+  const { jobType = call.newerJobType ?? '', processId, variables, attempts, backoffFromMs, backoffToMs, priority } = call;
   if (!jobType === !processId) return invalid('a call needs either a job type or a process id');
   const value = checkedVariables(variables);
   if (isProblem(value)) return value;

@@ -1,7 +1,9 @@
 /** Waits for the result of a process instance. The leader of its partition says when it is there, and the history says what it is. */
+
 import { type GetResultRequest, type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { Backoff } from '../../../platform/backoff.ts';
 import { sleep } from '../../../platform/timers.ts';
 import type { ServiceContext } from '../gateway-context.ts';
@@ -17,6 +19,8 @@ import { outcomeNoticed } from './instance-watches.ts';
 const RESULT_WAIT_MS_MAX = 50_000;
 /** Most moves of one instance that are followed. */
 const MOVES_MAX = 1_000;
+/** Characters of an error in a refusal, which travels in a header. */
+const FAILURE_LENGTH_MAX = 500;
 /** Pauses after a look that has failed, or that has found nothing new. */
 const PAUSES = { firstMs: 20, maxMs: 1_000 };
 /** After these, the next try may work. */
@@ -26,7 +30,7 @@ const NO_RESULTS = refuse(NO_HISTORY.code, 'this broker keeps no history, which 
 
 /** Answers when the instance has ended or has an incident, or else when the wait is over. */
 export async function getResult(
-  { processInstanceKey, waitMs }: GetResultRequest,
+  { processInstanceKey, waitMs, acceptsFailed }: GetResultRequest,
   context: ServiceContext,
   { caller }: Requester,
 ): Promise<GetResultResponse | Refusal> {
@@ -40,7 +44,11 @@ export async function getResult(
   shuttingDown.addEventListener('abort', end);
   if (waitMs <= 0n || shuttingDown.aborted) end();
   try {
-    return await new ResultWait(processInstanceKey, look, context, over.signal).result();
+    const outcome = await new ResultWait(processInstanceKey, look, context, over.signal).result();
+    if (acceptsFailed || isProblem<Refusal>(outcome) || outcome.failure === undefined) return outcome;
+    // An SDK that does not know the state would take it for a cancellation, or go on waiting.
+    const failure = wellFormed(outcome.failure.slice(0, FAILURE_LENGTH_MAX));
+    return refuse(status.FAILED_PRECONDITION, `Expected a result of run ${processInstanceKey}, but it has failed: ${failure}`);
   } finally {
     cancelTimer();
     shuttingDown.removeEventListener('abort', end);

@@ -80,7 +80,9 @@ class OutcomeQueries {
     const run = await this.#first('runs', { processInstanceKey: String(canceled.processInstanceKey) });
     if (isProblem<Refusal>(run)) return run.code === status.INVALID_ARGUMENT ? canceled : run;
     if (run?.nextKey) return { movedTo: BigInt(run.nextKey) };
-    return run?.state === 'FAILED' ? { ...canceled, failure: run.errorMessage ?? '' } : run && canceled;
+    return run?.state === 'FAILED'
+      ? { ...canceled, state: ResultState.RESULT_STATE_FAILED, failure: run.errorMessage ?? '' }
+      : run && canceled;
   }
 
   /** The permission to operate does not show the variables of instances that others have created. */

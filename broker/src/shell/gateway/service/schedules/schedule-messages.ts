@@ -83,8 +83,6 @@ export function previewOf({ settings, isPaused, nextMs }: ScheduleView): Pick<wi
 
 export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, pausedByKey, ...others }: ScheduleView): wire.Schedule {
   const { jobType, jobOptions, cron, timeZone, variables } = settings;
-  const { timeMs, instanceKey, state, error } = lastRun;
-  const processInstanceKey = instanceKey < 0n ? undefined : instanceKey;
   return {
     id,
     ...others,
@@ -105,15 +103,19 @@ export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, paus
     },
     pausedByRunKey: pausedByKey < 0n ? undefined : pausedByKey,
     nextRunAtMs: others.isPaused || nextMs < 0 ? undefined : BigInt(nextMs),
-    lastRun:
-      timeMs < 0
-        ? undefined
-        : {
-            scheduledAtMs: BigInt(timeMs),
-            processInstanceKey,
-            state: wire.ScheduleRunState[`SCHEDULE_RUN_STATE_${state}`],
-            error,
-            failedAttempts: lastRun.failedAttempts || undefined,
-          },
+    lastRun: lastRun.timeMs < 0 ? undefined : runToWire(lastRun),
+  };
+}
+
+/** Released programs know a fixed set of states, and watch INCIDENT for failures. The error stays with the run, where an erasure finds it. */
+function runToWire({ timeMs, instanceKey, state, error, failedAttempts }: ScheduleView['lastRun']): wire.ScheduleRun {
+  const hasFailed = state === 'FAILED';
+  return {
+    scheduledAtMs: BigInt(timeMs),
+    processInstanceKey: instanceKey < 0n ? undefined : instanceKey,
+    state: wire.ScheduleRunState[`SCHEDULE_RUN_STATE_${hasFailed ? 'INCIDENT' : state}`],
+    error: hasFailed ? `the run has ended as failed: 'millrace runs get ${instanceKey}' shows its error` : error,
+    failedAttempts: failedAttempts || undefined,
+    endedAsFailed: hasFailed || undefined,
   };
 }

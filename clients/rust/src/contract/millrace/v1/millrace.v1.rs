@@ -1680,6 +1680,10 @@ pub struct CallEntry {
     /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
     #[prost(bool, optional, tag="8")]
     pub fail_when_exhausted: ::core::option::Option<bool>,
+    /// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
+    /// that field, then finds no target and refuses the call.
+    #[prost(string, optional, tag="9")]
+    pub newer_job_type: ::core::option::Option<::prost::alloc::string::String>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,
@@ -2344,6 +2348,9 @@ pub struct GetResultRequest {
     /// How long to wait while it runs, ms. More than 50 s count as 50 s. Default: 0.
     #[prost(int64, tag="2")]
     pub wait_ms: i64,
+    /// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+    #[prost(bool, optional, tag="3")]
+    pub accepts_failed: ::core::option::Option<bool>,
 }
 /// What has become of the instance.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2361,7 +2368,7 @@ pub struct GetResultResponse {
     /// Only in the state INCIDENT.
     #[prost(message, optional, tag="4")]
     pub incident: ::core::option::Option<ResultIncident>,
-    /// Only in the state CANCELED, of a run that has ended as failed: the message of its last error.
+    /// Only in the state FAILED: the message of the last error.
     #[prost(string, optional, tag="5")]
     pub failure: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -2439,6 +2446,8 @@ pub enum ResultState {
     Canceled = 3,
     /// It, or an instance that it has called, has an open incident.
     Incident = 4,
+    /// A run has ended as failed. Only for a request with `accepts_failed`.
+    Failed = 5,
 }
 impl ResultState {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -2452,6 +2461,7 @@ impl ResultState {
             Self::Completed => "RESULT_STATE_COMPLETED",
             Self::Canceled => "RESULT_STATE_CANCELED",
             Self::Incident => "RESULT_STATE_INCIDENT",
+            Self::Failed => "RESULT_STATE_FAILED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -2462,6 +2472,7 @@ impl ResultState {
             "RESULT_STATE_COMPLETED" => Some(Self::Completed),
             "RESULT_STATE_CANCELED" => Some(Self::Canceled),
             "RESULT_STATE_INCIDENT" => Some(Self::Incident),
+            "RESULT_STATE_FAILED" => Some(Self::Failed),
             _ => None,
         }
     }
@@ -3267,6 +3278,9 @@ pub struct ScheduleRun {
     /// Failures of its job since that last made progress. Absent for none.
     #[prost(int32, optional, tag="5")]
     pub failed_attempts: ::core::option::Option<i32>,
+    /// Only in the state INCIDENT: the run has ended, so there is no incident to resolve. Absent for false.
+    #[prost(bool, optional, tag="6")]
+    pub ended_as_failed: ::core::option::Option<bool>,
 }
 /// A timer start event of a deployed process.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3570,7 +3584,7 @@ pub enum ScheduleRunState {
     Unspecified = 0,
     /// It has not ended.
     Running = 1,
-    /// It has not ended, and has an incident.
+    /// It has failed for good: it has an incident, or `ended_as_failed` is set.
     Incident = 2,
     /// It has completed.
     Completed = 3,

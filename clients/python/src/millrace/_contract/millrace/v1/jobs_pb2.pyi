@@ -22,6 +22,7 @@ class ResultState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     RESULT_STATE_COMPLETED: _ClassVar[ResultState]
     RESULT_STATE_CANCELED: _ClassVar[ResultState]
     RESULT_STATE_INCIDENT: _ClassVar[ResultState]
+    RESULT_STATE_FAILED: _ClassVar[ResultState]
 IF_EXISTS_UNSPECIFIED: IfExists
 IF_EXISTS_KEEP: IfExists
 IF_EXISTS_REPLACE: IfExists
@@ -32,6 +33,7 @@ RESULT_STATE_RUNNING: ResultState
 RESULT_STATE_COMPLETED: ResultState
 RESULT_STATE_CANCELED: ResultState
 RESULT_STATE_INCIDENT: ResultState
+RESULT_STATE_FAILED: ResultState
 
 class JobOptions(_message.Message):
     __slots__ = ("attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "keep_completed_ms", "keep_failed_ms")
@@ -130,12 +132,14 @@ class EnqueueJobsResult(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., run: _Optional[_Union[EnqueueJobResponse, _Mapping]] = ..., status_details: _Optional[bytes] = ...) -> None: ...
 
 class GetResultRequest(_message.Message):
-    __slots__ = ("process_instance_key", "wait_ms")
+    __slots__ = ("process_instance_key", "wait_ms", "accepts_failed")
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
     WAIT_MS_FIELD_NUMBER: _ClassVar[int]
+    ACCEPTS_FAILED_FIELD_NUMBER: _ClassVar[int]
     process_instance_key: int
     wait_ms: int
-    def __init__(self, process_instance_key: _Optional[int] = ..., wait_ms: _Optional[int] = ...) -> None: ...
+    accepts_failed: bool
+    def __init__(self, process_instance_key: _Optional[int] = ..., wait_ms: _Optional[int] = ..., accepts_failed: bool = ...) -> None: ...
 
 class GetResultResponse(_message.Message):
     __slots__ = ("process_instance_key", "state", "result", "incident", "failure")

@@ -103,18 +103,20 @@ class Schedule(_message.Message):
     def __init__(self, id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., settings: _Optional[_Union[ScheduleSettings, _Mapping]] = ..., is_paused: bool = ..., next_run_at_ms: _Optional[int] = ..., last_run: _Optional[_Union[ScheduleRun, _Mapping]] = ..., waiting: _Optional[int] = ..., skipped: _Optional[int] = ..., paused_by_run_key: _Optional[int] = ...) -> None: ...
 
 class ScheduleRun(_message.Message):
-    __slots__ = ("scheduled_at_ms", "process_instance_key", "state", "error", "failed_attempts")
+    __slots__ = ("scheduled_at_ms", "process_instance_key", "state", "error", "failed_attempts", "ended_as_failed")
     SCHEDULED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     FAILED_ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    ENDED_AS_FAILED_FIELD_NUMBER: _ClassVar[int]
     scheduled_at_ms: int
     process_instance_key: int
     state: ScheduleRunState
     error: str
     failed_attempts: int
-    def __init__(self, scheduled_at_ms: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ScheduleRunState, str]] = ..., error: _Optional[str] = ..., failed_attempts: _Optional[int] = ...) -> None: ...
+    ended_as_failed: bool
+    def __init__(self, scheduled_at_ms: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ScheduleRunState, str]] = ..., error: _Optional[str] = ..., failed_attempts: _Optional[int] = ..., ended_as_failed: bool = ...) -> None: ...
 
 class StartTimer(_message.Message):
     __slots__ = ("process_id", "tenant_id", "element_id", "timer", "next_run_at_ms")

@@ -212,6 +212,10 @@ pub struct CallEntry {
     /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
     #[prost(bool, optional, tag="8")]
     pub fail_when_exhausted: ::core::option::Option<bool>,
+    /// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
+    /// that field, then finds no target and refuses the call.
+    #[prost(string, optional, tag="9")]
+    pub newer_job_type: ::core::option::Option<::prost::alloc::string::String>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,

@@ -1,0 +1,23 @@
+/** Tests that a gateway below feature level 4 cannot drop the options of a run unnoticed. */
+import type { SetScheduleRequest } from '@millrace/proto/v1/schedules';
+import { expect, test } from 'vitest';
+import { journalOutcome } from '../../clients/typescript/src/journal.ts';
+import { scheduleCalls } from '../../clients/typescript/src/schedule-calls.ts';
+import type { Transport } from '../../clients/typescript/src/transport.ts';
+
+test.each([{ onExhausted: 'fail' }, { keep: { failed: 0 } }] as const)(
+  'setting a schedule fails if its answer lacks %j',
+  async (options) => {
+    const unary = async (_method: unknown, { settings }: SetScheduleRequest) => ({
+      schedule: { settings: { jobType: settings?.jobType, jobOptions: { attempts: 20 } } },
+    });
+    const schedules = scheduleCalls({ unary } as unknown as Transport);
+    await expect(schedules.set({ id: 'a', job: 'a', every: '1h', ...options })).rejects.toThrow(`knows ${Object.keys(options).join()}`);
+  },
+);
+
+test('only a call without newer options has a target that such a gateway knows', () => {
+  const call = { kind: 'call', name: 'a', occurrence: 1, jobType: 'part', variables: '{}' } as const;
+  const { writeJournal } = journalOutcome({ jobKey: '1', leaseToken: 't', entries: [call, { ...call, failWhenExhausted: true }] });
+  expect(writeJournal?.entries.map((entry) => entry.call?.jobType)).toEqual(['part', undefined]);
+});
