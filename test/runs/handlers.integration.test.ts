@@ -60,6 +60,14 @@ test('a lost lease and an uncaught error end a run too, and a schedule goes on a
   expect(await all(client.runs.list({ job: 'nightly' }))).toMatchObject(Array(4).fill({ state: 'failed', hasIncident: false }));
 });
 
+test('a schedule warns of a start that would shift its times at each set', async () => {
+  const onWarning = vi.fn<(warning: string) => void>();
+  for (const startAt of ['2020-01-01', broker.nowMs()])
+    await client.schedules.set({ id: 'shifting', job: 'shifting', every: '1h', startAt }, { onWarning });
+  await client.schedules.remove('shifting');
+  expect(onWarning.mock.calls).toEqual([[expect.stringContaining('the times shift')]]);
+});
+
 test('a caller catches the failure of a called job', async () => {
   serve(
     broker

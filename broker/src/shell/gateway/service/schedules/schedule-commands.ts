@@ -27,7 +27,7 @@ const ID_LENGTH_MAX = 200;
 function steps<Request extends Named, Response>(
   method: string,
   intent: 'SET' | 'GET' | 'PAUSE' | 'RESUME' | 'RUN' | 'BACKFILL' | 'REMOVE',
-  responseOf: (answer: Schedule['answer']) => Response,
+  responseOf: (answer: Schedule['answer'], nowMs: number) => Response,
   membersOf: (request: Request) => Partial<Schedule> | Refusal = () => ({}),
 ) {
   return {
@@ -48,7 +48,7 @@ function steps<Request extends Named, Response>(
     },
     respond(answer: AnyRecord): Response | Refusal {
       const record = expectRecord(answer, 'SCHEDULE');
-      return isProblem(record) ? record : responseOf(record.value.answer);
+      return isProblem(record) ? record : responseOf(record.value.answer, record.timestampMs);
     },
   };
 }
@@ -63,7 +63,7 @@ export const setScheduleOnce: CommandRpc<wire.SetScheduleRequest, wire.SetSchedu
   ...steps(
     'SetSchedule',
     'SET',
-    (answer) => ({ ...changeOf(answer), ...previewOf(answer.view) }),
+    (answer, nowMs) => ({ ...changeOf(answer), ...previewOf(answer.view, nowMs) }),
     (request: wire.SetScheduleRequest) => {
       const settings = settingsOf(request.settings);
       return isProblem(settings) ? settings : { settings };

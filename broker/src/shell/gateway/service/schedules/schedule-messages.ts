@@ -19,6 +19,8 @@ export const TIME_MS_MAX = 253_402_300_799_999;
 /** The year 1971 begins here. An earlier start or end is a duration, or a time in seconds. */
 const BOUND_MS_MIN = 31_536_000_000;
 const PREVIEWED_TIMES = 3;
+/** A start that is so close to the present was probably read from a clock. */
+const NEAR_NOW_MS = 60_000;
 
 /** Checks the settings of a request, and completes them. */
 export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSettings | Refusal {
@@ -74,11 +76,18 @@ function settingsProblem(settings: ScheduleSettings): string | undefined {
 }
 
 /** What lets a person see whether the settings say what was meant. */
-export function previewOf({ settings, isPaused, nextMs }: ScheduleView): Pick<wire.SetScheduleResponse, 'nextRunsAtMs' | 'warnings'> {
+export function previewOf({ settings, isPaused, nextMs }: ScheduleView, nowMs: number): Pick<wire.SetScheduleResponse, 'nextRunsAtMs' | 'warnings'> {
   const next = recurrenceOf(settings);
   const times = isProblem(next) || isPaused || nextMs < 0 ? [] : firstTimes(next, nextMs, TIME_MS_MAX, PREVIEWED_TIMES);
   const ended = nextMs < 0 && settings.endAtMs > 0 ? ['No time is left before its end. Give it a later end, or remove it'] : [];
-  return { nextRunsAtMs: times.map(BigInt), warnings: [...misleadingSteps(settings.cron), ...ended] };
+  return { nextRunsAtMs: times.map(BigInt), warnings: [...misleadingSteps(settings.cron), ...ended, ...movingStart(settings, nowMs)] };
+}
+
+function movingStart({ everyMs, startAtMs }: ScheduleSettings, nowMs: number): readonly string[] {
+  if (everyMs === 0 || startAtMs === 0 || Math.abs(startAtMs - nowMs) > NEAR_NOW_MS) return [];
+  return [
+    "'every' counts from 'startAt', which is the present time. If each start of a program sets it so, the times shift and may never come: use a fixed date, or none",
+  ];
 }
 
 export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, pausedByKey, ...others }: ScheduleView): wire.Schedule {
