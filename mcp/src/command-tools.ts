@@ -35,10 +35,12 @@ const oneRun = {
 };
 const manyRuns = {
   job: text('Only this job type'),
+  queue: text('Only runs in this queue'),
   state: text('Any of delayed, waiting, running, sleeping, retrying, completed, failed, canceled, with commas between them'),
   tags: text('Only runs with all of these tags, with commas between them'),
   before: text('Only runs that were enqueued before this time, such as 2030-03-01T08:00:00Z'),
 };
+const queue = text('Runs in one queue share a limit, a suspension and counts');
 const onExhausted: Schema = { type: 'string', enum: ['incident', 'fail'], description: 'fail ends a job after its last attempt' };
 
 const reading: readonly Omit<CommandTool, 'annotations'>[] = [
@@ -198,6 +200,7 @@ const writing: readonly CommandTool[] = [
       correlationKey: text('Finds the instances that the message is for'),
       ttl: text('How long the broker keeps it if no instance waits yet, such as 5m'),
       onExhausted,
+      queue,
       variables,
     },
     required: ['name'],
@@ -219,6 +222,7 @@ const writing: readonly CommandTool[] = [
       tags: text('Tags for list_runs, with commas between them'),
       sequence: text('In place of id: runs with one value run one at a time, in order'),
       onExhausted,
+      queue,
     },
     required: ['type'],
   },
@@ -239,7 +243,8 @@ const writing: readonly CommandTool[] = [
   {
     name: 'control_runs',
     title: 'Cancel or retry many runs',
-    description: 'Cancels or retries all runs of a job type in the given states. Call count_runs with the same filter first.',
+    description:
+      'Cancels or retries all runs of a job type in the given states, or only those in one queue. Call count_runs with the same filter first.',
     annotations: writes({ destructive: true, idempotent: false, openWorld: true }),
     command: 'runs',
     argument: 'action',

@@ -118,6 +118,7 @@ function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
   if (defaults.debounce !== undefined) throw invalid('Expected a job without a debounce, because the broker does not keep its id');
   if (defaults.onExhausted === 'fail' || (defaults.ifExists ?? 'keep') !== 'keep' || defaults.keep !== undefined)
     throw invalid("Expected a job without onExhausted: 'fail', ifExists and keep, which a row cannot carry: pass the job's type");
+  if (defaults.queue !== undefined) throw invalid("Expected a job without a queue, which a row cannot carry: pass the job's type");
   if (typeof (own.backoff ?? {}) !== 'object') throw invalid("Expected a backoff such as { from: '1s', to: '1h' }");
   checkNames('options of backoff', own.backoff ?? {}, { from: true, to: true });
   return {

@@ -212,7 +212,7 @@ test('options and filters that cannot work are refused', async () => {
     { keep: '1h' },
     { onExhausted: 'x' },
   ];
-  const filters = [{}, { job: [] }, { state: 'open' }, { queue: 'q' }, { job: 'a', tags: [] }];
+  const filters = [{}, { job: [] }, { state: 'open' }, { queues: 'q' }, { queue: '' }, { job: 'a', tags: [] }];
   const calls = [
     ...options.map((one) => client.enqueue('bad', {}, one as never)),
     ...filters.map((one) => client.runs.cancelAll(one as never)),

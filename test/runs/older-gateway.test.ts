@@ -5,7 +5,7 @@ import { journalOutcome } from '../../clients/typescript/src/journal.ts';
 import { scheduleCalls } from '../../clients/typescript/src/schedule-calls.ts';
 import type { Transport } from '../../clients/typescript/src/transport.ts';
 
-test.each([{ onExhausted: 'fail' }, { keep: { failed: 0 } }] as const)(
+test.each([{ onExhausted: 'fail' }, { keep: { failed: 0 } }, { queue: 'library' }] as const)(
   'setting a schedule fails if its answer lacks %j',
   async (options) => {
     const unary = async (_method: unknown, { settings }: SetScheduleRequest) => ({

@@ -75,6 +75,7 @@ const JOB_NAMES = {
   tags: true,
   onExhausted: true,
   keep: true,
+  queue: true,
   tenantId: true,
 };
 /** A signature with the default tolerance is valid for so long. */

@@ -83,6 +83,7 @@ type LaterField =
   | 'lagMs'
   | 'pausedByKey'
   | 'pausesOnFailure'
+  | 'queue'
   | 'startAtMs'
   | 'isAsking';
 

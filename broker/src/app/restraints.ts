@@ -34,8 +34,12 @@ export function restraintsOf(partitions: readonly PartitionState[]): Restraints 
     ),
     ofJobType(tenantId, type) {
       if (states.every(({ suspensions }) => suspensions.hasJobType(tenantId, type))) return 'suspended';
-      const isLimited = states.every((state) => state.jobLimits.get(type) !== undefined && offeredJobs(state, tenantId, type) === 0);
-      return isLimited ? 'limited' : undefined;
+      if (states.some((state) => offeredJobs(state, tenantId, type) > 0)) return undefined;
+      const areSuspended = states.flatMap(({ jobs, suspensions }) =>
+        jobs.lanes.turnsOf(tenantId, type).map(({ queue }) => suspensions.hasQueue(tenantId, queue)),
+      );
+      if (areSuspended.length > 0) return areSuspended.includes(false) ? 'limited' : 'suspended';
+      return states.every(({ jobLimits }) => jobLimits.get(type) !== undefined) ? 'limited' : undefined;
     },
   };
 }

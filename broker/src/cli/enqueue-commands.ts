@@ -3,7 +3,7 @@ import { type Duration, type EnqueueOptions, stringifyJson } from '@millrace/cli
 import { jsonObject, keyOf, positiveNumber, wholeNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { print, printResult } from './output.ts';
-import { END_FLAGS, endOptionsOf, listOf } from './run-flags.ts';
+import { listOf, RUN_FLAGS, runOptionsOf } from './run-flags.ts';
 
 const TIMEOUT = ['--timeout <duration>', 'how long to wait for the result; default 1m'] as const;
 
@@ -19,7 +19,7 @@ async function enqueue(call: CommandCall): Promise<boolean> {
     priority: wholeNumber(options.text('priority'), '--priority'),
     attempts: positiveNumber(options.text('attempts'), '--attempts'),
     backoff: { from: duration('backoffFrom'), to: duration('backoffTo') },
-    ...endOptionsOf(options),
+    ...runOptionsOf(options),
     ifExists: options.text('ifExists') as EnqueueOptions['ifExists'],
     at: options.text('at'),
     tags: listOf(options, 'tags'),
@@ -57,7 +57,7 @@ export const enqueueCommands: readonly ClientCommand[] = [
       ['--attempts <n>', 'attempts before an incident; default 20'],
       ['--backoff-from <duration>', 'wait after the first failure; default 1s'],
       ['--backoff-to <duration>', 'longest wait after a failure; default 1h'],
-      ...END_FLAGS,
+      ...RUN_FLAGS,
       ['--result', 'wait for the end, and print the result'],
       TIMEOUT,
     ],

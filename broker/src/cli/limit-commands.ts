@@ -1,5 +1,7 @@
 /** `millrace limit` and `millrace limits`. */
+
 import type { JobLimitUse, JobRate } from '@millrace/client';
+import { QUEUE_PREFIX } from '../core/protocol/run-queue.ts';
 import { positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { UsageError } from './exit.ts';
@@ -9,7 +11,8 @@ import { boundsText, misspellingRemark } from './questions/job-type-controls.ts'
 /** Characters of a key that the table shows. `--json` has all. */
 const KEY_WIDTH_MAX = 60;
 
-async function limit({ client, positional: [type = ''], options, json }: CommandCall): Promise<boolean> {
+async function limit({ client, positional: [name = ''], options, json }: CommandCall): Promise<boolean> {
+  const [type, kind] = options.isSet('queue') ? [QUEUE_PREFIX + name, 'Queue'] : [name, 'Job type'];
   const concurrency = positiveNumber(options.text('concurrency'), '--concurrency');
   const [rate, by] = [options.text('rate') as JobRate | undefined, options.text('by')];
   const isEmpty = concurrency === undefined && rate === undefined && by === undefined;
@@ -17,14 +20,19 @@ async function limit({ client, positional: [type = ''], options, json }: Command
   if (isEmpty) {
     const { removed } = await client.removeJobLimit({ type });
     if (json) printResult({ type, removed }, true);
-    else print(removed ? `The limit of job type ${type} is removed.` : `Job type ${type} has no limit: \`millrace limits\` lists them.`);
+    else
+      print(
+        removed
+          ? `The limit of ${kind.toLowerCase()} ${name} is removed.`
+          : `${kind} ${name} has no limit: \`millrace limits\` lists them.`,
+      );
     return true;
   }
   await client.setJobLimit({ type, concurrency, rate, by });
   const bounds = boundsText({ concurrency, rate, by });
   if (json) printResult({ type, concurrency, rate, by }, true);
-  else if (bounds === '') print(`Job type ${type} serves the values of ${by} in turn.`);
-  else print(`Job type ${type} is limited to ${bounds}.`);
+  else if (bounds === '') print(`${kind} ${name} serves the values of ${by} in turn.`);
+  else print(`${kind} ${name} is limited to ${bounds}.`);
   const remark = await misspellingRemark(client, type);
   if (remark !== undefined) printError(remark);
   return true;
@@ -71,6 +79,7 @@ export const limitCommands: readonly ClientCommand[] = [
       ['--concurrency <n>', 'most jobs that run at once'],
       ['--rate <rate>', 'most jobs that start in a time, such as 50/s, 100/m or 5/10s'],
       ['--by <expression>', "count for each value of a FEEL expression, such as '=customer', and serve the values in turn"],
+      ['--queue', 'the name is that of a queue, whose runs share the limit'],
       ['--remove', 'remove the limit'],
     ],
     run: limit,

@@ -1,17 +1,19 @@
-/** The flags for the end of a run, which `millrace enqueue` and `millrace schedule set` share. */
+/** The flags for the queue and the end of a run, which `millrace enqueue` and `millrace schedule set` share. */
 import type { Duration, JobDefaults } from '@millrace/client';
 import type { CommandOptions } from './rpc-command.ts';
 
-export const END_FLAGS = [
+export const RUN_FLAGS = [
+  ['--queue <name>', 'runs in one queue share a limit, a suspension and counts'],
   ['--on-exhausted <rule>', "after a job's last attempt: incident (default), or fail, which ends the run"],
   ['--keep-completed <duration>', "how long the history keeps a job that has completed; at most the broker's --keep"],
   ['--keep-failed <duration>', 'the same for one that has ended as failed'],
 ] as const;
 
 /** The client checks the values. */
-export function endOptionsOf(options: CommandOptions): Pick<JobDefaults, 'onExhausted' | 'keep'> {
+export function runOptionsOf(options: CommandOptions): Pick<JobDefaults, 'onExhausted' | 'keep' | 'queue'> {
   const [completed, failed] = ['keepCompleted', 'keepFailed'].map((name) => options.text(name) as Duration | undefined);
   return {
+    queue: options.text('queue'),
     onExhausted: options.text('onExhausted') as JobDefaults['onExhausted'],
     keep: (completed ?? failed) === undefined ? undefined : { completed, failed },
   };

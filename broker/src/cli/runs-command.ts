@@ -13,7 +13,7 @@ const LISTED_DEFAULT = 20;
 const ERROR_LENGTH_MAX = 80;
 
 const ONE = ['key', 'job', 'id'];
-const MANY = ['job', 'state', 'tags', 'before'];
+const MANY = ['job', 'queue', 'state', 'tags', 'before'];
 
 function refOf({ positional: [, key], options }: CommandCall): RunRef {
   const [job, id] = [options.text('job'), options.text('id')];
@@ -25,6 +25,7 @@ function refOf({ positional: [, key], options }: CommandCall): RunRef {
 function filterOf({ options }: CommandCall): RunFilter {
   return {
     job: options.text('job'),
+    queue: options.text('queue'),
     state: listOf(options, 'state') as RunState[] | undefined,
     tags: listOf(options, 'tags'),
     before: options.text('before'),
@@ -118,6 +119,7 @@ export const runsCommand: ClientCommand = {
   arguments: '[action] [key]',
   options: [
     ['--job <type>', 'only runs of this job type'],
+    ['--queue <name>', 'only runs in this queue'],
     ['--id <id>', 'with --job: the run with this id, in place of a key'],
     ['--state <list>', 'any of delayed, waiting, running, sleeping, retrying, completed, failed, canceled'],
     ['--tags <list>', 'only runs with all of these tags, with commas between them'],

@@ -11,14 +11,16 @@ import { clockTime } from './questions/text.ts';
 const TARGET_OPTIONS = [
   ['--process <id>', 'all instances of a process, in all versions'],
   ['--job-type <type>', 'the jobs of a type'],
+  ['--queue <name>', 'the runs in a queue'],
 ] as const;
 
 const KIND_WORDS = { instance: 'instance', process: 'process', jobType: 'job type' } as const;
 
 async function targetOf({ client, positional: [instance], options }: CommandCall): Promise<readonly [SuspensionTarget, string]> {
-  const [processId, jobType] = [options.text('process'), options.text('jobType')];
-  if ([instance, processId, jobType].filter((named) => named !== undefined).length !== 1)
-    throw new UsageError('name exactly one of: the key or business id of an instance, --process ID, --job-type TYPE');
+  const [processId, jobType, queue] = [options.text('process'), options.text('jobType'), options.text('queue')];
+  if ([instance, processId, jobType, queue].filter((named) => named !== undefined).length !== 1)
+    throw new UsageError('name exactly one of: the key or business id of an instance, --process ID, --job-type TYPE, --queue NAME');
+  if (queue !== undefined) return [{ queue }, `Queue ${queue}`];
   if (instance !== undefined) return [{ processInstanceKey: await keyOfInstance(client, instance) }, `Instance ${instance}`];
   return processId === undefined ? [{ jobType }, `Job type ${jobType}`] : [{ processId }, `Process ${processId}`];
 }

@@ -341,6 +341,9 @@ type EnqueueJobRequest struct {
 	Sequence *string `protobuf:"bytes,14,opt,name=sequence,proto3,oneof" json:"sequence,omitempty"`
 	// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
 	DebounceMaxMs *int64 `protobuf:"varint,15,opt,name=debounce_max_ms,json=debounceMaxMs,proto3,oneof" json:"debounce_max_ms,omitempty"`
+	// The runs of a queue share a limit and a suspension, which are set as those of the job type
+	// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
+	Queue         *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -478,6 +481,13 @@ func (x *EnqueueJobRequest) GetDebounceMaxMs() int64 {
 		return *x.DebounceMaxMs
 	}
 	return 0
+}
+
+func (x *EnqueueJobRequest) GetQueue() string {
+	if x != nil && x.Queue != nil {
+		return *x.Queue
+	}
+	return ""
 }
 
 // The run of the job.
@@ -978,7 +988,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x12_keep_completed_msB\x11\n" +
 	"\x0f_keep_failed_ms\"!\n" +
 	"\aRunTags\x12\x16\n" +
-	"\x06values\x18\x01 \x03(\tR\x06values\"\xe7\x04\n" +
+	"\x06values\x18\x01 \x03(\tR\x06values\"\x8c\x05\n" +
 	"\x11EnqueueJobRequest\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\x12\x1b\n" +
@@ -998,14 +1008,16 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x05at_ms\x18\f \x01(\x03H\x02R\x04atMs\x88\x01\x01\x12-\n" +
 	"\x04tags\x18\r \x01(\v2\x14.millrace.v1.RunTagsH\x03R\x04tags\x88\x01\x01\x12\x1f\n" +
 	"\bsequence\x18\x0e \x01(\tH\x04R\bsequence\x88\x01\x01\x12+\n" +
-	"\x0fdebounce_max_ms\x18\x0f \x01(\x03H\x05R\rdebounceMaxMs\x88\x01\x01B\r\n" +
+	"\x0fdebounce_max_ms\x18\x0f \x01(\x03H\x05R\rdebounceMaxMs\x88\x01\x01\x12\x19\n" +
+	"\x05queue\x18\x10 \x01(\tH\x06R\x05queue\x88\x01\x01B\r\n" +
 	"\v_keep_id_msB\f\n" +
 	"\n" +
 	"_if_existsB\b\n" +
 	"\x06_at_msB\a\n" +
 	"\x05_tagsB\v\n" +
 	"\t_sequenceB\x12\n" +
-	"\x10_debounce_max_ms\"\xc7\x01\n" +
+	"\x10_debounce_max_msB\b\n" +
+	"\x06_queue\"\xc7\x01\n" +
 	"\x12EnqueueJobResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x1a\n" +
 	"\brepeated\x18\x02 \x01(\bR\brepeated\x128\n" +

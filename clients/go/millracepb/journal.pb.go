@@ -827,7 +827,9 @@ type CallEntry struct {
 	FailWhenExhausted *bool `protobuf:"varint,8,opt,name=fail_when_exhausted,json=failWhenExhausted,proto3,oneof" json:"fail_when_exhausted,omitempty"`
 	// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
 	// that field, then finds no target and refuses the call.
-	NewerJobType  *string `protobuf:"bytes,9,opt,name=newer_job_type,json=newerJobType,proto3,oneof" json:"newer_job_type,omitempty"`
+	NewerJobType *string `protobuf:"bytes,9,opt,name=newer_job_type,json=newerJobType,proto3,oneof" json:"newer_job_type,omitempty"`
+	// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
+	Queue         *string `protobuf:"bytes,10,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -936,6 +938,13 @@ func (x *CallEntry) GetNewerJobType() string {
 	return ""
 }
 
+func (x *CallEntry) GetQueue() string {
+	if x != nil && x.Queue != nil {
+		return *x.Queue
+	}
+	return ""
+}
+
 type isCallEntry_Target interface {
 	isCallEntry_Target()
 }
@@ -1017,7 +1026,7 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x0fcorrelation_key\x18\x02 \x01(\tR\x0ecorrelationKey\x12\"\n" +
 	"\n" +
 	"timeout_ms\x18\x03 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01B\r\n" +
-	"\v_timeout_ms\"\x80\x03\n" +
+	"\v_timeout_ms\"\xa5\x03\n" +
 	"\tCallEntry\x12\x1b\n" +
 	"\bjob_type\x18\x01 \x01(\tH\x00R\ajobType\x12\x1f\n" +
 	"\n" +
@@ -1028,10 +1037,13 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\rbackoff_to_ms\x18\x06 \x01(\x03R\vbackoffToMs\x12\x1a\n" +
 	"\bpriority\x18\a \x01(\x05R\bpriority\x123\n" +
 	"\x13fail_when_exhausted\x18\b \x01(\bH\x01R\x11failWhenExhausted\x88\x01\x01\x12)\n" +
-	"\x0enewer_job_type\x18\t \x01(\tH\x02R\fnewerJobType\x88\x01\x01B\b\n" +
+	"\x0enewer_job_type\x18\t \x01(\tH\x02R\fnewerJobType\x88\x01\x01\x12\x19\n" +
+	"\x05queue\x18\n" +
+	" \x01(\tH\x03R\x05queue\x88\x01\x01B\b\n" +
 	"\x06targetB\x16\n" +
 	"\x14_fail_when_exhaustedB\x11\n" +
-	"\x0f_newer_job_type*|\n" +
+	"\x0f_newer_job_typeB\b\n" +
+	"\x06_queue*|\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fENTRY_KIND_STEP\x10\x01\x12\x14\n" +

@@ -212,7 +212,9 @@ type Run struct {
 	// Only in lists: the last change of its state or progress.
 	ChangedAtMs *int64 `protobuf:"varint,17,opt,name=changed_at_ms,json=changedAtMs,proto3,oneof" json:"changed_at_ms,omitempty"`
 	// The run or process instance that has called it.
-	CallerKey     *int64 `protobuf:"varint,18,opt,name=caller_key,json=callerKey,proto3,oneof" json:"caller_key,omitempty"`
+	CallerKey *int64 `protobuf:"varint,18,opt,name=caller_key,json=callerKey,proto3,oneof" json:"caller_key,omitempty"`
+	// Absent if it is in none.
+	Queue         *string `protobuf:"bytes,19,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -373,6 +375,13 @@ func (x *Run) GetCallerKey() int64 {
 	return 0
 }
 
+func (x *Run) GetQueue() string {
+	if x != nil && x.Queue != nil {
+		return *x.Queue
+	}
+	return ""
+}
+
 // How far a handler has come.
 type RunProgress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -449,7 +458,9 @@ type RunFilter struct {
 	// Enqueued before this time, ms since the epoch.
 	BeforeMs *int64 `protobuf:"varint,4,opt,name=before_ms,json=beforeMs,proto3,oneof" json:"before_ms,omitempty"`
 	// Default: "<default>".
-	TenantId      string `protobuf:"bytes,5,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	TenantId string `protobuf:"bytes,5,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// In this queue. An empty name matches no run.
+	Queue         *string `protobuf:"bytes,6,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -515,6 +526,13 @@ func (x *RunFilter) GetBeforeMs() int64 {
 func (x *RunFilter) GetTenantId() string {
 	if x != nil {
 		return x.TenantId
+	}
+	return ""
+}
+
+func (x *RunFilter) GetQueue() string {
+	if x != nil && x.Queue != nil {
+		return *x.Queue
 	}
 	return ""
 }
@@ -1334,7 +1352,7 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
-	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xbc\x05\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xe1\x05\n" +
 	"\x03Run\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
@@ -1355,7 +1373,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\vended_at_ms\x18\x10 \x01(\x03H\x06R\tendedAtMs\x88\x01\x01\x12'\n" +
 	"\rchanged_at_ms\x18\x11 \x01(\x03H\aR\vchangedAtMs\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"caller_key\x18\x12 \x01(\x03H\bR\tcallerKey\x88\x01\x01B\b\n" +
+	"caller_key\x18\x12 \x01(\x03H\bR\tcallerKey\x88\x01\x01\x12\x19\n" +
+	"\x05queue\x18\x13 \x01(\tH\tR\x05queue\x88\x01\x01B\b\n" +
 	"\x06_inputB\t\n" +
 	"\a_resultB\b\n" +
 	"\x06_errorB\v\n" +
@@ -1365,7 +1384,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"_due_at_msB\x0e\n" +
 	"\f_ended_at_msB\x10\n" +
 	"\x0e_changed_at_msB\r\n" +
-	"\v_caller_key\"v\n" +
+	"\v_caller_keyB\b\n" +
+	"\x06_queue\"v\n" +
 	"\vRunProgress\x12\x17\n" +
 	"\x04done\x18\x01 \x01(\x03H\x00R\x04done\x88\x01\x01\x12\x13\n" +
 	"\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n" +
@@ -1373,15 +1393,17 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x05_doneB\x05\n" +
 	"\x03_ofB\n" +
 	"\n" +
-	"\b_message\"\xb1\x01\n" +
+	"\b_message\"\xd6\x01\n" +
 	"\tRunFilter\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\tR\x05types\x12-\n" +
 	"\x06states\x18\x02 \x03(\x0e2\x15.millrace.v1.RunStateR\x06states\x12\x12\n" +
 	"\x04tags\x18\x03 \x03(\tR\x04tags\x12 \n" +
 	"\tbefore_ms\x18\x04 \x01(\x03H\x00R\bbeforeMs\x88\x01\x01\x12\x1b\n" +
-	"\ttenant_id\x18\x05 \x01(\tR\btenantIdB\f\n" +
+	"\ttenant_id\x18\x05 \x01(\tR\btenantId\x12\x19\n" +
+	"\x05queue\x18\x06 \x01(\tH\x01R\x05queue\x88\x01\x01B\f\n" +
 	"\n" +
-	"_before_ms\"6\n" +
+	"_before_msB\b\n" +
+	"\x06_queue\"6\n" +
 	"\rGetRunRequest\x12%\n" +
 	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\"A\n" +
 	"\x0eGetRunResponse\x12'\n" +

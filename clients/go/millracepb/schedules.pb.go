@@ -247,8 +247,10 @@ type ScheduleSettings struct {
 	EndIsDate *bool `protobuf:"varint,14,opt,name=end_is_date,json=endIsDate,proto3,oneof" json:"end_is_date,omitempty"`
 	// Pauses the schedule when a run fails for good. Default: it goes on.
 	PauseOnFailure *bool `protobuf:"varint,15,opt,name=pause_on_failure,json=pauseOnFailure,proto3,oneof" json:"pause_on_failure,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
+	Queue         *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduleSettings) Reset() {
@@ -384,6 +386,13 @@ func (x *ScheduleSettings) GetPauseOnFailure() bool {
 		return *x.PauseOnFailure
 	}
 	return false
+}
+
+func (x *ScheduleSettings) GetQueue() string {
+	if x != nil && x.Queue != nil {
+		return *x.Queue
+	}
+	return ""
 }
 
 // A schedule and its state.
@@ -1663,7 +1672,7 @@ var File_millrace_v1_schedules_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\n" +
-	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\x92\x05\n" +
+	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xb7\x05\n" +
 	"\x10ScheduleSettings\x12\x19\n" +
 	"\bjob_type\x18\x01 \x01(\tR\ajobType\x128\n" +
 	"\vjob_options\x18\x02 \x01(\v2\x17.millrace.v1.JobOptionsR\n" +
@@ -1682,13 +1691,15 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\tend_at_ms\x18\f \x01(\x03H\x01R\aendAtMs\x88\x01\x01\x12'\n" +
 	"\rstart_is_date\x18\r \x01(\bH\x02R\vstartIsDate\x88\x01\x01\x12#\n" +
 	"\vend_is_date\x18\x0e \x01(\bH\x03R\tendIsDate\x88\x01\x01\x12-\n" +
-	"\x10pause_on_failure\x18\x0f \x01(\bH\x04R\x0epauseOnFailure\x88\x01\x01B\x0e\n" +
+	"\x10pause_on_failure\x18\x0f \x01(\bH\x04R\x0epauseOnFailure\x88\x01\x01\x12\x19\n" +
+	"\x05queue\x18\x10 \x01(\tH\x05R\x05queue\x88\x01\x01B\x0e\n" +
 	"\f_start_at_msB\f\n" +
 	"\n" +
 	"_end_at_msB\x10\n" +
 	"\x0e_start_is_dateB\x0e\n" +
 	"\f_end_is_dateB\x13\n" +
-	"\x11_pause_on_failure\"\xfb\x02\n" +
+	"\x11_pause_on_failureB\b\n" +
+	"\x06_queue\"\xfb\x02\n" +
 	"\bSchedule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x129\n" +

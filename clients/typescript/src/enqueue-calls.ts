@@ -1,4 +1,5 @@
 /** Sends jobs: alone, or with the others of a list or of one turn of the event loop. Each has a request id, so it is safe to repeat. */
+
 import { randomUUID } from 'node:crypto';
 import { decodeMessage } from '@millrace/proto/fast-reader';
 import { encodeMessage } from '@millrace/proto/fast-writer';
@@ -31,6 +32,7 @@ import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire } from './position-token.ts';
+import { checkedQueue } from './queue-names.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
 import { mayRetry } from './retry.ts';
 import { describeIssues } from './standard-schema.ts';
@@ -180,9 +182,9 @@ function finalError(thrown: unknown, request: EnqueueJobRequest, isUnwritten: bo
 }
 
 function firstPartOf(request: EnqueueJobRequest): number {
-  const { options, atMs, tags, sequence, debounceMaxMs } = request;
+  const { options, atMs, tags, sequence, queue, debounceMaxMs } = request;
   const newer =
-    atMs ?? tags ?? sequence ?? debounceMaxMs ?? options?.failWhenExhausted ?? options?.keepCompletedMs ?? options?.keepFailedMs;
+    atMs ?? tags ?? sequence ?? queue ?? debounceMaxMs ?? options?.failWhenExhausted ?? options?.keepCompletedMs ?? options?.keepFailedMs;
   return newer !== undefined || overridesId(request) ? NEWER_PARTS : 0;
 }
 
@@ -231,6 +233,7 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
     atMs: at === undefined ? undefined : timeToWire(at, 'at'),
     tags: own.tags === undefined ? undefined : { values: textsOf('tags', own.tags) },
     sequence,
+    queue: checkedQueue(own.queue ?? defaults.queue),
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
 }

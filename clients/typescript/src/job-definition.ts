@@ -36,6 +36,8 @@ export interface JobDefaults {
    * `after` runs once more after it. With `replace` and `after`, a run that has ended does not count. Default: `keep`.
    */
   readonly ifExists?: 'keep' | 'replace' | 'fail' | 'after' | undefined;
+  /** Runs in one queue, of any job type, share a limit, a suspension and counts. At most 100 characters. Default: none. */
+  readonly queue?: string | undefined;
   /** Default: the tenant of the client. */
   readonly tenantId?: string | undefined;
 }
@@ -133,6 +135,7 @@ export const JOB_DEFAULT_NAMES: NamesOf<JobDefaults> = {
   onExhausted: true,
   keep: true,
   ifExists: true,
+  queue: true,
   tenantId: true,
 };
 

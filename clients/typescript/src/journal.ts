@@ -52,6 +52,7 @@ export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> &
         readonly backoffToMs?: number | undefined;
         readonly priority?: number | undefined;
         readonly failWhenExhausted?: boolean | undefined;
+        readonly queue?: string | undefined;
       }
   );
 
@@ -123,10 +124,10 @@ function entryToWire(entry: NewJournalEntry): NewEntry {
       return { name, occurrence, wait: { messageName, correlationKey, timeoutMs: int64(timeoutMs) } };
     }
     case 'call': {
-      const { jobType, processId, variables, attempts = 0, priority = 0, failWhenExhausted } = entry;
+      const { jobType, processId, variables, attempts = 0, priority = 0, failWhenExhausted, queue } = entry;
       const backoff = { backoffFromMs: int64(entry.backoffFromMs) ?? 0n, backoffToMs: int64(entry.backoffToMs) ?? 0n };
-      const target = failWhenExhausted ? { newerJobType: jobType } : { jobType };
-      return { name, occurrence, call: { ...target, processId, variables, attempts, priority, failWhenExhausted, ...backoff } };
+      const target = failWhenExhausted || queue !== undefined ? { newerJobType: jobType } : { jobType };
+      return { name, occurrence, call: { ...target, processId, variables, attempts, priority, failWhenExhausted, queue, ...backoff } };
     }
     default:
       throw invalidArgument(`Expected the entry '${name}' to be of the kind step, sleep, wait or call`);

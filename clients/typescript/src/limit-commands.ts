@@ -1,9 +1,11 @@
 /** Limits of job types, which the cluster enforces for all workers. Millrace only: other gateways answer UNIMPLEMENTED. */
+
 import { readDurationMs } from '@millrace/proto/duration';
 import { LimitsService, type JobLimitUse as WireUse } from '@millrace/proto/v1/limits';
 import { parseDuration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
 import type { CallOptions } from './options.ts';
+import { typeOfQueue } from './queue-names.ts';
 import type { Transport } from './transport.ts';
 
 /** A number of jobs in a time, such as '50/s', '100/m', '1000/h' or '5/10s'. They start evenly spaced. */
@@ -56,6 +58,21 @@ export interface LimitCommands {
    */
   removeJobLimit(request: { readonly type: string }, options?: CallOptions): Promise<{ readonly removed: boolean }>;
   /**
+   * Like `setJobLimit`, for all runs in a queue together. A job type with a limit of its own counts only for that. Lists show it
+   * with the type `millrace:queue:<name>`.
+   *
+   * @example
+   * await client.setQueueLimit({ queue: 'library', concurrency: 5 });
+   */
+  setQueueLimit(limit: Omit<JobLimit, 'type'> & { readonly queue: string }, options?: CallOptions): Promise<void>;
+  /**
+   * Removes the limit of a queue. `removed` is false if it had none.
+   *
+   * @example
+   * await client.removeQueueLimit({ queue: 'library' });
+   */
+  removeQueueLimit(request: { readonly queue: string }, options?: CallOptions): Promise<{ readonly removed: boolean }>;
+  /**
    * Lists the limits with their use, sorted by job type; with a `type`, only that one. `isIncomplete`: a partition or
    * cluster has not answered, and its jobs are not counted. `gaps` has a sentence for each such cluster.
    *
@@ -73,7 +90,7 @@ const IDEMPOTENT = { idempotent: true };
 
 /** Creates the commands on top of a transport. */
 export function createLimitCommands(transport: Transport): LimitCommands {
-  return {
+  const commands: LimitCommands = {
     async setJobLimit({ type, concurrency, rate, by = '' }, options) {
       if (concurrency !== undefined && !isCount(concurrency))
         throw invalidArgument(`Expected a concurrency from 1 to 1000000, but got ${String(concurrency)}`);
@@ -81,12 +98,15 @@ export function createLimitCommands(transport: Transport): LimitCommands {
       await transport.unary(LimitsService.setJobLimit, { limit }, IDEMPOTENT, options);
     },
     removeJobLimit: ({ type }, options) => transport.unary(LimitsService.removeJobLimit, { type }, IDEMPOTENT, options),
+    setQueueLimit: async ({ queue, ...limit }, options) => commands.setJobLimit({ ...limit, type: typeOfQueue(queue) }, options),
+    removeQueueLimit: async ({ queue }, options) => commands.removeJobLimit({ type: typeOfQueue(queue) }, options),
     async listJobLimits(request, options) {
       const type = request?.type ?? '';
       const { limits, isIncomplete, gaps } = await transport.unary(LimitsService.listJobLimits, { type }, IDEMPOTENT, options);
       return { limits: limits.map(fromWire), isIncomplete, gaps };
     },
   };
+  return commands;
 }
 
 function isCount(value: number): boolean {

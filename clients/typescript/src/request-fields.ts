@@ -47,7 +47,13 @@ const REQUIRED = true;
 const OPTIONAL = false;
 const OF_REPLICA = { partitionId: REQUIRED, nodeId: REQUIRED } as const;
 const OF_USER_TASK = { userTaskKey: REQUIRED, action: OPTIONAL } as const;
-const OF_SUSPENSION = { processInstanceKey: OPTIONAL, processId: OPTIONAL, jobType: OPTIONAL, tenantId: OPTIONAL } as const;
+const OF_SUSPENSION = {
+  processInstanceKey: OPTIONAL,
+  processId: OPTIONAL,
+  jobType: OPTIONAL,
+  queue: OPTIONAL,
+  tenantId: OPTIONAL,
+} as const;
 const OF_JOBS = {
   type: REQUIRED,
   worker: OPTIONAL,
@@ -149,6 +155,8 @@ const REQUEST_FIELDS: RequestFields = {
   suspend: { ...OF_SUSPENSION, reason: OPTIONAL },
   resume: OF_SUSPENSION,
   listSuspensions: { tenantId: OPTIONAL, includeEnded: OPTIONAL, limit: OPTIONAL, after: OPTIONAL },
+  setQueueLimit: { queue: REQUIRED, concurrency: OPTIONAL, rate: OPTIONAL, by: OPTIONAL },
+  removeQueueLimit: { queue: REQUIRED },
   setJobLimit: { type: REQUIRED, concurrency: OPTIONAL, rate: OPTIONAL, by: OPTIONAL },
   removeJobLimit: { type: REQUIRED },
   listJobLimits: { type: OPTIONAL },

@@ -1,9 +1,11 @@
 /** Sends the calls of `client.runs`. */
+
 import * as wire from '@millrace/proto/v1/runs';
 import { invalidArgument } from './errors.ts';
 import { keyFromWire, keyToWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
+import { checkedQueue } from './queue-names.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
 import { watchRuns } from './run-watch.ts';
 import type { ChangedRuns, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
@@ -15,7 +17,7 @@ const { RunsService: service } = wire;
 
 /** In the order of the contract. */
 const STATES: readonly RunState[] = ['delayed', 'waiting', 'running', 'sleeping', 'retrying', 'completed', 'failed', 'canceled'];
-const FILTER_NAMES: NamesOf<RunFilter> = { job: true, state: true, tags: true, before: true, tenantId: true };
+const FILTER_NAMES: NamesOf<RunFilter> = { job: true, queue: true, state: true, tags: true, before: true, tenantId: true };
 const PAGE_SIZE = 250;
 
 export function runCalls(transport: Transport): Runs {
@@ -98,6 +100,7 @@ function filterToWire(filter: RunFilter, transport: Transport): wire.RunFilter {
     ),
     states: [state].flat().map((one) => numberOf('state', STATES, one) as wire.RunState),
     tags: textsOf('tags', tags),
+    queue: checkedQueue(filter.queue),
     beforeMs: before === undefined ? undefined : timeToWire(before, 'before'),
     tenantId,
   };
@@ -116,6 +119,7 @@ function summaryOf(run: wire.Run): RunSummary {
     attempt,
     tags,
     sequence: run.sequence || undefined,
+    queue: run.queue,
     error,
     hasIncident,
     progress: progress && { done: countOf(progress.done), of: countOf(progress.of), message: progress.message },

@@ -29,6 +29,7 @@ export interface RunSummary<Out = Variables> {
   /** A called run has those of its caller. */
   readonly tags: readonly string[];
   readonly sequence: string | undefined;
+  readonly queue: string | undefined;
   /** The message of its last failure, unless it has completed. */
   readonly error: string | undefined;
   /** true: it has failed without ending, and waits for a person to retry or cancel it. */
@@ -59,6 +60,8 @@ export interface RunFilter {
     | JobDefinition<unknown, unknown, unknown>
     | readonly (string | JobDefinition<unknown, unknown, unknown>)[]
     | undefined;
+  /** The queue that the run was given. */
+  readonly queue?: string | undefined;
   /** A state, or any of several. */
   readonly state?: RunState | readonly RunState[] | undefined;
   /** The run must have all of them. */

@@ -1,4 +1,5 @@
 /** Sends the commands of schedules. The broker checks their values. */
+
 import { randomUUID } from 'node:crypto';
 import type { JobOptions } from '@millrace/proto/v1/jobs';
 import * as wire from '@millrace/proto/v1/schedules';
@@ -7,6 +8,7 @@ import { invalidArgument, MillraceError } from './errors.ts';
 import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
+import { checkedQueue } from './queue-names.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
 import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
 import type { Method, Transport } from './transport.ts';
@@ -28,7 +30,7 @@ const SETTINGS_FIELDS: NamesOf<ScheduleSettings> = {
   ...NAME_FIELDS,
   ...{ job: true, process: true, cron: true, timeZone: true, every: true, variables: true },
   ...{ overlap: true, missed: true, jitter: true, attempts: true, backoff: true, priority: true },
-  ...{ startAt: true, endAt: true, pauseOnFailure: true, onExhausted: true, keep: true },
+  ...{ startAt: true, endAt: true, pauseOnFailure: true, onExhausted: true, keep: true, queue: true },
 };
 
 type Call = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined) => Promise<A>;
@@ -93,8 +95,8 @@ function checkUnderstood(sent: wire.ScheduleSettings, stored: wire.ScheduleSetti
 
 /** The names of those that need feature level 4. */
 function newerSettings(settings = wire.ScheduleSettings.create()): readonly string[] {
-  const { startAtMs: startAt, endAtMs: endAt, pauseOnFailure, jobOptions } = settings;
-  const all = { startAt, endAt, pauseOnFailure, ...(jobOptions && endOf(jobOptions)) };
+  const { startAtMs: startAt, endAtMs: endAt, pauseOnFailure, queue, jobOptions } = settings;
+  const all = { startAt, endAt, pauseOnFailure, queue, ...(jobOptions && endOf(jobOptions)) };
   return Object.entries(all).flatMap(([name, value]) => (value ? name : []));
 }
 
@@ -137,6 +139,7 @@ function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
     ...(startAt !== undefined && { startAtMs: timeToWire(startAt, 'startAt'), startIsDate: isDay(startAt) }),
     ...(endAt !== undefined && { endAtMs: endToWire(endAt, 'endAt'), endIsDate: isDay(endAt) }),
     pauseOnFailure,
+    queue: checkedQueue(given.queue ?? defaults.queue),
   };
 }
 
@@ -183,6 +186,7 @@ function scheduleOf(given: wire.Schedule | undefined): Schedule {
     backoff: options && { from: Number(options.backoffFromMs), to: Number(options.backoffToMs) },
     priority: options?.priority,
     ...(options && endOf(options)),
+    ...(set.queue !== undefined && { queue: set.queue }),
     cron: set.cron || undefined,
     timeZone: set.timeZone || undefined,
     every: Number(set.everyMs) || undefined,

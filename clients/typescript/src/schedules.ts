@@ -13,9 +13,11 @@ export interface ScheduleName {
   readonly tenantId?: string | undefined;
 }
 
-/** It needs `job` or `process`, and `cron` or `every`. `attempts`, `backoff`, `priority`, `onExhausted` and `keep` are for a job. */
-export interface ScheduleSettings extends ScheduleName, Pick<JobDefaults, 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'keep'> {
-  /** A job type, or a definition, of which `attempts`, `backoff`, `priority`, `onExhausted`, `keep` and `tenantId` apply. */
+/** It needs `job` or `process`, and `cron` or `every`. `attempts`, `backoff`, `priority`, `onExhausted`, `keep` and `queue` are for a job. */
+export interface ScheduleSettings
+  extends ScheduleName,
+    Pick<JobDefaults, 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'keep' | 'queue'> {
+  /** A job type, or a definition, of which `attempts`, `backoff`, `priority`, `onExhausted`, `keep`, `queue` and `tenantId` apply. */
   readonly job?: string | JobDefinition<unknown, unknown, unknown> | undefined;
   /** The id of a deployed process. Each run uses its latest version. */
   readonly process?: string | undefined;

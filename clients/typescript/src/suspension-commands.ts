@@ -1,12 +1,14 @@
 /** Suspends and resumes process instances, processes and job types. Millrace only: other gateways answer UNIMPLEMENTED. */
+
 import { SuspensionKind, SuspensionsService, type Suspension as WireSuspension } from '@millrace/proto/v1/suspensions';
 import { invalidArgument } from './errors.ts';
 import { type KeyInput, keyToWire, type ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensToWire, type Written, writtenFromWire } from './position-token.ts';
+import { typeOfQueue } from './queue-names.ts';
 import type { Transport } from './transport.ts';
 
-/** What to suspend or resume. Name exactly one of `processInstanceKey`, `processId` and `jobType`. */
+/** What to suspend or resume. Name exactly one of `processInstanceKey`, `processId`, `jobType` and `queue`. */
 export interface SuspensionTarget {
   /** An instance, with all that it has called. */
   readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
@@ -14,7 +16,9 @@ export interface SuspensionTarget {
   readonly processId?: string | undefined;
   /** The jobs of a type: none is activated. */
   readonly jobType?: string | undefined;
-  /** Of a process or job type. Default: the tenant of the client. */
+  /** The runs in a queue: none is activated. Lists show it as the job type `millrace:queue:<name>`. */
+  readonly queue?: string | undefined;
+  /** Of a process, job type or queue. Default: the tenant of the client. */
   readonly tenantId?: string | undefined;
 }
 
@@ -104,9 +108,10 @@ export function createSuspensionCommands(transport: Transport): SuspensionComman
     request: SuspendRequest,
     options?: CallOptions,
   ): Promise<SuspensionChange> {
-    const { processInstanceKey, processId, jobType, tenantId = transport.tenantId, reason = '' } = request;
-    if ([processInstanceKey, processId, jobType].filter((named) => named !== undefined).length !== 1)
-      throw invalidArgument('Expected exactly one of processInstanceKey, processId and jobType');
+    const { processInstanceKey, processId, queue, tenantId = transport.tenantId, reason = '' } = request;
+    if ([processInstanceKey, processId, request.jobType, queue].filter((named) => named !== undefined).length !== 1)
+      throw invalidArgument('Expected exactly one of processInstanceKey, processId and jobType, or else a queue');
+    const jobType = queue === undefined ? request.jobType : typeOfQueue(queue);
     const [ofInstance, ofProcess, ofJobType] = methods;
     if (processInstanceKey !== undefined) {
       // A repeat would be refused although the first call has succeeded.

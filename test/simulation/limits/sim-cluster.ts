@@ -4,9 +4,12 @@ import { offeredJobs } from '../../../broker/src/core/engine/limits/job-selectio
 import type { Limit } from '../../../broker/src/core/engine/state/job-limits.ts';
 import { between, extended, file, tag } from '../../../broker/src/core/model/testing/bpmn-xml.ts';
 import type { CommandIntent } from '../../../broker/src/core/protocol/command-intents.ts';
+import { jobProcessId, jobResource } from '../../../broker/src/core/protocol/job-definition.ts';
 import { LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
+import { QUEUE_PREFIX } from '../../../broker/src/core/protocol/run-queue.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
+import { jobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
 import { EventQueue } from '../event-queue.ts';
 import { SimPartition } from './sim-partition.ts';
 
@@ -33,6 +36,8 @@ export interface Surroundings {
   readonly partitionCount: number;
   readonly tenantIds: readonly string[];
   readonly hasTwins: boolean;
+  /** The jobs are runs of two types in this queue, which has the limit. */
+  readonly queue?: string | undefined;
   commitMs(): number;
   /** After which times a command between partitions arrives: never, once, or several times. */
   deliveries(): readonly number[];
@@ -69,6 +74,9 @@ export class SimCluster {
   readonly started: SimJob[] = [];
   readonly rejections: string[] = [];
   commands = 0;
+  /** The job type in limits and suspensions. */
+  readonly limited: string;
+  readonly #types: string[];
   readonly #world: Surroundings;
   readonly #events = new EventQueue<() => void>();
   readonly #nodes: Node[] = [];
@@ -77,11 +85,13 @@ export class SimCluster {
 
   constructor(world: Surroundings) {
     this.#world = world;
+    this.limited = world.queue === undefined ? JOB_TYPE : QUEUE_PREFIX + world.queue;
+    this.#types = world.queue === undefined ? [JOB_TYPE] : [JOB_TYPE, 'other'];
+    const resources = world.queue === undefined ? [{ resourceName: 'work.bpmn', resource: MODEL }] : this.#types.map(jobResource);
     this.#events.nowMs = 1_700_000_000_000;
     this.#open(world.partitionCount);
     for (const { partition } of this.#nodes) partition.process(commandOf('PARTITION', 'CONFIGURE', -1, { level: LEVELS.max }), this.nowMs);
-    for (const tenantId of world.tenantIds)
-      this.submit(1, commandOf('DEPLOYMENT', 'CREATE', -1, { tenantId, resources: [{ resourceName: 'work.bpmn', resource: MODEL }] }));
+    for (const tenantId of world.tenantIds) this.submit(1, commandOf('DEPLOYMENT', 'CREATE', -1, { tenantId, resources }));
   }
 
   get nowMs(): number {
@@ -114,16 +124,25 @@ export class SimCluster {
   }
 
   setLimit(limit: Partial<Limit>): void {
-    this.submit(1, commandOf('JOB_LIMIT', 'SET', -1, { type: JOB_TYPE, ...limit }));
+    this.submit(1, commandOf('JOB_LIMIT', 'SET', -1, { type: this.limited, ...limit }));
   }
 
   removeLimit(): void {
-    this.submit(1, commandOf('JOB_LIMIT', 'REMOVE', -1, { type: JOB_TYPE }));
+    this.submit(1, commandOf('JOB_LIMIT', 'REMOVE', -1, { type: this.limited }));
   }
 
   create(partitionId: number, customer: string, { priority = 0, tenantId = '<default>' } = {}): void {
     const variables = JSON.stringify({ customer, priority });
-    this.submit(partitionId, commandOf('PROCESS_INSTANCE_CREATION', 'CREATE', -1, { bpmnProcessId: 'process', variables, tenantId }));
+    const { queue } = this.#world;
+    if (queue === undefined)
+      return this.submit(
+        partitionId,
+        commandOf('PROCESS_INSTANCE_CREATION', 'CREATE', -1, { bpmnProcessId: 'process', variables, tenantId }),
+      );
+    // The types take turns, here and in activations.
+    const [type = JOB_TYPE] = this.#types.reverse();
+    const run = { bpmnProcessId: jobProcessId(type), variables, tenantId, enqueued: jobOptions.complete({ queue, priority }) };
+    this.submit(partitionId, commandOf('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, run));
   }
 
   addWorkers(slots: number): void {
@@ -218,17 +237,16 @@ export class SimCluster {
       const node = this.#nodes[this.#nextNode++ % this.#nodes.length] as Node;
       if (!node.isAnnounced || node.isActivating) continue;
       const all = this.#world.tenantIds;
-      const offered = all.reduce((sum, tenantId) => sum + offeredJobs(node.partition.state, tenantId, JOB_TYPE), 0);
+      const offeredOf = (one: string): number => all.reduce((sum, tenantId) => sum + offeredJobs(node.partition.state, tenantId, one), 0);
+      const type = this.#types.reverse().find((one) => offeredOf(one) > 0) ?? JOB_TYPE;
+      const offered = offeredOf(type);
       node.isAnnounced = node.isActivating = offered > 0;
       if (offered === 0) continue;
       const maxJobsToActivate = Math.min(offered, this.#freeSlots);
       this.#freeSlots -= maxJobsToActivate;
       const first = all.indexOf(node.lastTenant) + 1;
       const tenantIds = [...all.slice(first), ...all.slice(0, first)];
-      this.submit(
-        node.partition.id,
-        commandOf('JOB_BATCH', 'ACTIVATE', -1, { type: JOB_TYPE, timeout: LEASE_MS, maxJobsToActivate, tenantIds }),
-      );
+      this.submit(node.partition.id, commandOf('JOB_BATCH', 'ACTIVATE', -1, { type, timeout: LEASE_MS, maxJobsToActivate, tenantIds }));
     }
   }
 }

@@ -4,7 +4,7 @@ import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { failureOf } from '../broken-promise.ts';
 import { LimitChecker } from './checker.ts';
-import { commandOf, JOB_TYPE, SimCluster, type SimJob } from './sim-cluster.ts';
+import { commandOf, SimCluster, type SimJob } from './sim-cluster.ts';
 
 /** Virtual times, in milliseconds. */
 const FAULTS_MS = 6_000;
@@ -65,6 +65,7 @@ class World {
       partitionCount: pick(random, 1, 2, 3, 3, 4),
       tenantIds: this.#tenantIds,
       hasTwins,
+      queue: seed % 4 === 0 ? 'shared' : undefined,
       commitMs: () => 1 + random.integer(this.#hasFaults ? commitMs : 5),
       deliveries: () => (this.#hasFaults && random.fraction() < lossShare ? pick(random, [], [delay(), delay()]) : [delay()]),
       work: (job) => [random.integer(workMs), drawOutcome(random, job)],
@@ -133,7 +134,7 @@ class World {
   }
 
   #suspendBriefly(kind: 'PROCESS' | 'JOB_TYPE'): void {
-    const value = { kind, name: kind === 'PROCESS' ? 'process' : JOB_TYPE };
+    const value = { kind, name: kind === 'PROCESS' ? 'process' : this.cluster.limited };
     this.#tell(`${value.name} is suspended`);
     this.cluster.submit(1, commandOf('SUSPENSION', 'SUSPEND', -1, value));
     this.cluster.after(this.#random.integer(3_000), () => this.cluster.submit(1, commandOf('SUSPENSION', 'RESUME', -1, value)));

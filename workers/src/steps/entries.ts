@@ -111,7 +111,7 @@ function callOfDefinition(
   tenantId: string,
   options: JobDefinition['defaults'] = {},
 ): Opening {
-  checkNames('options of call', options, { attempts: true, backoff: true, priority: true, onExhausted: true });
+  checkNames('options of call', options, { attempts: true, backoff: true, priority: true, onExhausted: true, queue: true });
   const { attempts = defaults.attempts, priority = defaults.priority, onExhausted = defaults.onExhausted ?? 'incident' } = options;
   const { delay, debounce } = defaults;
   const backoff = { ...defaults.backoff, ...options.backoff };
@@ -134,6 +134,7 @@ function callOfDefinition(
     backoffFromMs,
     backoffToMs,
     failWhenExhausted: onExhausted === 'fail' || undefined,
+    queue: options.queue ?? defaults.queue,
   };
 }
 

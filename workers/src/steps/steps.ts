@@ -61,7 +61,7 @@ export interface Steps {
     name: string,
     target: CallTarget | JobDefinition<unknown, O, Given> | { readonly job: JobDefinition<unknown, O, Given> },
     variables?: NoInfer<Given>,
-    options?: Pick<JobDefinition['defaults'], 'attempts' | 'backoff' | 'priority' | 'onExhausted'>,
+    options?: Pick<JobDefinition['defaults'], 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'queue'>,
   ) => Promise<Jsonified<O>>;
 }
 

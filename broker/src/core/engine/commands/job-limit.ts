@@ -160,7 +160,8 @@ function change(p: Processing, key: number, limit: Limit): Command {
   const changed = p.emit('JOB_LIMIT', 'CHANGED', key, { ...limit, keepsRate });
   const uncounted = jobs.leases.keys().filter((jobKey) => {
     const job = jobs.get(jobKey);
-    return job?.value.type === limit.type && jobLimits.ofBucket(job.bucket ?? '') === undefined;
+    const isUnder = job !== undefined && jobLimits.ofJob(job.value.type, job.value.run.queue)?.type === limit.type;
+    return isUnder && jobLimits.ofBucket(job.bucket ?? '')?.type !== limit.type;
   });
   assignBuckets(
     p,

@@ -108,7 +108,11 @@ export function adoptSuspensions(p: Processing, ofHome: readonly Value<'SUSPENSI
 }
 
 function apply(p: Processing, suspends: boolean, key: number, value: Value<'SUSPENSION'>): RecordOf<'SUSPENSION'> {
-  if (!suspends && value.kind === 'JOB_TYPE') p.effects.push({ kind: 'jobsAvailable', type: value.name, tenantId: value.tenantId });
+  if (!suspends && value.kind === 'JOB_TYPE') {
+    // The name may be that of a queue.
+    const types = new Set([value.name, ...p.state.jobs.lanes.turnsNamed(value.name).map(({ type }) => type)]);
+    for (const type of types) p.effects.push({ kind: 'jobsAvailable', type, tenantId: value.tenantId });
+  }
   return p.emitWhole('SUSPENSION', suspends ? 'SUSPENDED' : 'RESUMED', key, value);
 }
 

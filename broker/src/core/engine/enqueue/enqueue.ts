@@ -1,5 +1,7 @@
 /** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
+
 import { verdict } from '../../protocol/claim.ts';
+import { JOB_TASK_ID } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -19,6 +21,9 @@ import { admit } from './taken-id.ts';
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
 type Creation = Command['value'];
 
+/** The queues in which runs of one type and tenant wait on a partition. Each activation looks at all of them. */
+const QUEUES_MAX = 100;
+
 export function enqueue(p: Processing, command: Command): Rejection | undefined {
   const { value } = command;
   const { businessId: id, enqueued: options } = value;
@@ -36,6 +41,8 @@ function start(p: Processing, value: Creation, isBlocked: boolean): Rejection | 
   const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
   if (isProblem(row)) return row;
+  const crowded = options.queue === '' ? undefined : refuseQueue(p, value, row.value.processDefinitionKey);
+  if (crowded !== undefined) return crowded;
   // The runs of a sequence share the hold of the first.
   const first = isInSequence(value) ? p.state.creations.get(p.state.creations.firstOfSequence(value) ?? -1)?.value : undefined;
   const holdsId = id !== '' && options.debounceMs === 0 && first === undefined;
@@ -62,6 +69,16 @@ function start(p: Processing, value: Creation, isBlocked: boolean): Rejection | 
   startJob(p, instance, options, { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId });
   if (value.jobId !== '') continueJournal(p, instance.processInstanceKey, value);
   return undefined;
+}
+
+function refuseQueue(p: Processing, { tenantId, enqueued }: Creation, definitionKey: number): Rejection | undefined {
+  const type = p.models.element(definitionKey, JOB_TASK_ID).name;
+  const used = p.state.jobs.lanes.turnsOf(tenantId, type);
+  if (used.length < QUEUES_MAX || used.some(({ queue }) => queue === enqueued.queue)) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected runs of '${type}' to wait in at most ${QUEUES_MAX} queues, but there would be more: use one queue, and a limit with 'by'`,
+  );
 }
 
 /** Answers a repeated command of a job without an id, and returns true, if it is one. */

@@ -53,6 +53,12 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
     callerKey,
     input: hasInput ? documentOfVariables([...variables.of(key).values()].filter(({ name }) => name !== RESULT_VARIABLE)) : '',
     ...(creation && { businessId: creation.businessId, tags: creation.tags }),
-    ...(job && { attempt: job.attempt, error: (incident ?? job).errorMessage, enqueuedAt: job.enqueuedAt, dueAt: job.recurringTime }),
+    ...(job && {
+      attempt: job.attempt,
+      error: (incident ?? job).errorMessage,
+      enqueuedAt: job.enqueuedAt,
+      dueAt: job.recurringTime,
+      queue: job.run.queue,
+    }),
   });
 }

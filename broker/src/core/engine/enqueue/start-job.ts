@@ -76,8 +76,8 @@ function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunSt
 /** Plain runs share one object, for which nothing is written. */
 export function runOptionsOf(options: JobOptions, id: string): RunOptions {
   if (id === '' && hasRunDefaults(options)) return runOptions.initial;
-  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs } = options;
-  return { id, attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs };
+  const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
+  return { id, attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue };
 }
 
 /** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */

@@ -84,7 +84,7 @@ function debounce(p: Processing, value: Creation): Admission {
   return replaceInput(p, run, value);
 }
 
-function replaceInput(p: Processing, { instance, job, jobKey }: OpenRun, value: Creation): Admission {
+function replaceInput(p: Processing, { instance, jobKey }: OpenRun, value: Creation): Admission {
   const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = instance;
   const owner = { scopeKey: instance.key, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId };
   const names = new Set(documentMembers(value.variables).map(({ name }) => name));
@@ -92,7 +92,8 @@ function replaceInput(p: Processing, { instance, job, jobKey }: OpenRun, value: 
     if (!names.has(name)) p.emit('VARIABLE', 'DELETED', key, { ...owner, name, value: 'null' });
   setLocal(p, instance, instance.key, value.variables);
   // The key of a limit may depend on the input.
-  const limit = job && p.state.jobLimits.get(job.value.type);
+  const job = p.state.jobs.get(jobKey)?.value;
+  const limit = job && p.state.jobLimits.ofJob(job.type, job.run.queue);
   if (limit !== undefined) assignBuckets(p, limit, [jobKey]);
   p.answer(p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), joined(value, wireKey(p.config.partition, instance.key))));
   return 'answered';

@@ -86,7 +86,7 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   value.tags = p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [];
   if (members !== undefined) Object.assign(value, members);
   const { key } = p.emitWhole('JOB', 'CREATED', p.nextKey(), value);
-  const limit = p.state.jobLimits.get(plan.type);
+  const limit = p.state.jobLimits.ofJob(plan.type, value.run.queue);
   if (limit !== undefined) assignBuckets(p, limit, [key]);
   const dueAtMs = plan.delayMs ? p.nowMs + plan.delayMs : -1;
   if (plan.isBlocked) p.emit('JOB', 'PARKED', key, { ...value, recurringTime: dueAtMs });

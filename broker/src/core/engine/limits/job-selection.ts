@@ -1,9 +1,9 @@
 /** Decides which waiting jobs a worker gets: tenants in turn, and under a limit the keys in turn, as far as there are permits. */
 import type { Processing } from '../processing.ts';
 import { type Bucket, missingPermits, usablePermits } from '../state/job-buckets.ts';
-import { laneName } from '../state/job-lanes.ts';
+import { laneName, UNLIMITED } from '../state/job-lanes.ts';
 import type { Limit } from '../state/job-limits.ts';
-import { type LaneRow, Round, type Turns } from '../state/job-turns.ts';
+import { byTurn, type LaneRow, Round, type Turns } from '../state/job-turns.ts';
 import type { State } from '../state/state.ts';
 import { returnDue } from './borrower.ts';
 import { tellLender } from './exchange.ts';
@@ -27,7 +27,10 @@ export interface Selection {
 export function offeredJobs({ jobs, timeline, suspensions }: State, tenantId: string, type: string): number {
   if (timeline.isPaused || suspensions.hasJobType(tenantId, type)) return 0;
   const queued = jobs.queue.count(tenantId, type);
-  return jobs.lanes.isUsed ? jobs.lanes.turnsOf(tenantId, type).reduce((sum, { offered }) => sum + offered, queued) : queued;
+  if (!jobs.lanes.isUsed) return queued;
+  return jobs.lanes
+    .turnsOf(tenantId, type)
+    .reduce((sum, { queue, offered }) => (suspensions.hasQueue(tenantId, queue) ? sum : sum + offered), queued);
 }
 
 /** Selects at most `max` jobs. The first tenant has the first turn. */
@@ -36,15 +39,30 @@ export function selectJobs(p: Processing, type: string, tenantIds: readonly stri
   const limit = jobLimits.get(type);
   // Until all jobs are in their places, the next one in turn is not known.
   if (jobs.lanes.isUsed && !moveJobs(p, limit, type, tenantIds)) return { keys: [], buckets: [], isPending: true };
-  if (limit === undefined) {
-    const queues = tenantIds.map((tenantId) => jobs.queue.first(tenantId, type, max));
-    return { keys: inTurn(queues, max), buckets: [], isPending: false };
-  }
+  if (limit !== undefined) return selectFromLanes(p, type, tenantIds, max);
+  const queues = tenantIds.map((tenantId) => jobs.queue.first(tenantId, type, max));
+  const plain = inTurn(queues, max);
+  if (!jobs.lanes.isUsed || tenantIds.every((tenantId) => jobs.lanes.turnsOf(tenantId, type).length === 0))
+    return { keys: plain, buckets: [], isPending: false };
+  const { keys, buckets, isPending } = selectFromLanes(p, type, tenantIds, max);
+  // The older job begins, or a worker that asks for one at a time would serve only one side.
+  const sides = (keys[0] ?? 0) < (plain[0] ?? 0) ? [keys, plain] : [plain, keys];
+  return { keys: inTurn(sides, max), buckets, isPending };
+}
+
+function selectFromLanes(p: Processing, type: string, tenantIds: readonly string[], max: number): Selection {
   // Otherwise a busy worker would take each slot again before another partition gets it.
   tellLender(p, returnDue(p));
-  const queues = tenantIds.flatMap((tenantId) => jobs.lanes.turnsOf(tenantId, type));
-  const { lanes, buckets } = plan(queues, max);
+  const queues = tenantIds.flatMap((tenantId) => {
+    const places = servedTurns(p.state, tenantId, type).flatMap((turns) => turns.first() ?? []);
+    return places.sort(byTurn).map(({ group }) => group.turns);
+  });
+  const { lanes, buckets } = plan(queues, max, usablePermits);
   return { keys: keysOf(p, lanes), buckets, isPending: lanes.length === 0 && buckets.length > 0 };
+}
+
+function servedTurns({ jobs, suspensions }: State, tenantId: string, type: string): readonly Turns[] {
+  return jobs.lanes.turnsOf(tenantId, type).filter(({ queue }) => !suspensions.hasQueue(tenantId, queue));
 }
 
 /** Tells waiting workers of the jobs for which the step has freed or brought permits. */
@@ -67,23 +85,31 @@ function inTurn(queues: readonly (readonly number[])[], max: number): readonly n
 
 /** Moves some jobs that wait where they would under an earlier limit, or without one. Returns whether none is left. */
 function moveJobs(p: Processing, limit: Limit | undefined, type: string, tenantIds: readonly string[]): boolean {
-  const { queue, lanes } = p.state.jobs;
+  const { jobs, jobLimits } = p.state;
   let room = MOVED_MAX;
   for (const tenantId of tenantIds) {
-    const outdated = lanes.turnsOf(tenantId, type).filter(({ keyRevision }) => keyRevision !== limit?.keyRevision);
-    const queued = limit === undefined ? 0 : queue.count(tenantId, type);
-    const misplaced = outdated.reduce((sum, { waiting }) => sum + waiting, queued);
-    if (misplaced === 0) continue;
-    const keys = queued > 0 ? queue.first(tenantId, type, room) : [];
-    assignBuckets(p, limit, [...keys, ...keysOf(p, plan(outdated, room - keys.length).lanes)]);
-    room -= misplaced;
+    const queued = limit === undefined ? 0 : jobs.queue.count(tenantId, type);
+    if (queued > 0) assignBuckets(p, limit, jobs.queue.first(tenantId, type, room));
+    room -= queued;
     if (room < 0) return false;
+    for (const turns of servedTurns(p.state, tenantId, type)) {
+      const { queue, keyRevision, waiting } = turns;
+      const present = jobLimits.ofJob(type, queue);
+      if (keyRevision === (present?.keyRevision ?? UNLIMITED)) continue;
+      assignBuckets(p, present, keysOf(p, plan([turns], room, () => Number.POSITIVE_INFINITY).lanes));
+      room -= waiting;
+      if (room < 0) return false;
+    }
   }
   return true;
 }
 
 /** Returns the lane of each job, and the buckets that it has taken from or that lack permits. */
-function plan(queues: readonly Turns[], max: number): { readonly lanes: LaneRow[]; readonly buckets: string[] } {
+function plan(
+  queues: readonly Turns[],
+  max: number,
+  permitsOf: (bucket: Bucket) => number,
+): { readonly lanes: LaneRow[]; readonly buckets: string[] } {
   const rounds = queues.map((turns) => new Round(turns));
   const lanes: LaneRow[] = [];
   const taken = new Map<Bucket, number>();
@@ -94,7 +120,7 @@ function plan(queues: readonly Turns[], max: number): { readonly lanes: LaneRow[
     const bucket = round.next();
     const count = (bucket && taken.get(bucket)) ?? 0;
     if (bucket === undefined) open.splice(at, 1);
-    else if (count < usablePermits(bucket)) {
+    else if (count < permitsOf(bucket)) {
       taken.set(bucket, count + 1);
       lanes.push(round.take());
       at++;
@@ -112,7 +138,7 @@ function plan(queues: readonly Turns[], max: number): { readonly lanes: LaneRow[
 function keysOf(p: Processing, lanes: readonly LaneRow[]): number[] {
   const counts = new Map<LaneRow, number>();
   for (const lane of lanes) counts.set(lane, (counts.get(lane) ?? 0) + 1);
-  const wanted = [...counts].map(([lane, max]) => ({ name: laneName(lane, lane.bucket), priority: lane.priority, max }));
+  const wanted = [...counts].map(([lane, max]) => ({ name: laneName(lane, lane.bucket, lane.queue), priority: lane.priority, max }));
   const found = p.state.jobs.queue.firstOfLanes(wanted);
   const keys = new Map([...counts.keys()].map((lane, index) => [lane, found[index]?.reverse()]));
   return lanes.map((lane) => keys.get(lane)?.pop() ?? -1);

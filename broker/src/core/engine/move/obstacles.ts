@@ -1,6 +1,8 @@
 /** Why an instance does not move: what the source knows, what passes by itself, and what only the target knows. */
+
 import { entryOf, isLinked } from '../../protocol/fleet-list.ts';
 import { clusterOfKey, wireKey } from '../../protocol/key.ts';
+import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { InstanceRows } from '../../protocol/values/instance-rows.ts';
 import { scheduleText } from '../../protocol/values/schedule.ts';
 import { isInLine } from '../enqueue/lines.ts';
@@ -82,7 +84,9 @@ export function passingObstacle(p: Processing, { rows, bytes, clusterId }: Move)
   if (clusterId !== clusterIdOf(p.config) && countIn(rows, clusterId) < countIn(rows, -1))
     return busy(`cluster ${clusterId} does not have its subscriptions yet`);
   // Its permit cannot travel: the source would use it for another job while this one runs.
-  const limited = rows.jobs.find(({ state, value }) => state === 'ACTIVATED' && (jobLimits.get(value.type)?.concurrency ?? 0) > 0);
+  const limited = rows.jobs.find(
+    ({ state, value }) => state === 'ACTIVATED' && (jobLimits.ofJob(value.type, value.run.queue)?.concurrency ?? 0) > 0,
+  );
   return limited && busy(`a worker has its job of type '${limited.value.type}', whose concurrency is limited`);
 }
 
@@ -99,6 +103,9 @@ export function needsOf(p: Processing, clusterId: number, { elements, jobs }: In
     ...jobs
       .filter(({ value }) => suspensions.hasJobType(value.tenantId, value.type))
       .map(({ value }) => suspensionId({ ...value, kind: 'JOB_TYPE', name: value.type })),
+    ...jobs
+      .filter(({ value }) => suspensions.hasQueue(value.tenantId, value.run.queue))
+      .map(({ value }) => suspensionId({ ...value, kind: 'JOB_TYPE', name: QUEUE_PREFIX + value.run.queue })),
   ];
   return {
     identity: clusterId === clusterIdOf(p.config) ? '' : ((fleet.list && entryOf(fleet.list, clusterId)?.identity) ?? ''),

@@ -7,7 +7,7 @@ import type { Processing } from '../processing.ts';
 /** Buckets do not travel, because they name the revision of a limit in one cluster. */
 export function offerJobs(p: Processing, { jobs }: InstanceRows): void {
   for (const { key, state, value } of jobs) {
-    const limit = p.state.jobLimits.get(value.type);
+    const limit = p.state.jobLimits.ofJob(value.type, value.run.queue);
     if (limit !== undefined) assignBuckets(p, limit, [key]);
     if (state === 'ACTIVATABLE') announceJob(p, value);
   }

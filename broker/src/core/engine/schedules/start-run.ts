@@ -30,6 +30,9 @@ export function startableOf(p: Processing, target: Target): ProcessRow | Rejecti
     suspensions.ofProcess(tenantId, settings.processId) !== undefined || suspensions.hasJobType(tenantId, settings.jobType);
   if (isSuspended)
     return rejection('INVALID_STATE', `Expected to start '${settings.jobType || settings.processId}', but it is suspended: resume it`);
+  const { queue } = settings.jobOptions;
+  if (suspensions.hasQueue(tenantId, queue))
+    return rejection('INVALID_STATE', `Expected to start '${settings.jobType}', but its queue '${queue}' is suspended: resume it`);
   const row = definitionOf(p, target);
   // Users do not deploy the process of a job type, which a forced home may have deleted.
   const isGenerated = isProblem(row) && settings.jobType !== '' && row.reason === DEFINITION_NOT_FOUND;

@@ -1,11 +1,12 @@
 /**
- * The jobs of types with a limit. Lanes count the jobs that wait, and holdings the permits of this partition. Both are
+ * The jobs with a limit or a queue. Lanes count the jobs that wait, and holdings the permits of this partition. Both are
  * always in memory, so the order of service never depends on which jobs are paged out.
  */
+import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Holding } from '../../protocol/values/job-limit.ts';
 import { type Bucket, NO_HOLDING, returnAtMs } from './job-buckets.ts';
 import { type JobLimits, keyRevisionOf } from './job-limits.ts';
-import { type Group, type LaneRow, Turns } from './job-turns.ts';
+import { byTurn, type Group, type LaneRow, Turns } from './job-turns.ts';
 import type { PartitionState } from './partition-state.ts';
 import { Schedule } from './schedule.ts';
 import { Table } from './table.ts';
@@ -14,17 +15,31 @@ import type { UndoLog } from './undo-log.ts';
 /** Name of the counter that the turns of lanes come from. */
 const LAST_TURN = 'lastTurn';
 
+/** The key revision of the runs of a queue without a limit. No limit has it. */
+export const UNLIMITED = 0;
+
 /** What lanes read of a job. */
 interface Job {
   readonly state: string;
-  readonly value: { readonly tenantId: string; readonly type: string; readonly priority: number; readonly processInstanceKey: number };
+  readonly value: {
+    readonly tenantId: string;
+    readonly type: string;
+    readonly priority: number;
+    readonly processInstanceKey: number;
+    readonly run: { readonly queue: string };
+  };
   readonly bucket?: string;
 }
 
 type OwnBucket = { -readonly [N in keyof Bucket]: Bucket[N] } & { groups: Group[] };
 
 /** Names a lane. No tenant is empty, so no queue of a job type has such a name. */
-export function laneName({ tenantId, priority }: Pick<LaneRow, 'tenantId' | 'priority'>, bucket: string): string {
+export function laneName(
+  { tenantId, type, priority }: Pick<LaneRow, 'tenantId' | 'type' | 'priority'>,
+  bucket: string,
+  queue = '',
+): string {
+  if (queue !== '') return `\n${tenantId}\n${priority} ${queue}\n${type}\n${bucket}`;
   return `\n${tenantId}\n${priority}\n${bucket}`;
 }
 
@@ -35,7 +50,7 @@ export function isLane(name: string): boolean {
 
 /** The name of the lane in which a job waits; undefined if it does not. */
 export function laneOf(job: Job | undefined): string | undefined {
-  return job?.bucket !== undefined && job.state === 'ACTIVATABLE' ? laneName(job.value, job.bucket) : undefined;
+  return job?.bucket !== undefined && job.state === 'ACTIVATABLE' ? laneName(job.value, job.bucket, job.value.run.queue) : undefined;
 }
 
 /** Lanes and holdings, and the buckets that they add up to. */
@@ -65,10 +80,10 @@ export class JobLanes {
       bucket.holding = after ?? NO_HOLDING;
       this.#refresh(bucket);
     });
-    limits.table.watch(() => {
+    limits.table.watch((type) => {
       for (const bucket of this.#buckets.values()) {
         const limit = limits.ofBucket(bucket.name);
-        if (limit === bucket.limit) continue;
+        if (limit === bucket.limit && !bucket.groups.some(({ turns }) => turns.queue !== '' && turns.type === type)) continue;
         bucket.limit = limit;
         this.#refresh(bucket);
       }
@@ -78,7 +93,7 @@ export class JobLanes {
     });
   }
 
-  /** False: no job waits in a lane, and none will. */
+  /** False: no job waits in a lane, and only runs in a queue will. */
   get isUsed(): boolean {
     return this.#limits.table.size > 0 || this.#lanes.size > 0;
   }
@@ -102,17 +117,39 @@ export class JobLanes {
     return this.#turns.get(type)?.get(tenantId) ?? [];
   }
 
-  /** Activated jobs of a type, and those that wait in its lanes. */
+  /** The activated and the waiting jobs that count for the limit of a type or a queue. */
   countsOf(type: string): { running: number; waiting: number } {
     const counts = { running: 0, waiting: 0 };
-    for (const { value } of this.#running.values()) if (value.type === type) counts.running++;
-    for (const turns of this.#turns.get(type)?.values() ?? []) for (const { waiting } of turns) counts.waiting += waiting;
+    const isCounted = (own: string, queue: string): boolean => own === type || this.#limits.ofJob(own, queue)?.type === type;
+    for (const { value } of this.#running.values()) if (isCounted(value.type, value.run.queue)) counts.running++;
+    for (const turns of this.turnsNamed(type)) if (isCounted(turns.type, turns.queue)) counts.waiting += turns.waiting;
     return counts;
   }
 
-  /** Whether a job of this type in this bucket belongs to the limit in force. */
-  isCurrent(bucket: string, type: string): boolean {
-    return this.#limits.ofBucket(bucket)?.type === type;
+  /** Those of a job type, or of a queue with its prefix, in all tenants and in any order. */
+  turnsNamed(name: string): readonly Turns[] {
+    const types = name.startsWith(QUEUE_PREFIX) ? [...this.#turns.keys()] : [name];
+    const all = types.flatMap((type) => [...(this.#turns.get(type)?.values() ?? [])].flat());
+    return all.filter(({ type, queue }) => type === name || QUEUE_PREFIX + queue === name);
+  }
+
+  /** The job types whose turn comes earlier for the permits that this one would take next, in that order. */
+  typesAhead(tenantId: string, type: string): readonly string[] {
+    return this.turnsOf(tenantId, type).flatMap((own) => {
+      const first = own.queue === '' ? undefined : own.first();
+      if (first === undefined) return [];
+      const { groups } = this.#open(first.group.bucket.name);
+      const ahead = groups.flatMap(({ place, turns }) =>
+        place !== undefined && turns.type !== type && byTurn(place, first) < 0 ? place : [],
+      );
+      return ahead.sort(byTurn).map(({ group }) => group.turns.type);
+    });
+  }
+
+  /** Returns `bucket` if it belongs to the limit in force. A run in a queue always has one, so that a suspension can skip its lane. */
+  bucketOf({ tenantId, type, run: { queue } }: Job['value'], bucket: string | undefined): string | undefined {
+    if (bucket !== undefined && this.#limits.ofJob(type, queue)?.keyRevision === keyRevisionOf(bucket)) return bucket;
+    return queue === '' ? undefined : `${UNLIMITED} ${tenantId} ${type}`;
   }
 
   putHolding(holding: Holding): void {
@@ -156,15 +193,28 @@ export class JobLanes {
     this.#refresh(bucket);
   }
 
-  #enter(name: string, { value: { tenantId, type, priority } }: Job, bucket: string): void {
+  #enter(
+    name: string,
+    {
+      value: {
+        tenantId,
+        type,
+        priority,
+        run: { queue },
+      },
+    }: Job,
+    bucket: string,
+  ): void {
     const lane = this.#lanes.get(name);
-    this.#lanes.put(name, { tenantId, type, bucket, priority, waiting: (lane?.waiting ?? 0) + 1, turn: lane?.turn ?? this.#nextTurn() });
+    const row = { tenantId, type, bucket, priority, waiting: (lane?.waiting ?? 0) + 1, turn: lane?.turn ?? this.#nextTurn() };
+    this.#lanes.put(name, queue === '' ? row : { ...row, queue });
   }
 
   #leave(name: string, isServed: boolean): void {
-    const { tenantId, type, bucket, priority, waiting, turn } = this.#lanes.get(name) as LaneRow;
-    if (waiting === 1) this.#lanes.delete(name);
-    else this.#lanes.put(name, { tenantId, type, bucket, priority, waiting: waiting - 1, turn: isServed ? this.#nextTurn() : turn });
+    const { tenantId, type, queue, bucket, priority, waiting, turn } = this.#lanes.get(name) as LaneRow;
+    if (waiting === 1) return this.#lanes.delete(name);
+    const row = { tenantId, type, bucket, priority, waiting: waiting - 1, turn: isServed ? this.#nextTurn() : turn };
+    this.#lanes.put(name, queue === undefined ? row : { ...row, queue });
   }
 
   #nextTurn(): number {
@@ -176,7 +226,9 @@ export class JobLanes {
   #laneChanged(before: LaneRow | undefined, after: LaneRow | undefined): void {
     const lane = (after ?? before) as LaneRow;
     const bucket = this.#open(lane.bucket);
-    let group = bucket.groups.find(({ turns }) => turns.tenantId === lane.tenantId);
+    let group = bucket.groups.find(
+      ({ turns }) => turns.tenantId === lane.tenantId && turns.type === lane.type && turns.queue === (lane.queue ?? ''),
+    );
     if (group === undefined) {
       group = { bucket, turns: this.#openTurns(lane), lanes: [], waiting: 0, offered: 0, place: undefined };
       // Most buckets have one group, and `push` would allocate room for 17.
@@ -189,13 +241,13 @@ export class JobLanes {
     if (group.turns.waiting === 0) this.#closeTurns(group.turns);
   }
 
-  #openTurns({ tenantId, type, bucket }: LaneRow): Turns {
+  #openTurns({ tenantId, type, queue = '', bucket }: LaneRow): Turns {
     const keyRevision = keyRevisionOf(bucket);
     const all = this.turnsOf(tenantId, type);
-    const found = all.find((turns) => turns.keyRevision === keyRevision);
+    const found = all.find((turns) => turns.keyRevision === keyRevision && turns.queue === queue);
     if (found !== undefined) return found;
-    const turns = new Turns(tenantId, type, keyRevision);
-    const sorted = [...all, turns].sort((a, b) => a.keyRevision - b.keyRevision);
+    const turns = new Turns(tenantId, type, queue, keyRevision);
+    const sorted = [...all, turns].sort((a, b) => a.keyRevision - b.keyRevision || (a.queue < b.queue ? -1 : 1));
     this.#turns.set(type, (this.#turns.get(type) ?? new Map<string, Turns[]>()).set(tenantId, sorted));
     return turns;
   }
@@ -219,7 +271,11 @@ export class JobLanes {
   }
 
   #refresh(bucket: OwnBucket): void {
-    for (const group of bucket.groups) if (group.turns.refresh(group)) this.opened.add(group.turns);
+    for (const group of bucket.groups) {
+      const { turns } = group;
+      const mustMove = turns.queue !== '' && bucket.limit !== this.#limits.ofJob(turns.type, turns.queue);
+      if (turns.refresh(group, mustMove)) this.opened.add(turns);
+    }
     this.returns.set(bucket.name, returnAtMs(bucket));
     if (bucket.running === 0 && bucket.waiting === 0 && bucket.holding === NO_HOLDING) this.#buckets.delete(bucket.name);
   }

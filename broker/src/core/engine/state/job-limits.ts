@@ -1,4 +1,5 @@
 /** The limits of job types. Every partition has all of them. */
+import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -38,6 +39,11 @@ export class JobLimits {
 
   get(type: string): Limit | undefined {
     return this.table.get(type);
+  }
+
+  /** A job counts for one limit. That of its type comes first, so that naming a queue is no way around it. */
+  ofJob(type: string, queue: string): Limit | undefined {
+    return this.table.get(type) ?? (queue === '' ? undefined : this.table.get(QUEUE_PREFIX + queue));
   }
 
   /** Undefined if the limit was removed, or has another expression. */

@@ -6,6 +6,8 @@ import { type Bucket, missingPermits, usablePermits } from './job-buckets.ts';
 export interface LaneRow {
   readonly tenantId: string;
   readonly type: string;
+  /** Only of runs in a queue. */
+  readonly queue?: string;
   readonly bucket: string;
   readonly priority: number;
   /** With the jobs that are paged out. */
@@ -14,7 +16,7 @@ export interface LaneRow {
   readonly turn: number;
 }
 
-/** The lanes of one tenant in a bucket. */
+/** The lanes of one tenant, job type and queue in a bucket. */
 export interface Group {
   readonly bucket: Bucket;
   readonly turns: Turns;
@@ -40,6 +42,8 @@ interface PlannedPlace extends Place {
 }
 
 const isBefore = (a: Place, b: Place): boolean => a.priority > b.priority || (a.priority === b.priority && a.turn < b.turn);
+/** Sorts places in the order of their service. */
+export const byTurn = (a: Place, b: Place): number => b.priority - a.priority || a.turn - b.turn;
 const isCurrent = (place: Place): boolean => place.group.place === place;
 
 /** A derived index. It has only groups that can start a job or ask for permits, so those that wait cost nothing. */
@@ -47,15 +51,25 @@ export class Turns {
   readonly heap = new Heap<Place>(isBefore, isCurrent);
   readonly tenantId: string;
   readonly type: string;
+  /** The queue of its runs, or empty. */
+  readonly queue: string;
   readonly keyRevision: number;
   waiting = 0;
   /** Jobs that can start, and one for each group that would ask for permits. */
   offered = 0;
 
-  constructor(tenantId: string, type: string, keyRevision: number) {
+  constructor(tenantId: string, type: string, queue: string, keyRevision: number) {
+    this.queue = queue;
     this.tenantId = tenantId;
     this.type = type;
     this.keyRevision = keyRevision;
+  }
+
+  /** The place that is served next; undefined if nothing is offered. */
+  first(): Place | undefined {
+    let first = this.heap.peek();
+    for (; first !== undefined && !isCurrent(first); first = this.heap.peek()) this.heap.pop();
+    return first;
   }
 
   /** A lane of a group has changed. Call {@link refresh} afterwards. */
@@ -71,9 +85,11 @@ export class Turns {
     this.waiting += more;
   }
 
-  /** Returns whether the group offers more than before. */
-  refresh(group: Group): boolean {
-    const offered = Math.min(group.waiting, usablePermits(group.bucket) + Math.min(1, missingPermits(group.bucket)));
+  /** Returns whether the group offers more than before. `mustMove`: its jobs are under another limit now, so they need no permit. */
+  refresh(group: Group, mustMove: boolean): boolean {
+    const offered = mustMove
+      ? group.waiting
+      : Math.min(group.waiting, usablePermits(group.bucket) + Math.min(1, missingPermits(group.bucket)));
     const more = offered - group.offered;
     group.offered = offered;
     this.offered += more;
@@ -89,7 +105,7 @@ export class Turns {
 
 /** Plans the next jobs without a change of the state. It must be closed before the state changes. */
 export class Round {
-  readonly #heap: Heap<Place>;
+  readonly #turns: Turns;
   readonly #seen: Place[] = [];
   readonly #planned = new Heap<PlannedPlace>(isBefore);
   #current: PlannedPlace | undefined;
@@ -97,17 +113,16 @@ export class Round {
   #lastTurn = Number.MAX_SAFE_INTEGER - 2 ** 32;
 
   constructor(turns: Turns) {
-    this.#heap = turns.heap;
+    this.#turns = turns;
   }
 
   /** Returns the bucket whose turn it is. Without {@link take}, it leaves this round. */
   next(): Bucket | undefined {
-    let first = this.#heap.peek();
-    for (; first !== undefined && !isCurrent(first); first = this.#heap.peek()) this.#heap.pop();
+    const first = this.#turns.first();
     const planned = this.#planned.peek();
     if (first === undefined || (planned !== undefined && isBefore(planned, first))) this.#current = this.#planned.pop();
     else {
-      this.#heap.pop();
+      this.#turns.heap.pop();
       this.#seen.push(first);
       const { group, priority, turn } = first;
       this.#current = { group, priority, turn, index: group.lanes.length - 1, taken: 0 };
@@ -126,7 +141,7 @@ export class Round {
   }
 
   close(): void {
-    for (const place of this.#seen) this.#heap.push(place);
+    for (const place of this.#seen) this.#turns.heap.push(place);
   }
 }
 

@@ -23,7 +23,7 @@ export type JobState = 'ACTIVATABLE' | 'ACTIVATED' | 'FAILED' | 'ERROR_THROWN' |
 export interface JobRow {
   readonly state: JobState;
   readonly value: Value<'JOB'>;
-  /** What it counts for under the limit of its type. Then it waits in a lane, not in the queue of the type. */
+  /** What it counts for under its limit; a run in a queue always has one. Then it waits in a lane, not in the queue of the type. */
   readonly bucket?: string;
   /** It backs off, and a {@link DelayRow} has its date. */
   readonly hasDelayRow?: true;
@@ -123,10 +123,10 @@ export class Jobs {
     if (row.hasDelayRow === true || isDelayed(row))
       this.#delayed.put(key, { dueAtMs: value.recurringTime, processInstanceKey: value.processInstanceKey });
     else if (this.#delayed.size > 0) this.#delayed.delete(key);
-    if (!this.lanes.isUsed) return this.table.put(key, row);
+    if (!this.lanes.isUsed && value.run.queue === '') return this.table.put(key, row);
     const before = this.table.get(key);
-    const name = bucket ?? before?.bucket;
-    if (name !== undefined && this.lanes.isCurrent(name, value.type)) row = { ...row, bucket: name };
+    const name = this.lanes.bucketOf(value, bucket ?? before?.bucket);
+    if (name !== undefined) row = { ...row, bucket: name };
     this.table.put(key, row);
     this.lanes.move(before, row);
   }

@@ -1,4 +1,5 @@
 /** What is suspended, and the queues of what has reached suspended instances. */
+import { QUEUE_PREFIX } from '../../protocol/run-queue.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { groupName, indexBy } from './group-index.ts';
 import { Table } from './table.ts';
@@ -62,6 +63,10 @@ export class Suspensions {
 
   hasJobType(tenantId: string, type: string): boolean {
     return this.table.size > 0 && this.table.has(groupName('JOB_TYPE', tenantId, type));
+  }
+
+  hasQueue(tenantId: string, queue: string): boolean {
+    return queue !== '' && this.hasJobType(tenantId, QUEUE_PREFIX + queue);
   }
 
   /** The id of the suspension of a process; undefined if it is not suspended. */

@@ -32,6 +32,7 @@ export const jobOptions = shape({
   atMs: since(4, int(-1)),
   /** A debounce ends so long after its first call. -1: never. */
   debounceMaxMs: since(4, int(-1)),
+  queue: since(4, text()),
 });
 
 /** The options that the job of a run keeps, so that they move and are paged out with it. */
@@ -42,6 +43,7 @@ export const runOptions = shape({
   keepIdMs: int(24 * HOUR_MS),
   keepCompletedMs: int(-1),
   keepFailedMs: int(-1),
+  queue: text(),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
@@ -53,6 +55,7 @@ export function hasRunDefaults(options: Omit<RunOptions, 'id'>): boolean {
     options.attempts === attempts &&
     options.keepIdMs === keepIdMs &&
     !options.failsWhenExhausted &&
+    options.queue === '' &&
     options.keepCompletedMs < 0 &&
     options.keepFailedMs < 0
   );

@@ -22,6 +22,7 @@ const view = shape({
   enqueuedAt: int(-1),
   dueAt: int(-1),
   callerKey: key(),
+  queue: text(),
 });
 export interface RunView extends FieldValue<typeof view> {}
 export const runView: Field<RunView> & ShapeValues<RunView> = view;

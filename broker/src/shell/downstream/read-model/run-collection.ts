@@ -26,6 +26,7 @@ export const runs = {
   isEndUnknown: flag,
   attempt: integer,
   tags: textList,
+  queue: nullable(text),
   errorMessage: nullable(text),
   /** Of a failed run: equal for messages that differ only in numbers and addresses. */
   errorHashCode: nullable(integer),

@@ -259,7 +259,7 @@ INSERT INTO meta VALUES ('${HAS_REFERENCES}', '1');
 
 /** Only a run with options of its own, or one that was retried, has a row. Its key is that of its instance. */
 const RUNS_SCRIPT = `
-CREATE TABLE run (key INTEGER PRIMARY KEY, instance INTEGER, options TEXT, failed INTEGER, retried_as TEXT, expires INTEGER);
+CREATE TABLE run (key INTEGER PRIMARY KEY, instance INTEGER, options TEXT, failed INTEGER, retried_as TEXT, expires INTEGER, queue TEXT);
 CREATE INDEX run_of_instance ON run (instance);
 CREATE INDEX run_expires ON run (expires) WHERE expires IS NOT NULL;
 INSERT INTO meta VALUES ('${HAS_RUNS}', '1');

@@ -38,6 +38,7 @@ const job = object({
   at: optional(date),
   tags: optional(list(text)),
   sequence: optional(text),
+  queue: optional(text),
   debounceMaxMs: number,
 });
 const jobs = object({ items: list(job) });
@@ -124,6 +125,7 @@ function requestOf(body: ReturnType<typeof job.read>): EnqueueJobRequest {
     atMs: at === undefined ? undefined : BigInt(Date.parse(at)),
     tags: tags && { values: [...tags] },
     sequence,
+    queue: body.queue,
     debounceMaxMs: ms(body.debounceMaxMs),
   };
   // A proxy may pass it on to a cluster of an earlier release.

@@ -20,6 +20,7 @@ const filter = optional(
     types: optional(list(text)),
     states: optional(list(word(STATES))),
     tags: optional(list(text)),
+    queue: someText,
     before: someDate,
     tenantId: someText,
   }),
@@ -33,6 +34,7 @@ const run = object({
   attempt: integer,
   tags: list(text),
   sequence: someText,
+  queue: someText,
   input: optional(document),
   result: optional(document),
   error: someText,
@@ -62,6 +64,7 @@ function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
     types: [...types],
     states: states.map((state) => (STATES.indexOf(state) + 1) as RunState),
     tags: [...tags],
+    queue: given?.queue,
     beforeMs: msOf(before),
     tenantId,
   };

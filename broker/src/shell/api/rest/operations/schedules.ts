@@ -21,6 +21,7 @@ const settings = {
   backoffToMs: someInteger,
   priority: someInteger,
   ...endMembers,
+  queue: someText,
   processDefinitionId: someText,
   cron: someText,
   timeZone: someText,
@@ -81,6 +82,7 @@ function scheduleToJson(given: Schedule | undefined): object {
     startAt: dateOf(set.startAtMs),
     endAt: dateOf(set.endAtMs),
     pauseOnFailure: set.pauseOnFailure,
+    queue: set.queue,
     nextRunAt: dateOf(nextRunAtMs),
     lastRun: last && {
       scheduledAt: dateOf(last.scheduledAtMs),
@@ -174,6 +176,7 @@ export const scheduleOperations: readonly Operation[] = [
         startIsDate: isDay(body.startAt),
         endIsDate: isDay(body.endAt),
         pauseOnFailure: body.pauseOnFailure,
+        queue: body.queue,
       };
       const response = accepted(await commands.setSchedule({ ...nameOf(body), settings: given }, gateway, requesterOf(request)));
       return { body: writeJson({ ...change.reply(response), nextRunsAt: response.nextRunsAtMs.map(dateOf), warnings: response.warnings }) };

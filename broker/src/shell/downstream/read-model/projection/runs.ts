@@ -60,7 +60,7 @@ function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFrom
     run.keepCompletedMs,
     run.keepFailedMs,
   ];
-  tables.runs.create(key, { key, instance: key, expires: null, options: JSON.stringify(options), failed: 0 });
+  tables.runs.create(key, { key, instance: key, expires: null, options: JSON.stringify(options), failed: 0, queue: run.queue || null });
 }
 
 /** The record that raised the level may be in this transaction. */

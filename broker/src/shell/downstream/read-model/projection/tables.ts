@@ -132,7 +132,7 @@ export class Tables {
     common: ['kind', 'state', 'is_cut', 'failure_type', 'failure_message', 'failure_code', 'target'],
     kept: ['due', 'called'],
   });
-  readonly runs = new RowBuffer<Row>('run', { own: ['key', 'instance', 'expires'], common: ['options', 'failed'] });
+  readonly runs = new RowBuffer<Row>('run', { own: ['key', 'instance', 'expires'], common: ['options', 'failed', 'queue'] });
   readonly userTasks = placed(
     'user_task',
     ['state', 'groups', 'users', 'priority', 'form', 'external_form', 'headers'],

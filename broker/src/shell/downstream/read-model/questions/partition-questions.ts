@@ -3,7 +3,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { type CollectionName, collections } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
-import { COMPLETE_SINCE, HAS_SUSPENSIONS, readNumber, remembered } from '../meta.ts';
+import { COMPLETE_SINCE, readNumber, remembered } from '../meta.ts';
 import { checkOutcomes } from '../outcome-check.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
 import { query, type Sql, type SqlRow, type SqlValue, type Statement, type Statements } from '../statements.ts';
@@ -92,7 +92,7 @@ export class PartitionQuestions {
     const known = yield* remembered();
     const scope = { visible, hasPacks: hasPacks(this.#dialect, known), hasChecksums: hasChecksums(this.#dialect, known) };
     const statements = withLaterColumns(this.#answer(question, scope), known);
-    const answer = yield* withSuspensions(statements, known.has(HAS_SUSPENSIONS), this.#numbers);
+    const answer = yield* withSuspensions(statements, known, this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
   }
 

@@ -42,6 +42,7 @@ export const runSource = {
     isEndUnknown: 'x.end_unknown = 1',
     attempt: 'coalesce(j.:runAttempt, 1)',
     tags: 'x.tags',
+    queue: ofRun('queue'),
     errorMessage: `coalesce(${INCIDENT}, j.error_message)`,
     errorHashCode: `coalesce(${ofIncident('hash')}, ${ofRun('error_hash')})`,
     done: ofReport('done'),

@@ -2,8 +2,11 @@
  * Derives which instances are suspended. Columns name placeholders, which are filled in for each question: while no
  * instance is suspended, the SQL is the same as without suspensions, and uses the same indexes.
  */
+
+import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import { SUSPENSION_KINDS } from '../../../../core/protocol/values/suspension.ts';
 import { PROCESS_INSTANCE_STATES } from '../collections.ts';
+import { HAS_RUNS, HAS_SUSPENSIONS } from '../meta.ts';
 import { query, type Statements } from '../statements.ts';
 import type { PartitionNumbers } from './values.ts';
 
@@ -47,6 +50,12 @@ export function isTypeSuspended(type: string, tenant: string): string {
     AND s.name = ${type} AND s.tenant = ${tenant})`;
 }
 
+const ANY_QUEUE = `SELECT 1 AS found FROM suspension s WHERE s.instance IS NULL AND s.ended IS NULL AND s.name LIKE '${QUEUE_PREFIX}%' LIMIT 1`;
+
+/** Whether the job `n` is suspended, also with the queue of its run. */
+const WITH_QUEUE = `(:jobIsSuspended OR EXISTS (SELECT 1 FROM run qr JOIN definition qd ON qd.key = n.definition
+  WHERE qr.key = n.instance AND ${isTypeSuspended(`('${QUEUE_PREFIX}' || qr.queue)`, 'qd.tenant')}))`;
+
 /** Placeholders with their SQL: while no instance is suspended, and while one is. The first that matches counts. */
 const PLACEHOLDERS: readonly (readonly [string, string, string])[] = [
   [`(:state = 0 OR :state = ${SUSPENDED})`, 'x.state = 0', 'x.state = 0'],
@@ -60,13 +69,22 @@ const PLACEHOLDERS: readonly (readonly [string, string, string])[] = [
   [':isSuspendedItself', 'FALSE', `(x.state = 0 AND ${ownSince('x')} IS NOT NULL)`],
 ];
 
-/** Runs the statements of a question with the placeholders filled in. `hasTable`: whether there ever was a suspension. */
-export function* withSuspensions<T>(statements: Statements<T>, hasTable: boolean, { partitionId }: PartitionNumbers): Statements<T> {
+/** Runs the statements of a question with the placeholders filled in. `marks`: the table `meta`. */
+export function* withSuspensions<T>(
+  statements: Statements<T>,
+  marks: ReadonlyMap<string, string>,
+  { partitionId }: PartitionNumbers,
+): Statements<T> {
+  const hasTable = marks.has(HAS_SUSPENSIONS);
+  const coversQueue = hasTable && marks.has(HAS_RUNS) && (yield query(ANY_QUEUE)).length > 0;
   const coversAny = hasTable && (yield query(COVERS_ANY)).length > 0;
   // All partitions know the suspensions of processes and job types. The first one lists them.
   const listed = partitionId === 1 ? 'suspension' : '(SELECT * FROM suspension WHERE instance IS NOT NULL)';
   const fill = (sql: string): string =>
-    PLACEHOLDERS.reduce((text, [name, plain, derived]) => text.replaceAll(name, coversAny ? derived : plain), sql)
+    PLACEHOLDERS.reduce(
+      (text, [name, plain, derived]) => text.replaceAll(name, coversAny ? derived : plain),
+      coversQueue ? sql.replaceAll(':jobIsSuspended', WITH_QUEUE) : sql,
+    )
       .replaceAll(':suspensions', hasTable ? listed : NO_TABLE)
       .replaceAll(':everySuspension', hasTable ? 'suspension' : NO_TABLE);
   let next = statements.next([]);

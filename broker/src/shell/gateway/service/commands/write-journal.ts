@@ -5,6 +5,7 @@ import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-defi
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
+import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
@@ -159,8 +160,8 @@ function callOf(call: proto.CallEntry): Members {
   if (isProblem(value)) return value;
   if (processId) return { kind: 'CALL', target: processId, value };
   const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
-  const jobOptions = jobOptionsOf({ ...given, priority, failWhenExhausted: call.failWhenExhausted });
-  const problem = jobTypeProblem(jobType) ?? jobOptionsProblem(jobOptions);
+  const jobOptions = jobOptionsOf({ ...given, priority, failWhenExhausted: call.failWhenExhausted }, call.queue);
+  const problem = jobTypeProblem(jobType) ?? jobOptionsProblem(jobOptions) ?? queueProblem(call.queue);
   return problem === undefined ? { kind: 'CALL', target: jobProcessId(jobType), value, jobType, jobOptions } : invalid(problem);
 }
 

@@ -1,4 +1,5 @@
 /** Converts between the contract's request to enqueue a job and its records. */
+
 import type { EnqueueJobRequest, EnqueueJobResponse, JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { tagProblem } from '../../../../core/engine/commands/process-instance-creation.ts';
@@ -8,6 +9,7 @@ import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
+import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
@@ -42,9 +44,9 @@ function partOf({ requestPart }: EnqueueJobRequest): number {
 }
 
 /** Completes the options with their defaults. `jobOptionsProblem` checks them. */
-export function jobOptionsOf(options: WireOptions | undefined): JobOptions {
+export function jobOptionsOf(options: WireOptions | undefined, queue = ''): JobOptions {
   const { initial } = jobOptions;
-  if (options === undefined) return initial;
+  if (options === undefined) return queue === '' ? initial : jobOptions.complete({ queue });
   const { attempts = initial.attempts, priority } = options;
   const [from, to] = [options.backoffFromMs, options.backoffToMs].map((ms) => (ms === undefined ? undefined : durationMs(ms)));
   const backoffFromMs = from ?? Math.min(initial.backoffFromMs, to ?? initial.backoffFromMs);
@@ -56,6 +58,7 @@ export function jobOptionsOf(options: WireOptions | undefined): JobOptions {
     failsWhenExhausted: options.failWhenExhausted === true,
     keepCompletedMs: keptMs(options.keepCompletedMs),
     keepFailedMs: keptMs(options.keepFailedMs),
+    queue,
   });
 }
 
@@ -87,7 +90,7 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${partOf(request)}`;
   const bpmnProcessId = jobProcessId(type);
   const enqueued = optionsOf(request, bpmnProcessId);
-  const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request);
+  const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request) ?? queueProblem(request.queue);
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
   if (isProblem(variables)) return variables;
@@ -100,7 +103,7 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
 
 function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   const { id, delayMs, debounceMs, keepIdMs } = request;
-  const all = jobOptions.copy(jobOptionsOf(request.options));
+  const all = jobOptions.copy(jobOptionsOf(request.options, request.queue));
   if (delayMs !== 0n) all.delayMs = durationMs(delayMs);
   if (debounceMs !== 0n) all.debounceMs = durationMs(debounceMs);
   if (keepIdMs !== undefined) all.keepIdMs = durationMs(keepIdMs);

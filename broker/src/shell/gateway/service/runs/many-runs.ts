@@ -89,10 +89,10 @@ export async function cancelRuns(
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.CancelRunsResponse | Refusal> {
-  if (given.types.length + given.states.length + given.tags.length === 0 && given.beforeMs === undefined)
+  if (given.types.length + given.states.length + given.tags.length === 0 && (given.beforeMs ?? given.queue) === undefined)
     return refuse(
       status.INVALID_ARGUMENT,
-      'Expected a job, a state, a tag or a time that says which runs to cancel, but the filter has none',
+      'Expected a job, a queue, a state, a tag or a time that says which runs to cancel, but the filter has none',
     );
   const filter = filterOf(given, context);
   if (isProblem<Refusal>(filter)) return filter;
@@ -212,7 +212,7 @@ function dateOf(ms: bigint): string {
 }
 
 function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): Filter<'runs'> | Refusal {
-  const { types, states, tags, beforeMs, tenantId: named } = given ?? NO_FILTER;
+  const { types, states, tags, queue, beforeMs, tenantId: named } = given ?? NO_FILTER;
   const [words, tenantId] = [stateWords(states), checkedTenant('Runs', named, context)];
   if (isProblem(words)) return words;
   if (isProblem(tenantId)) return tenantId;
@@ -224,6 +224,7 @@ function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): F
     tags,
     nextKey: { $exists: false },
     isEndUnknown: false,
+    ...(queue !== undefined && { queue }),
     ...(beforeMs !== undefined && { startDate: { $lt: dateOf(beforeMs) } }),
     // This follows from the states, and has an index.
     ...(!hasEnded && { isOpen: true }),

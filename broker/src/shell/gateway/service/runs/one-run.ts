@@ -82,8 +82,8 @@ export async function retryRun(
   if (isProblem(key)) return key;
   // It has started, so this look must not fail the call.
   const now = await askEngine('GET', { processInstanceKey: key }, context, requester);
-  const { type, id, tenantId, tags, sequence } = runOfItem(ended);
-  const begun = { key, type, id, tenantId, tags, sequence, state: wire.RunState.RUN_STATE_WAITING, attempt: 1, hasIncident: false };
+  const { type, id, tenantId, tags, sequence, queue } = runOfItem(ended);
+  const begun = { key, type, id, tenantId, tags, sequence, queue, state: wire.RunState.RUN_STATE_WAITING, attempt: 1, hasIncident: false };
   return { run: (isProblem(now) ? undefined : now.run) ?? begun };
 }
 

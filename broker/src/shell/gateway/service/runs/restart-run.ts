@@ -94,6 +94,7 @@ async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistor
       tenantId: run.tenantId,
       id,
       sequence: sequence || undefined,
+      queue: run.queue ?? undefined,
       variables: data.input,
       tags: { values: [...run.tags] },
       options: jobOptionsToWire(options),

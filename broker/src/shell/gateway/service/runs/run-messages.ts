@@ -33,6 +33,7 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
   return {
     key: wireKey(partition, key),
     ...common(view, callerKey < 0 ? view.businessId : ''),
+    queue: view.queue || undefined,
     input: view.input || undefined,
     error: view.error || undefined,
     hasIncident: state === 'FAILED',
@@ -51,6 +52,7 @@ export function runOfItem(item: Item<'runs'>): Run {
     error: state === 'COMPLETED' ? undefined : (item.errorMessage ?? undefined),
     hasIncident: state === 'FAILED' && item.isOpen,
     progress: progressOf(item),
+    queue: item.queue ?? undefined,
     enqueuedAtMs: msOf(item.startDate),
     dueAtMs: msOf(item.dueDate),
     endedAtMs: msOf(item.endDate),

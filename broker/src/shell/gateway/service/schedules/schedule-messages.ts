@@ -1,10 +1,12 @@
 /** Converts schedules between the contract and records. The enums of the contract have the order of the records' words. */
+
 import * as wire from '@millrace/proto/v1/schedules';
 import { misleadingSteps } from '../../../../core/model/time/cron.ts';
 import { dayOf, firstTimes, recurrenceOf } from '../../../../core/model/time/recurrence.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';
 import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { MISSED_RULES, OVERLAPS, type ScheduleSettings, type ScheduleView } from '../../../../core/protocol/values/schedule.ts';
@@ -39,7 +41,7 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
   const settings = {
     processId: jobType === '' ? given.processId : jobProcessId(jobType),
     jobType,
-    jobOptions: jobOptionsOf(given.jobOptions),
+    jobOptions: jobOptionsOf(given.jobOptions, given.queue),
     cron: given.cron.trim(),
     timeZone,
     everyMs: durationMs(given.everyMs),
@@ -55,9 +57,10 @@ export function settingsOf(given: wire.ScheduleSettings | undefined): ScheduleSe
   return problem === undefined ? settings : refuse(status.INVALID_ARGUMENT, problem);
 }
 
-function targetProblem({ jobType, processId, jobOptions }: wire.ScheduleSettings): string | undefined {
+function targetProblem({ jobType, processId, jobOptions, queue }: wire.ScheduleSettings): string | undefined {
   if ((jobType === '') === (processId === '')) return `Expected either a job or a process, but there is ${jobType ? 'both' : 'neither'}`;
-  if (jobType !== '') return jobTypeProblem(jobType);
+  if (jobType !== '') return jobTypeProblem(jobType) ?? queueProblem(queue);
+  if (queue !== undefined) return 'Expected a queue only with a job, but this schedule starts a process';
   return jobOptions && 'Expected attempts, backoff and priority only with a job: the tasks of a process have their own';
 }
 
@@ -76,7 +79,10 @@ function settingsProblem(settings: ScheduleSettings): string | undefined {
 }
 
 /** What lets a person see whether the settings say what was meant. */
-export function previewOf({ settings, isPaused, nextMs }: ScheduleView, nowMs: number): Pick<wire.SetScheduleResponse, 'nextRunsAtMs' | 'warnings'> {
+export function previewOf(
+  { settings, isPaused, nextMs }: ScheduleView,
+  nowMs: number,
+): Pick<wire.SetScheduleResponse, 'nextRunsAtMs' | 'warnings'> {
   const next = recurrenceOf(settings);
   const times = isProblem(next) || isPaused || nextMs < 0 ? [] : firstTimes(next, nextMs, TIME_MS_MAX, PREVIEWED_TIMES);
   const ended = nextMs < 0 && settings.endAtMs > 0 ? ['No time is left before its end. Give it a later end, or remove it'] : [];
@@ -108,6 +114,7 @@ export function scheduleToWire({ scheduleId: id, settings, nextMs, lastRun, paus
       jitterMs: BigInt(settings.jitterMs),
       startAtMs: BigInt(settings.startAtMs) || undefined,
       endAtMs: BigInt(settings.endAtMs) || undefined,
+      queue: jobOptions.queue || undefined,
       pauseOnFailure: settings.pausesOnFailure || undefined,
     },
     pausedByRunKey: pausedByKey < 0n ? undefined : pausedByKey,

@@ -23,6 +23,8 @@ const LAST_TENANTS_MAX = 10_000;
 export interface JobDispatchParts {
   /** Returns the number of jobs that can be activated. */
   countWaiting(tenantId: string, type: string): number;
+  /** The other job types of a queue that have an earlier turn for its permits. */
+  typesAhead?(tenantIds: readonly string[], type: string): readonly string[] | undefined;
   /** The feature level in force, on which lease tokens depend. Default: 0. */
   level?(): number;
   /** Appends a command, also when the inbox is full. */
@@ -67,6 +69,7 @@ export class JobDispatch {
   readonly #lastTenants = new Map<string, string>();
   /** Whether a worker has named another tenant than the default one. Until then, all waiters of a type want the same jobs. */
   #hasTenants = false;
+  #isServingAhead = false;
 
   constructor(parts: JobDispatchParts) {
     this.#parts = parts;
@@ -133,6 +136,7 @@ export class JobDispatch {
     const waiting = waiter.tenantIds.reduce((sum, tenantId) => sum + this.#parts.countWaiting(tenantId, type), expected) - reserved;
     const count = Math.min(waiter.credits, waiting, JOBS_PER_COMMAND_MAX);
     if (count <= 0) return false;
+    this.#serveAhead(waiter);
     waiter.credits -= count;
     waiter.requested += count;
     this.#reserved.set(type, reserved + count);
@@ -156,6 +160,15 @@ export class JobDispatch {
     });
     this.#underWay.set(command, answered);
     return true;
+  }
+
+  /** The engine cannot keep the turns between job types, because it does not know which of them have a worker. */
+  #serveAhead({ tenantIds, subscription }: Waiter): void {
+    const types = this.#isServingAhead ? undefined : this.#parts.typesAhead?.(tenantIds, subscription.type);
+    if (types === undefined) return;
+    this.#isServingAhead = true;
+    for (const type of types) this.available(type);
+    this.#isServingAhead = false;
   }
 
   /** The tenants of a waiter, beginning behind the one that was served last. */

@@ -71,15 +71,18 @@ export class JobForecast {
     for (const [type, jobs] of expected) this.#expect(type, jobs);
   }
 
-  /** To be read before the command is processed. Undefined: the command creates no job. */
+  /**
+   * To be read before the command is processed. Undefined: the command creates no job, or is about a run in a queue. An early
+   * activation would take the permits of that queue out of turn.
+   */
   originOf({ valueType, key, value, intent }: AnyCommand): JobOrigin | undefined {
-    if (valueType === 'PROCESS_INSTANCE_CREATION')
+    if (valueType === 'PROCESS_INSTANCE_CREATION' && value.enqueued.queue === '')
       return { process: value.bpmnProcessId === '' ? value.processDefinitionKey : value.bpmnProcessId, elementId: '' };
     // The command of another partition names the message, but not always the element.
     if (valueType === 'PROCESS_MESSAGE_SUBSCRIPTION' && intent === 'CORRELATE')
       return { process: value.bpmnProcessId, elementId: value.messageName };
     const job = valueType === 'JOB' && intent === 'COMPLETE' ? this.#jobs.get(key)?.value : undefined;
-    return job && { process: job.processDefinitionKey, elementId: job.elementId };
+    return job?.run.queue === '' ? { process: job.processDefinitionKey, elementId: job.elementId } : undefined;
   }
 
   /** Learns from a command that was processed. */

@@ -16,8 +16,10 @@ interface QueueFront {
 
 /** See `Partition.nextJobs`. */
 export function nextJobs(state: State, times: KeyTimes, { tenantId, type, taken }: QueueFront): readonly JobRun[] | undefined {
-  // Under a limit, keys take turns, and a partition borrows permits only when it is asked for jobs.
-  if (state.jobLimits.get(type) !== undefined) return undefined;
+  const { lanes } = state.jobs;
+  // Under a limit or in a queue, keys take turns, and a partition borrows permits only when it is asked for jobs.
+  if (state.jobLimits.get(type) !== undefined || (lanes.isUsed && lanes.turnsOf(tenantId, type).some(({ queue }) => queue !== '')))
+    return undefined;
   const count = offeredJobs(state, tenantId, type) - taken;
   if (count <= 0) return [];
   const known = state.jobs.queue.known(tenantId, type, taken + DESCRIBED_JOBS_MAX);

@@ -1684,6 +1684,9 @@ pub struct CallEntry {
     /// that field, then finds no target and refuses the call.
     #[prost(string, optional, tag="9")]
     pub newer_job_type: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
+    #[prost(string, optional, tag="10")]
+    pub queue: ::core::option::Option<::prost::alloc::string::String>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,
@@ -2288,6 +2291,10 @@ pub struct EnqueueJobRequest {
     /// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
     #[prost(int64, optional, tag="15")]
     pub debounce_max_ms: ::core::option::Option<i64>,
+    /// The runs of a queue share a limit and a suspension, which are set as those of the job type
+    /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
+    #[prost(string, optional, tag="16")]
+    pub queue: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The run of the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2934,6 +2941,9 @@ pub struct Run {
     /// The run or process instance that has called it.
     #[prost(int64, optional, tag="18")]
     pub caller_key: ::core::option::Option<i64>,
+    /// Absent if it is in none.
+    #[prost(string, optional, tag="19")]
+    pub queue: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// How far a handler has come.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2966,6 +2976,9 @@ pub struct RunFilter {
     /// Default: "<default>".
     #[prost(string, tag="5")]
     pub tenant_id: ::prost::alloc::string::String,
+    /// In this queue. An empty name matches no run.
+    #[prost(string, optional, tag="6")]
+    pub queue: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The run to get.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3228,6 +3241,9 @@ pub struct ScheduleSettings {
     /// Pauses the schedule when a run fails for good. Default: it goes on.
     #[prost(bool, optional, tag="15")]
     pub pause_on_failure: ::core::option::Option<bool>,
+    /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
+    #[prost(string, optional, tag="16")]
+    pub queue: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// A schedule and its state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -122,7 +122,7 @@ class WaitEntry(_message.Message):
     def __init__(self, message_name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., timeout_ms: _Optional[int] = ...) -> None: ...
 
 class CallEntry(_message.Message):
-    __slots__ = ("job_type", "process_id", "variables", "attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "newer_job_type")
+    __slots__ = ("job_type", "process_id", "variables", "attempts", "backoff_from_ms", "backoff_to_ms", "priority", "fail_when_exhausted", "newer_job_type", "queue")
     JOB_TYPE_FIELD_NUMBER: _ClassVar[int]
     PROCESS_ID_FIELD_NUMBER: _ClassVar[int]
     VARIABLES_FIELD_NUMBER: _ClassVar[int]
@@ -132,6 +132,7 @@ class CallEntry(_message.Message):
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     FAIL_WHEN_EXHAUSTED_FIELD_NUMBER: _ClassVar[int]
     NEWER_JOB_TYPE_FIELD_NUMBER: _ClassVar[int]
+    QUEUE_FIELD_NUMBER: _ClassVar[int]
     job_type: str
     process_id: str
     variables: str
@@ -141,4 +142,5 @@ class CallEntry(_message.Message):
     priority: int
     fail_when_exhausted: bool
     newer_job_type: str
-    def __init__(self, job_type: _Optional[str] = ..., process_id: _Optional[str] = ..., variables: _Optional[str] = ..., attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ..., fail_when_exhausted: bool = ..., newer_job_type: _Optional[str] = ...) -> None: ...
+    queue: str
+    def __init__(self, job_type: _Optional[str] = ..., process_id: _Optional[str] = ..., variables: _Optional[str] = ..., attempts: _Optional[int] = ..., backoff_from_ms: _Optional[int] = ..., backoff_to_ms: _Optional[int] = ..., priority: _Optional[int] = ..., fail_when_exhausted: bool = ..., newer_job_type: _Optional[str] = ..., queue: _Optional[str] = ...) -> None: ...

@@ -40,7 +40,7 @@ class RunRef(_message.Message):
     def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
 
 class Run(_message.Message):
-    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key")
+    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue")
     KEY_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
@@ -59,6 +59,7 @@ class Run(_message.Message):
     ENDED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     CHANGED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     CALLER_KEY_FIELD_NUMBER: _ClassVar[int]
+    QUEUE_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     id: str
@@ -77,7 +78,8 @@ class Run(_message.Message):
     ended_at_ms: int
     changed_at_ms: int
     caller_key: int
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ...) -> None: ...
+    queue: str
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ...) -> None: ...
 
 class RunProgress(_message.Message):
     __slots__ = ("done", "of", "message")
@@ -90,18 +92,20 @@ class RunProgress(_message.Message):
     def __init__(self, done: _Optional[int] = ..., of: _Optional[int] = ..., message: _Optional[str] = ...) -> None: ...
 
 class RunFilter(_message.Message):
-    __slots__ = ("types", "states", "tags", "before_ms", "tenant_id")
+    __slots__ = ("types", "states", "tags", "before_ms", "tenant_id", "queue")
     TYPES_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
     TAGS_FIELD_NUMBER: _ClassVar[int]
     BEFORE_MS_FIELD_NUMBER: _ClassVar[int]
     TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    QUEUE_FIELD_NUMBER: _ClassVar[int]
     types: _containers.RepeatedScalarFieldContainer[str]
     states: _containers.RepeatedScalarFieldContainer[RunState]
     tags: _containers.RepeatedScalarFieldContainer[str]
     before_ms: int
     tenant_id: str
-    def __init__(self, types: _Optional[_Iterable[str]] = ..., states: _Optional[_Iterable[_Union[RunState, str]]] = ..., tags: _Optional[_Iterable[str]] = ..., before_ms: _Optional[int] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+    queue: str
+    def __init__(self, types: _Optional[_Iterable[str]] = ..., states: _Optional[_Iterable[_Union[RunState, str]]] = ..., tags: _Optional[_Iterable[str]] = ..., before_ms: _Optional[int] = ..., tenant_id: _Optional[str] = ..., queue: _Optional[str] = ...) -> None: ...
 
 class GetRunRequest(_message.Message):
     __slots__ = ("ref",)

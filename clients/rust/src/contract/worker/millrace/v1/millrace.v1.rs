@@ -216,6 +216,9 @@ pub struct CallEntry {
     /// that field, then finds no target and refuses the call.
     #[prost(string, optional, tag="9")]
     pub newer_job_type: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
+    #[prost(string, optional, tag="10")]
+    pub queue: ::core::option::Option<::prost::alloc::string::String>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,

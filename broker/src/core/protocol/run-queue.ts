@@ -1,0 +1,12 @@
+/** Queues of runs. `engine/limits/README.md` explains them. */
+
+/** The limit and the suspension of a queue are those of a job type with this prefix. So they reach all partitions and clusters. */
+export const QUEUE_PREFIX = 'millrace:queue:';
+
+const QUEUE_LENGTH_MAX = 100;
+
+/** Why a run cannot be in this queue; undefined if it can, or names none. */
+export function queueProblem(queue: string | undefined): string | undefined {
+  if (queue === undefined || (queue !== '' && queue.length <= QUEUE_LENGTH_MAX && !/[\p{Cc}\p{Surrogate}]/u.test(queue))) return undefined;
+  return `Expected a queue of 1 to ${QUEUE_LENGTH_MAX} characters without control characters, but it is ${JSON.stringify(queue.slice(0, QUEUE_LENGTH_MAX + 1))}`;
+}
