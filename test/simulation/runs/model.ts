@@ -1,4 +1,4 @@
-/** The promises about runs, ids and the times of schedules. It knows only what clients and workers see. Times are milliseconds since 1970. */
+/** The promises about runs, ids, sequences and schedules. It knows only what clients and workers see. Times are milliseconds since 1970. */
 
 /** A job that a client enqueues. The client repeats its request until it is confirmed. */
 export interface Ask {
@@ -8,10 +8,16 @@ export interface Ask {
   /** Whether the id stays taken after the end of its run. All asks with one id agree. */
   readonly keepsId: boolean;
   readonly dueMs: number;
+  readonly sequence?: string | undefined;
+  /** All asks with one id agree on REPLACE and AFTER. */
+  readonly ifExists?: 'REPLACE' | 'AFTER' | 'FAIL';
+  /** Its worker gives up: each time with `fail`, and once with `incident`, which a client then retries. */
+  readonly onExhausted?: 'fail' | 'incident' | undefined;
 }
 
 export interface Answer {
-  readonly key: bigint;
+  /** Undefined: ALREADY_EXISTS, which counts as repeated. */
+  readonly key: bigint | undefined;
   readonly repeated: boolean;
   /** An attempt without an answer can still arrive after this one. */
   readonly wasResent: boolean;
@@ -33,11 +39,15 @@ export interface Run {
   readonly jobId: string;
   /** The runs of one lane must not overlap. */
   readonly lane: string | undefined;
+  /** Undefined for a time of a schedule. */
+  readonly ask?: Ask | undefined;
   /** `ending`: a worker has sent its last outcome. `ended`: that was confirmed. */
   state: 'running' | 'ending' | 'ended';
 }
 
 const jobName = (label: number): string => `job ${label}`;
+const lineOf = ({ id, sequence }: Ask): string | undefined => id || sequence;
+const overridesId = ({ ifExists }: Ask): boolean => ifExists === 'REPLACE' || ifExists === 'AFTER';
 const timeName = (id: string, timeMs: number): string => `${id} at ${new Date(timeMs).toISOString()}`;
 
 /** Each method throws a plain error that begins with the name of the broken promise. */
@@ -45,6 +55,8 @@ export class RunModel {
   readonly plans: readonly Plan[];
   readonly #asks = new Map<number, Ask>();
   readonly #answers = new Map<Ask, Answer>();
+  /** The asks with the same id or sequence that were confirmed before it was sent. */
+  readonly #earlier = new Map<Ask, readonly Ask[]>();
   readonly #runs = new Map<string, Run>();
 
   constructor(plans: readonly Plan[]) {
@@ -57,27 +69,33 @@ export class RunModel {
 
   asked(ask: Ask): void {
     this.#asks.set(ask.label, ask);
+    this.#earlier.set(ask, lineOf(ask) === undefined ? [] : this.#confirmedWith(ask));
   }
 
   answered(ask: Ask, answer: Answer): void {
     if (answer.repeated && ask.id === '') throw new Error(`swallowed: job ${ask.label} has no id, and counts as repeated`);
-    const isOpen = ({ label }: Ask): boolean => (this.#runs.get(jobName(label))?.state ?? 'running') === 'running';
-    const rival = this.#started().find((other) => other.id === ask.id && (ask.keepsId || (isOpen(other) && isOpen(ask))));
-    if (!answer.repeated && ask.id !== '' && rival !== undefined)
+    if (answer.repeated && ask.ifExists === 'REPLACE') throw new Error(`not replaced: job ${ask.label} counts as repeated`);
+    if (answer.repeated && (answer.key === undefined) !== (ask.ifExists === 'FAIL'))
+      throw new Error(`wrong answer: job ${ask.label} with ifExists ${ask.ifExists} has got ${answer.key ?? 'ALREADY_EXISTS'}`);
+    const rival = this.#started().find((other) => other.id === ask.id && (ask.keepsId || (this.#isOpen(other) && this.#isOpen(ask))));
+    if (!answer.repeated && ask.id !== '' && !overridesId(ask) && rival !== undefined)
       throw new Error(`id forgotten: the jobs ${rival.label} and ${ask.label} have both started with the id ${ask.id}`);
     this.#answers.set(ask, answer);
   }
 
   /** A worker has got a job, perhaps again. */
   delivered(work: Work, jobId: string, nowMs: number): Run {
-    const { name, lane, dueMs } = this.#expected(work);
+    const { name, lane, ask, dueMs } = this.#expected(work);
     const known = this.#runs.get(name);
     if (known?.jobId === jobId) return known;
     if (known !== undefined) throw new Error(`started twice: ${name} has the jobs ${known.jobId} and ${jobId}`);
     if (nowMs < dueMs) throw new Error(`too early: ${name} by ${dueMs - nowMs} ms`);
+    const passed =
+      ask?.sequence === undefined ? undefined : this.#confirmedWith(ask).find((one) => this.#isBefore(one, ask) && this.#isOpen(one));
+    if (passed !== undefined) throw new Error(`out of order: ${name} begins before the end of job ${passed.label}`);
     const other = [...this.#runs.values()].find((run) => lane !== undefined && run.lane === lane && run.state === 'running');
     if (other !== undefined) throw new Error(`overlap: ${name} runs beside ${other.name}`);
-    const run: Run = { name, jobId, lane, state: 'running' };
+    const run: Run = { name, jobId, lane, ask, state: 'running' };
     this.#runs.set(name, run);
     return run;
   }
@@ -86,7 +104,14 @@ export class RunModel {
     if (run.state === 'running') run.state = 'ending';
   }
 
-  ended(run: Run): void {
+  /** Whether a later job is known to have canceled it. */
+  isReplaced({ ask }: Run): boolean {
+    return ask?.ifExists === 'REPLACE' && this.#confirmedWith(ask).some((other) => this.#isBefore(ask, other));
+  }
+
+  /** `wasReplaced`: {@link isReplaced} when the outcome was sent. */
+  ended(run: Run, wasReplaced: boolean): void {
+    if (wasReplaced) throw new Error(`not replaced: ${run.name} has ended by itself`);
     if (run.state === 'ended') throw new Error(`ended twice: ${run.name}`);
     run.state = 'ended';
   }
@@ -105,7 +130,12 @@ export class RunModel {
   unfinishedJob(): string | undefined {
     const open = [...this.#asks.values()].find((ask) => !this.#answers.has(ask));
     if (open !== undefined) return `no answer: job ${open.label}`;
-    const lost = this.#started().find(({ label }) => (this.#runs.get(jobName(label))?.state ?? 'running') === 'running');
+    // With REPLACE and AFTER, a job may give way, but only to one that is not older.
+    const isLost = (ask: Ask, { repeated }: Answer): boolean =>
+      overridesId(ask)
+        ? this.#confirmedWith(ask).every((other) => this.#isBefore(other, ask) || this.#isOpen(other))
+        : !repeated && this.#isOpen(ask);
+    const [lost] = [...this.#answers].find(([ask, answer]) => isLost(ask, answer)) ?? [];
     return lost && `job lost: job ${lost.label} was confirmed, and does not end`;
   }
 
@@ -120,23 +150,36 @@ export class RunModel {
   checkRepeated(): void {
     const hasRun = ({ label }: Ask): boolean => this.#runs.has(jobName(label));
     for (const [ask, { key, repeated, wasResent }] of this.#answers) {
-      if (!repeated) continue;
+      if (!repeated || overridesId(ask)) continue;
       if (hasRun(ask) && (ask.keepsId || !wasResent)) throw new Error(`id forgotten: job ${ask.label} counts as repeated, and has run`);
       const holders = [...this.#answers].filter(([other]) => other.id === ask.id && hasRun(other));
-      if (!holders.some(([, answer]) => answer.key === key || answer.repeated))
+      if (!holders.some(([, answer]) => key === undefined || answer.key === key || answer.repeated))
         throw new Error(`swallowed: job ${ask.label} was answered with ${key}, which is no run with the id ${ask.id}`);
     }
+  }
+
+  #isOpen({ label }: Ask): boolean {
+    return (this.#runs.get(jobName(label))?.state ?? 'running') === 'running';
+  }
+
+  #isBefore(one: Ask, other: Ask): boolean {
+    return this.#earlier.get(other)?.includes(one) === true;
+  }
+
+  #confirmedWith(ask: Ask): readonly Ask[] {
+    return [...this.#answers.keys()].filter((other) => lineOf(other) === lineOf(ask));
   }
 
   #started(): readonly Ask[] {
     return [...this.#answers].flatMap(([ask, { repeated }]) => (repeated ? [] : ask));
   }
 
-  #expected(work: Work): Pick<Run, 'name' | 'lane'> & { readonly dueMs: number } {
+  #expected(work: Work): Pick<Run, 'name' | 'lane' | 'ask'> & { readonly dueMs: number } {
     if ('label' in work) {
       const ask = this.#asks.get(work.label);
       if (ask === undefined) throw new Error(`from nowhere: job ${work.label}`);
-      return { name: jobName(ask.label), lane: ask.id || undefined, dueMs: ask.dueMs };
+      // The worker of a replaced run goes on until it hears of that.
+      return { name: jobName(ask.label), lane: ask.ifExists === 'REPLACE' ? undefined : lineOf(ask), ask, dueMs: ask.dueMs };
     }
     const [plan, dueMs] = [this.plans.find(({ id }) => id === work.schedule), Date.parse(work.scheduledAt)];
     if (plan === undefined || dueMs % plan.everyMs !== 0) throw new Error(`from nowhere: ${JSON.stringify(work)}`);

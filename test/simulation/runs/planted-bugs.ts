@@ -1,8 +1,12 @@
-/** Faults of ids and schedules that the model must find. */
+/** Faults of runs, ids and schedules that the model must find. */
+
+import { Engine } from '../../../broker/src/core/engine/engine.ts';
 import { ScheduleDraft } from '../../../broker/src/core/engine/schedules/schedule-draft.ts';
+import { Jobs } from '../../../broker/src/core/engine/state/jobs.ts';
 import { Messages } from '../../../broker/src/core/engine/state/messages.ts';
 import { Schedules } from '../../../broker/src/core/engine/state/schedules.ts';
-import { type PlantedMember, replacing, withMember } from '../planted-member.ts';
+import type { JobOptions } from '../../../broker/src/core/protocol/values/job-options.ts';
+import { method, type PlantedMember, replacing, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import type { StageName } from './stages.ts';
 import { runSeed } from './world.ts';
@@ -10,6 +14,14 @@ import { runSeed } from './world.ts';
 interface PlantedRunBug extends Bug {
   readonly stage: StageName;
   readonly member: PlantedMember;
+}
+
+function misreading(change: (options: JobOptions) => Partial<JobOptions>): PlantedMember {
+  return method(Engine.prototype, 'process', (sound, command, ...rest) => {
+    if (command.valueType !== 'PROCESS_INSTANCE_CREATION') return sound(command, ...rest);
+    const { enqueued } = command.value;
+    return sound({ ...command, value: { ...command.value, enqueued: { ...enqueued, ...change(enqueued) } } }, ...rest);
+  });
 }
 
 export const plantedBugs: readonly PlantedRunBug[] = [
@@ -36,6 +48,36 @@ export const plantedBugs: readonly PlantedRunBug[] = [
     stage: 'fleet',
     breaks: /^time lost/,
     member: replacing(ScheduleDraft.prototype, 'offer', () => true),
+  },
+  {
+    name: 'a run of a sequence does not wait for its turn',
+    stage: 'fleet',
+    breaks: /^out of order/,
+    seed: 5,
+    member: method(Jobs.prototype, 'put', (sound, key, state, value, bucket) =>
+      sound(key, state === 'PARKED' && value.run.id === '' ? 'ACTIVATABLE' : state, value, bucket),
+    ),
+  },
+  {
+    name: 'replace keeps the run that has the id',
+    stage: 'fleet',
+    breaks: /^not replaced/,
+    seed: 2,
+    member: misreading(({ ifExists }) => (ifExists === 'REPLACE' ? { ifExists: 'KEEP' } : {})),
+  },
+  {
+    name: 'a run that should end as failed gets an incident',
+    stage: 'fleet',
+    breaks: /^not ended/,
+    member: misreading(() => ({ failsWhenExhausted: false })),
+  },
+  {
+    name: 'a retry is confirmed and changes nothing',
+    stage: 'fleet',
+    breaks: /^not retried/,
+    member: method(Engine.prototype, 'process', (sound, command, ...rest) =>
+      sound(command.valueType === 'RUN' && command.intent === 'RETRY' ? { ...command, intent: 'GET' } : command, ...rest),
+    ),
   },
 ];
 

@@ -1,6 +1,8 @@
 /** Clients that enqueue jobs and control schedules, and a worker. They use the public contract, and tell the model all that they see. */
+
 import { type ActivatedJob, ActivateJobsRequest, CompleteJobRequest, FailJobRequest, GatewayService } from '@millrace/proto/gateway';
-import { EnqueueJobRequest, JobsService } from '@millrace/proto/v1/jobs';
+import { EnqueueJobRequest, IfExists, JobsService } from '@millrace/proto/v1/jobs';
+import { RunRef, RunState, RunsService } from '@millrace/proto/v1/runs';
 import {
   BackfillScheduleRequest,
   ScheduleMissed,
@@ -14,12 +16,13 @@ import { JOB_ID_HEADER } from '../../../broker/src/core/protocol/values/job.ts';
 import type { CallFailure, Channel, ChannelMethod } from '../../../broker/src/shell/gateway/fleet/channel.ts';
 import { SIM_EPOCH_MS } from '../../../broker/src/shell/platform/simulated/sim-clock.ts';
 import type { Part, World } from '../world/world.ts';
-import { type Answer, type Plan, RunModel, type Work } from './model.ts';
+import { type Answer, type Ask, type Plan, type Run, RunModel, type Work } from './model.ts';
 
 const TYPE = 'run';
 /** Virtual milliseconds. */
 const CALL_MS_MAX = 20_000;
 const REPEAT_MS = 300;
+const RETRY_MS = 1_000;
 const LEASE_MS = 3_000n;
 const POLL_MS = 2_000n;
 const JOB_MS_MAX = 2_000;
@@ -27,6 +30,7 @@ const DELAY_MS_MAX = 2_000;
 const BACKFILL_MS_MAX = 6_000;
 /** Calls in a second. */
 const ENQUEUE_RATE = 3;
+const NEWER_RATE = 3;
 const BACKFILL_RATE = 0.3;
 /** Of the attempts: those that fail, and those of scheduled runs that raise an incident. */
 const FAILURE_SHARE = 0.15;
@@ -35,6 +39,24 @@ const POLLED_JOBS = 20;
 /** So few that calls compete for them. */
 const KEPT_IDS = ['kept-a', 'kept-b', 'kept-c', 'kept-d', 'kept-e'];
 const FREED_IDS = ['freed-a', 'freed-b'];
+/** Its runs end as failed, which frees it. */
+const FAILING = { id: 'failing', onExhausted: 'fail' } as const;
+
+type Options = Partial<Pick<Ask, 'id' | 'sequence' | 'ifExists' | 'onExhausted'>>;
+
+/** Jobs that need feature level 4. AFTER is drawn twice as often, because its rules need three calls to meet. */
+const NEWER: readonly Options[] = [
+  { sequence: 'line-a' },
+  { sequence: 'line-a', onExhausted: 'fail' },
+  { sequence: 'line-a', onExhausted: 'incident' },
+  { sequence: 'line-b' },
+  { id: 'replaced', ifExists: 'REPLACE' },
+  { id: 'continued', ifExists: 'AFTER' },
+  { id: 'continued', ifExists: 'AFTER' },
+  { id: 'kept-a', ifExists: 'FAIL' },
+  { onExhausted: 'incident' },
+  FAILING,
+];
 /** A client repeats a call after these. */
 const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
 
@@ -48,6 +70,8 @@ export class Workload implements Part {
   readonly #model: RunModel;
   #phase: 'offline' | 'quiet' | 'busy' = 'offline';
   #label = 0;
+  /** The runs that have been given an incident. */
+  readonly #stopped = new Map<Run, RunRef>();
   /** Since when all schedules are known to be set, and the earliest time that a backfill may start. */
   #setAtMs = 0;
   #backfillsFromMs = 0;
@@ -82,12 +106,14 @@ export class Workload implements Part {
     // A backfill would start the times of the lost work again, as it is meant to.
     this.#backfillsFromMs = this.#nowMs;
     await this.begin();
+    for (const [run, ref] of this.#stopped) this.#spawn(this.#retry(run, ref));
   }
 
   act(stepMs: number): void {
     const world = this.#world;
     const happens = (rate: number): boolean => this.#phase === 'busy' && world.random.fraction() < (rate * stepMs) / 1_000;
-    if (happens(ENQUEUE_RATE)) this.#spawn(this.#enqueue(world.anyOf(world.anyOf([[], KEPT_IDS, FREED_IDS]) ?? []) ?? ''));
+    if (happens(ENQUEUE_RATE)) this.#spawn(this.#enqueue({ id: world.anyOf(world.anyOf([[], KEPT_IDS, FREED_IDS]) ?? []) ?? '' }));
+    if (this.isUpgraded && happens(NEWER_RATE)) this.#spawn(this.#enqueue(world.anyOf(NEWER) ?? {}));
     if (!happens(BACKFILL_RATE)) return;
     const fromMs = Math.max(this.#backfillsFromMs, this.#nowMs - world.random.integer(BACKFILL_MS_MAX));
     void this.#call(SchedulesService.backfillSchedule, backfillOf(world.anyOf(this.#model.plans) as Plan, fromMs, this.#nowMs));
@@ -101,8 +127,9 @@ export class Workload implements Part {
     const [world, model] = [this.#world, this.#model];
     await this.#checkTimes();
     await world.retry(() => model.unfinishedJob());
-    await world.settled(Promise.all(KEPT_IDS.map((id) => this.#enqueue(id))), 'no answer: a healed cluster takes no job');
-    for (const id of FREED_IDS) await world.retry(async () => ((await this.#enqueue(id)).repeated ? `id not freed: ${id}` : undefined));
+    await world.settled(Promise.all(KEPT_IDS.map((id) => this.#enqueue({ id }))), 'no answer: a healed cluster takes no job');
+    for (const freed of [...FREED_IDS.map((id) => ({ id })), ...(this.isUpgraded ? [FAILING] : [])])
+      await world.retry(async () => ((await this.#enqueue(freed)).repeated ? `id not freed: ${freed.id}` : undefined));
     await world.retry(() => model.unfinishedJob());
     model.checkRepeated();
     return model.digest;
@@ -120,19 +147,26 @@ export class Workload implements Part {
     for (const plan of model.plans) await world.retry(() => model.missingTime(plan, fromMs, toMs));
   }
 
-  async #enqueue(id: string): Promise<Answer> {
+  async #enqueue(given: Options): Promise<Answer> {
+    const { id = '', sequence, ifExists, onExhausted } = given;
     const { random } = this.#world;
-    const [label, delayMs] = [++this.#label, random.integer(3) === 0 ? random.integer(DELAY_MS_MAX) : 0];
-    const ask = { label, id, keepsId: KEPT_IDS.includes(id), dueMs: this.#nowMs + delayMs };
+    // A run that waits with AFTER gets a new input, and keeps its time.
+    const [label, delayMs] = [++this.#label, ifExists !== 'AFTER' && random.integer(3) === 0 ? random.integer(DELAY_MS_MAX) : 0];
+    const ask = { ...given, label, id, keepsId: KEPT_IDS.includes(id), dueMs: this.#nowMs + delayMs };
     const options = { id, requestId: `request-${label}`, delayMs: BigInt(delayMs), keepIdMs: FREED_IDS.includes(id) ? 0n : undefined };
-    const request = EnqueueJobRequest.fromPartial({ type: TYPE, variables: JSON.stringify({ label }), ...options });
+    const newer = {
+      sequence,
+      ifExists: ifExists && IfExists[`IF_EXISTS_${ifExists}`],
+      options: { failWhenExhausted: onExhausted === 'fail' },
+    };
+    const request = EnqueueJobRequest.fromPartial({ type: TYPE, variables: JSON.stringify({ label }), ...options, ...newer });
     this.#model.asked(ask);
     const first = await this.#call(JobsService.enqueueJob, request);
     const { processInstanceKey: key, repeated } = isProblem<CallFailure>(first)
-      ? await this.#insist(JobsService.enqueueJob, request)
+      ? await this.#insist(JobsService.enqueueJob, request, { processInstanceKey: undefined, repeated: true })
       : first;
     const answer = { key, repeated, wasResent: isProblem(first) };
-    this.#tell(`job ${label} with the id '${id}' ${repeated ? 'repeats' : 'is'} ${key}${answer.wasResent ? ', sent again' : ''}`);
+    this.#tell(`job ${label} ${JSON.stringify(given)} ${repeated ? 'repeats' : 'is'} ${key}${answer.wasResent ? ', sent again' : ''}`);
     this.#world.mark(repeated ? 'repeated' : 'enqueued');
     this.#model.answered(ask, answer);
     this.confirmed();
@@ -161,7 +195,7 @@ export class Workload implements Part {
   }
 
   /** An outcome is sent once. If it is lost, the job comes again after its lease. */
-  async #work({ key: jobKey, variables, customHeaders, retries }: ActivatedJob): Promise<void> {
+  async #work({ key: jobKey, processInstanceKey, variables, customHeaders, retries }: ActivatedJob): Promise<void> {
     const { random } = this.#world;
     const jobId = (JSON.parse(customHeaders) as Record<string, string>)[JOB_ID_HEADER] ?? String(jobKey);
     this.#tell(`gets ${variables} as job ${jobKey}`);
@@ -173,23 +207,55 @@ export class Workload implements Part {
       if (random.fraction() < FAILURE_SHARE)
         return void (await this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries, retryBackOff: 200n })));
     }
+    const ref = RunRef.create({ key: processInstanceKey });
+    const giveUp = (): Promise<unknown> => this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries: 0 }));
+    if (run.ask?.onExhausted === 'incident' && !this.#stopped.has(run)) {
+      this.#stopped.set(run, ref);
+      await giveUp();
+      return await this.#retry(run, ref);
+    }
     this.#model.ending(run);
     if ('schedule' in work && this.isUpgraded && random.fraction() < INCIDENT_SHARE) {
       this.#world.mark('incidents');
-      return void (await this.#call(GatewayService.failJob, FailJobRequest.fromPartial({ jobKey, retries: 0 })));
+      return void (await giveUp());
     }
-    if (!isProblem(await this.#call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey })))) this.#model.ended(run);
+    const [fails, wasReplaced] = [run.ask?.onExhausted === 'fail', this.#model.isReplaced(run)];
+    if (isProblem(await (fails ? giveUp() : this.#call(GatewayService.completeJob, CompleteJobRequest.fromPartial({ jobKey }))))) return;
+    this.#model.ended(run, wasReplaced);
+    if (fails) await this.#checkEnded(run, ref);
+  }
+
+  async #checkEnded({ name }: Run, ref: RunRef): Promise<void> {
+    this.#world.mark('failed');
+    const found = await this.#call(RunsService.getRun, { ref });
+    if (!isProblem<CallFailure>(found) && found.run?.hasIncident) throw new Error(`not ended: ${name} has an incident`);
+  }
+
+  /** Goes on until the engine no longer has the run, because the failure may arrive late. No history could start it again. */
+  async #retry({ name }: Run, ref: RunRef): Promise<void> {
+    for (; ; await this.#pause(RETRY_MS)) {
+      const result = await this.#call(RunsService.retryRun, { ref, fromStep: '' });
+      if (isProblem<CallFailure>(result)) {
+        if (!PASSING.has(result.code)) return;
+      } else if (result.run?.state === RunState.RUN_STATE_FAILED) throw new Error(`not retried: ${name} keeps its incident`);
+      else this.#world.mark('retried');
+    }
   }
 
   async #forEachPlan(call: (plan: Plan) => Promise<unknown>): Promise<void> {
     await this.#world.settled(Promise.all(this.#model.plans.map(call)), 'no answer: a call about a schedule');
   }
 
-  /** Repeats a call until it is confirmed. The waits of the world limit that. */
-  async #insist<Request, Response>(method: ChannelMethod<Request, Response>, request: Request): Promise<Response> {
+  /** Repeats a call until it is confirmed. The waits of the world limit that. `taken` is returned for ALREADY_EXISTS. */
+  async #insist<Request, Response, Taken = never>(
+    method: ChannelMethod<Request, Response>,
+    request: Request,
+    taken?: Taken,
+  ): Promise<Response | Taken> {
     for (; ; await this.#pause(REPEAT_MS)) {
       const result = await this.#call(method, request);
       if (!isProblem<CallFailure>(result)) return result;
+      if (result.code === status.ALREADY_EXISTS && taken !== undefined) return taken;
       if (!PASSING.has(result.code)) throw new Error(`refused: ${method.path}: ${result.problem}`);
     }
   }
