@@ -51,6 +51,7 @@ export const chineseJobs = {
   failing: '失败中',
   'no run yet': '尚未运行',
   'last: {time}': '上次：{time}',
+  'The last run has failed.': '上次运行已失败。',
   'The last run has an incident.': '上次运行有异常。',
   'It could not start: {why}': '无法启动：{why}',
   'Times that wait: {n}': '等待中的时间点：{n}',

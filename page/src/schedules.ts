@@ -22,7 +22,13 @@ export interface Schedule {
   readonly pausedByRunKey?: string;
   readonly endAt?: string;
   readonly nextRunAt?: string;
-  readonly lastRun?: { readonly scheduledAt: string; readonly state: string; readonly error?: string; readonly failedAttempts?: number };
+  readonly lastRun?: {
+    readonly scheduledAt: string;
+    readonly state: string;
+    readonly error?: string;
+    readonly failedAttempts?: number;
+    readonly endedAsFailed?: boolean;
+  };
   /** Times that wait for the end of a run. */
   readonly waiting: number;
   /** Times that were skipped since the last run began. */

@@ -41,7 +41,9 @@ function LastResults({ schedule }: { readonly schedule: Schedule }): JSX.Element
         ))}
       </div>
       <div class="dim">{lastRun === undefined ? t('no run yet') : t('last: {time}', { time: clock(lastRun.scheduledAt) })}</div>
-      {lastRun?.state === 'incident' && <div class="bad">{t('The last run has an incident.')}</div>}
+      {lastRun?.state === 'incident' && (
+        <div class="bad">{lastRun.endedAsFailed === true ? t('The last run has failed.') : t('The last run has an incident.')}</div>
+      )}
       {lastRun?.state === 'notStarted' && <div class="bad">{t('It could not start: {why}', { why: lastRun.error ?? '' })}</div>}
       {lastRun?.failedAttempts !== undefined && (
         <div class="bad">{t('Failed attempts of the last run: {n}', { n: lastRun.failedAttempts })}</div>
