@@ -159,6 +159,17 @@ test('retryAll takes each run once although it fails again, and cancelAll leaves
   expect(await client.runs.count({ job: 'many' })).toMatchObject({ failed: 105, canceled: 2, delayed: 1 });
 });
 
+test('with a rate, a page has the runs of one second', async () => {
+  await client.enqueueAll(Array.from({ length: 3 }, () => ({ job: 'paced' })));
+  const counts: number[] = [];
+  const options = { rate: 2, onProgress: ({ count }: { count: number }) => void counts.push(count) };
+  expect(await client.runs.cancelAll({ job: 'paced' }, options)).toEqual({ count: 3, skipped: 0 });
+  expect(await client.runs.retryAll({ job: 'paced', state: 'canceled' }, options)).toEqual({ count: 3, skipped: 0 });
+  expect(counts).toEqual([2, 2]);
+  expect(await codeOf(client.runs.cancelAll({ job: 'paced' }, { rate: 0 }))).toBe('INVALID_ARGUMENT');
+  await client.runs.cancelAll({ job: 'paced' });
+});
+
 test('a watch yields the open runs and each change, until its signal aborts', async () => {
   await client.runs.cancel(await client.enqueue('watched'));
   const { key } = await client.enqueue('watched');

@@ -1,5 +1,5 @@
 /** `millrace runs`: the verbs of `client.runs`. */
-import type { RunFilter, RunRef, RunState, RunSummary } from '@millrace/client';
+import type { ChangedRuns, RunFilter, RunRef, RunState, RunSummary } from '@millrace/client';
 import { keyOf, positiveNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { isConfirmed } from './confirmation.ts';
@@ -11,6 +11,8 @@ import { listOf } from './run-flags.ts';
 const LISTED_DEFAULT = 20;
 /** Characters of an error in a table. */
 const ERROR_LENGTH_MAX = 80;
+/** Time between two lines of progress, in milliseconds. */
+const PROGRESS_MS = 5_000;
 
 const ONE = ['key', 'job', 'id'];
 const MANY = ['job', 'queue', 'state', 'tags', 'before'];
@@ -80,6 +82,7 @@ async function countAll(call: CommandCall): Promise<boolean> {
 async function changeAll(verb: 'cancel' | 'retry', call: CommandCall): Promise<boolean> {
   const { client, options, json } = call;
   const filter = filterOf(call);
+  const rate = positiveNumber(options.text('rate'), '--rate');
   if (!options.isSet('yes')) {
     const counts = await client.runs.count(verb === 'retry' ? { ...filter, state: filter.state ?? 'failed' } : filter);
     const total = Object.values(counts).reduce((sum, some) => sum + some, verb === 'cancel' ? -counts.completed - counts.canceled : 0);
@@ -89,7 +92,13 @@ async function changeAll(verb: 'cancel' | 'retry', call: CommandCall): Promise<b
       return false;
     }
   }
-  const done = await client.runs[`${verb}All`](filter);
+  let printedMs = Date.now();
+  const onProgress = (soFar: ChangedRuns): void => {
+    if (Date.now() - printedMs < PROGRESS_MS) return;
+    printedMs = Date.now();
+    printError(`${count(soFar.count, 'run')} so far`);
+  };
+  const done = await client.runs[`${verb}All`](filter, { rate, onProgress });
   if (json) printResult(done, true);
   else
     print(
@@ -109,8 +118,8 @@ const ACTIONS: Readonly<Record<string, readonly [takes: readonly string[], run: 
     [...ONE, 'fromStep'],
     async (call) => printRun(await call.client.runs.retry(refOf(call), { fromStep: call.options.text('fromStep') }), call),
   ],
-  'cancel-all': [MANY, (call) => changeAll('cancel', call)],
-  'retry-all': [MANY, (call) => changeAll('retry', call)],
+  'cancel-all': [[...MANY, 'rate'], (call) => changeAll('cancel', call)],
+  'retry-all': [[...MANY, 'rate'], (call) => changeAll('retry', call)],
 };
 
 export const runsCommand: ClientCommand = {
@@ -126,6 +135,7 @@ export const runsCommand: ClientCommand = {
     ['--before <time>', 'only runs that were enqueued before, such as 2030-03-01T08:00:00Z'],
     ['--limit <n>', `most runs of a list; default ${LISTED_DEFAULT}`],
     ['--from-step <name>', 'of retry: run this step and all later ones again'],
+    ['--rate <n>', 'of cancel-all and retry-all: at most n runs per second'],
     ['--yes', 'of cancel-all and retry-all: do not ask'],
   ],
   run(call) {
@@ -134,7 +144,7 @@ export const runsCommand: ClientCommand = {
     if (takes === undefined || run === undefined)
       throw new UsageError(`'${name}' is not an action: use ${Object.keys(ACTIONS).join(', ')}`);
     if (key !== undefined && !takes.includes('key')) throw new UsageError(`${name} takes no key: use get, cancel or retry for one run`);
-    const unused = [...MANY, 'id', 'limit', 'fromStep'].find(
+    const unused = [...MANY, 'id', 'limit', 'fromStep', 'rate'].find(
       (option) => !takes.includes(option) && call.options.text(option) !== undefined,
     );
     if (unused !== undefined) throw new UsageError(`--${unused.replace(/[A-Z]/, '-$&').toLowerCase()} is not an option of ${name}`);

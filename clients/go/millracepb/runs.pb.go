@@ -1111,7 +1111,9 @@ type CancelRunsRequest struct {
 	// A run that has left its states meanwhile is skipped.
 	Filter *RunFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	// The `next_page_token` of the last response. Default (empty): the first page.
-	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+	PageSize      uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1158,6 +1160,13 @@ func (x *CancelRunsRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *CancelRunsRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
 }
 
 // What became of one page.
@@ -1230,7 +1239,9 @@ type RetryRunsRequest struct {
 	// Without states: the failed ones.
 	Filter *RunFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	// The `next_page_token` of the last response. Default (empty): the first page.
-	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 100.
+	PageSize      uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1277,6 +1288,13 @@ func (x *RetryRunsRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *RetryRunsRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
 }
 
 // What became of one page.
@@ -1439,19 +1457,21 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\bretrying\x18\x05 \x01(\x03R\bretrying\x12\x1c\n" +
 	"\tcompleted\x18\x06 \x01(\x03R\tcompleted\x12\x16\n" +
 	"\x06failed\x18\a \x01(\x03R\x06failed\x12\x1a\n" +
-	"\bcanceled\x18\b \x01(\x03R\bcanceled\"b\n" +
+	"\bcanceled\x18\b \x01(\x03R\bcanceled\"\x7f\n" +
 	"\x11CancelRunsRequest\x12.\n" +
 	"\x06filter\x18\x01 \x01(\v2\x16.millrace.v1.RunFilterR\x06filter\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"l\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\"l\n" +
 	"\x12CancelRunsResponse\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x05R\askipped\x12&\n" +
-	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"a\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"~\n" +
 	"\x10RetryRunsRequest\x12.\n" +
 	"\x06filter\x18\x01 \x01(\v2\x16.millrace.v1.RunFilterR\x06filter\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"k\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\"k\n" +
 	"\x11RetryRunsResponse\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x05R\askipped\x12&\n" +

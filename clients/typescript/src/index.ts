@@ -148,7 +148,7 @@ export type {
   EvaluatedDecision,
   ResourceCommands,
 } from './resource-commands.ts';
-export type { ChangedRuns, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
+export type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
 export type {
   ListSchedulesRequest,
   Schedule,

@@ -1,5 +1,6 @@
 /** Sends the calls of `client.runs`. */
 
+import { setTimeout } from 'node:timers/promises';
 import * as wire from '@millrace/proto/v1/runs';
 import { invalidArgument } from './errors.ts';
 import { keyFromWire, keyToWire } from './keys.ts';
@@ -8,7 +9,7 @@ import type { CallOptions } from './options.ts';
 import { checkedQueue } from './queue-names.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
 import { watchRuns } from './run-watch.ts';
-import type { ChangedRuns, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
+import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
 import type { Method, Transport } from './transport.ts';
 import { decodeVariables } from './variables.ts';
 import { numberOf, textsOf, timeToWire } from './wire-values.ts';
@@ -36,14 +37,21 @@ export function runCalls(transport: Transport): Runs {
   }
   const changeAll =
     (method: Method<wire.CancelRunsRequest, wire.CancelRunsResponse>) =>
-    async (given: RunFilter, options?: CallOptions): Promise<ChangedRuns> => {
+    async (given: RunFilter, { rate, onProgress, ...options }: ChangeRunsOptions = {}): Promise<ChangedRuns> => {
+      if (rate !== undefined && !(Number.isInteger(rate) && rate >= 1))
+        throw invalidArgument(`Expected a whole number of runs per second from 1 in 'rate', but got ${rate}`);
+      const pageSize = Math.min(rate ?? 0, PAGE_SIZE);
       const filter = filterToWire(given, transport);
       let [count, skipped, pageToken] = [0, 0, ''];
-      do {
-        const page = await call(method, { filter, pageToken }, options);
+      for (;;) {
+        const startMs = performance.now();
+        const page = await call(method, { filter, pageToken, pageSize }, options);
         [count, skipped, pageToken] = [count + page.count, skipped + page.skipped, page.nextPageToken];
-      } while (pageToken !== '');
-      return { count, skipped };
+        if (pageToken === '') return { count, skipped };
+        onProgress?.({ count, skipped });
+        // At most a second, after which the next call notices an aborted signal.
+        if (rate !== undefined) await setTimeout(Math.max(0, startMs + (1000 * page.count) / rate - performance.now()));
+      }
     };
   return {
     get: async (ref, options) => runOf(await call(service.getRun, { ref: refToWire(ref, transport) }, options, true)) as never,

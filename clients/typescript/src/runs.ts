@@ -79,6 +79,14 @@ export interface ChangedRuns {
   readonly skipped: number;
 }
 
+/** The options of `cancelAll` and `retryAll`. `deadline` applies to each page. */
+export interface ChangeRunsOptions extends CallOptions {
+  /** The most runs per second, a whole number from 1. Default: as many as the broker has room for. */
+  readonly rate?: number | undefined;
+  /** Is called after each page but the last, with the sums so far. */
+  readonly onProgress?: ((done: ChangedRuns) => void) | undefined;
+}
+
 /**
  * Finds, cancels and retries runs. Each call sees all that any client had confirmed before it. Filters, and runs that have ended, need
  * the history: UNIMPLEMENTED without one, as in a test broker without `history: true`.
@@ -125,7 +133,7 @@ export interface Runs {
    * @example
    * const { count } = await client.runs.cancelAll({ job: 'send-mail', state: ['delayed', 'waiting'] });
    */
-  cancelAll(filter: RunFilter, options?: CallOptions): Promise<ChangedRuns>;
+  cancelAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
   /** Does `retry` for each run that matches, the oldest first. Without a `state`, for the failed ones. */
-  retryAll(filter: RunFilter, options?: CallOptions): Promise<ChangedRuns>;
+  retryAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
 }

@@ -72,7 +72,12 @@ function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
 
 function pageOf({ filter: given, keys, errorHashCode, pageToken = '' }: ReturnType<typeof onePage.read>): CancelRunsRequest & Narrowed {
   if (keys?.length === 0) throw new RequestError(400, 'INVALID_ARGUMENT', 'keys is empty: name a run, or leave it out for all that match');
-  return { filter: filterOf(given), pageToken, only: { errorHashCode, processInstanceKey: keys && { $in: keys.map(String) } } };
+  return {
+    filter: filterOf(given),
+    pageToken,
+    pageSize: 0,
+    only: { errorHashCode, processInstanceKey: keys && { $in: keys.map(String) } },
+  };
 }
 
 function runToJson(found: Run | undefined): object {

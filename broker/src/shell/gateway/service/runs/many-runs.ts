@@ -85,7 +85,7 @@ export async function countRuns(
 
 /** The newest come first, so a sequence starts none of them, and runs that are enqueued meanwhile stay. */
 export async function cancelRuns(
-  { filter: given = NO_FILTER, pageToken, only }: wire.CancelRunsRequest & Narrowed,
+  { filter: given = NO_FILTER, pageToken, pageSize, only }: wire.CancelRunsRequest & Narrowed,
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.CancelRunsResponse | Refusal> {
@@ -96,10 +96,11 @@ export async function cancelRuns(
     );
   const filter = filterOf(given, context);
   if (isProblem<Refusal>(filter)) return filter;
+  const limit = Math.min(pageSize || CANCELED.limit, CANCELED.limit);
   const search = {
     filter: { ...filter, ...only, isOpen: true },
     sort: NEWEST_FIRST,
-    page: { limit: CANCELED.limit, after: pageToken || undefined },
+    page: { limit, after: pageToken || undefined },
   };
   const page = await new RunHistory(context, operations.cancelRuns, requester).search(search);
   if (isProblem<Refusal>(page)) return page;
@@ -111,12 +112,18 @@ export async function cancelRuns(
       CANCELED.atOnce,
       (run) => changeOpen('CANCEL', run, states, context, requester),
     ));
-  return isProblem(done) ? done : { ...done, nextPageToken: cursorBehind(page, CANCELED.limit) };
+  return isProblem(done) ? done : { ...done, nextPageToken: cursorBehind(page, limit) };
 }
 
 /** The oldest come first, so a sequence keeps its order. The token has the newest keys, so a run that fails again is left. */
 export async function retryRuns(
-  { filter: given = NO_FILTER, pageToken, only, fromStep = '' }: wire.RetryRunsRequest & Narrowed & { readonly fromStep?: string },
+  {
+    filter: given = NO_FILTER,
+    pageToken,
+    pageSize,
+    only,
+    fromStep = '',
+  }: wire.RetryRunsRequest & Narrowed & { readonly fromStep?: string },
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.RetryRunsResponse | Refusal> {
@@ -131,10 +138,11 @@ export async function retryRuns(
   if (isProblem<Refusal>(lastKeys)) return lastKeys;
   if (lastKeys.length === 0) return wire.RetryRunsResponse.create();
   const $or = lastKeys.map(($lte) => ({ processInstanceKey: { $gte: String(wireKey(partitionOfKey(BigInt($lte)), 0)), $lte } }));
+  const limit = Math.min(pageSize || RETRIED.limit, RETRIED.limit);
   const page = await history.search({
     filter: { ...filter, ...only, $or },
     sort: [{ field: 'startDate' }],
-    page: { limit: RETRIED.limit, after },
+    page: { limit, after },
   });
   if (isProblem<Refusal>(page)) return page;
   const retriable = states.filter((state) => RETRIABLE.includes(state));
@@ -145,7 +153,7 @@ export async function retryRuns(
       const key = await restart(run, fromStep, context, requester);
       return isProblem(key) ? key : true;
     }));
-  const cursor = cursorBehind(page, RETRIED.limit);
+  const cursor = cursorBehind(page, limit);
   return isProblem(done) ? done : { ...done, nextPageToken: cursor && [cursor, ...lastKeys].join(' ') };
 }
 

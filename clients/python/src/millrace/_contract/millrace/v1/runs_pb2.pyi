@@ -192,12 +192,14 @@ class CountRunsResponse(_message.Message):
     def __init__(self, delayed: _Optional[int] = ..., waiting: _Optional[int] = ..., running: _Optional[int] = ..., sleeping: _Optional[int] = ..., retrying: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., canceled: _Optional[int] = ...) -> None: ...
 
 class CancelRunsRequest(_message.Message):
-    __slots__ = ("filter", "page_token")
+    __slots__ = ("filter", "page_token", "page_size")
     FILTER_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     filter: RunFilter
     page_token: str
-    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ...) -> None: ...
+    page_size: int
+    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ..., page_size: _Optional[int] = ...) -> None: ...
 
 class CancelRunsResponse(_message.Message):
     __slots__ = ("count", "skipped", "next_page_token")
@@ -210,12 +212,14 @@ class CancelRunsResponse(_message.Message):
     def __init__(self, count: _Optional[int] = ..., skipped: _Optional[int] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class RetryRunsRequest(_message.Message):
-    __slots__ = ("filter", "page_token")
+    __slots__ = ("filter", "page_token", "page_size")
     FILTER_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     filter: RunFilter
     page_token: str
-    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ...) -> None: ...
+    page_size: int
+    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ..., page_size: _Optional[int] = ...) -> None: ...
 
 class RetryRunsResponse(_message.Message):
     __slots__ = ("count", "skipped", "next_page_token")
