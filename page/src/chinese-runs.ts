@@ -3,6 +3,7 @@ export const chineseRuns = {
   Runs: '运行记录',
   Run: '运行',
   delayed: '已延迟',
+  Queue: '队列',
   Tags: '标签',
   Sequence: '序列',
   Enqueued: '入队时间',

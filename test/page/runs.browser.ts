@@ -149,6 +149,16 @@ test('a run that has ended as failed says so, and is repeated from a step, by it
   await expect.poll(() => steps.join(' '), WAIT).toBe('hold charge notify charge notify notify');
 });
 
+test('a named queue is emptied across its job types, and their other runs stay', async () => {
+  for (const job of ['crop', 'tint']) await client.enqueue(job, {}, { id: `${job}-1`, queue: 'photos' });
+  await client.enqueue('crop', {}, { id: 'crop-2' });
+  const page = await open('/runs?queue=photos');
+  await expect.poll(async () => (await page.locator('.run-name').allInnerTexts()).sort(), WAIT).toEqual(['crop-1', 'tint-1']);
+  await act(page, 'Empty the queue');
+  await page.getByText('Done: 2 runs.').waitFor();
+  await counts('crop').toMatchObject({ canceled: 1, waiting: 1 });
+});
+
 test('nobody sees a button that they may not use', async () => {
   for (const job of ['print', 'scan']) await client.enqueue(job, { pages: 1 }, { id: `${job}-1`, delay: '1d' });
   const page = await open('/runs?type=print&state=delayed', {}, 'ben');

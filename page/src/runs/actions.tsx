@@ -95,12 +95,18 @@ async function askForOne(action: Action, run: Run): Promise<void> {
   });
 }
 
-function filterOf({ tenantId, type, tags }: Selection, states: readonly RunState[]): object {
-  return { tenantId, types: type && [type], tags, states: states.map((state) => state.toLowerCase()) };
+function filterOf({ tenantId, type, queue, tags }: Selection, states: readonly RunState[]): object {
+  return { tenantId, types: type && [type], queue, tags, states: states.map((state) => state.toLowerCase()) };
 }
 
-function scopeOf({ tenantId, type, state, tags = [], errorHashCode }: Selection): string {
-  const parts = [type ?? t('All job types'), state && t(STATE_WORDS[state]), ...tags, errorHashCode !== undefined && t('this error')];
+function scopeOf({ tenantId, type, queue, state, tags = [], errorHashCode }: Selection): string {
+  const parts = [
+    type ?? t('All job types'),
+    queue && `${t('Queue')} ${queue}`,
+    state && t(STATE_WORDS[state]),
+    ...tags,
+    errorHashCode !== undefined && t('this error'),
+  ];
   return withTenants(parts.filter(Boolean).join(' · '), tenantId);
 }
 
@@ -171,11 +177,11 @@ export function ActionsOnMany({ selection, listed, chosen }: ManyProps): JSX.Ele
   );
 }
 
-export function EmptyQueue({ selection: { tenantId, type, tags } }: { readonly selection: Selection }): JSX.Element {
+export function EmptyQueue({ selection: { tenantId, type, queue, tags } }: { readonly selection: Selection }): JSX.Element {
   return (
     <ActionButton
       allowed={mayOperateRuns({ tenantId, type })}
-      onClick={() => attempt(askForMany(EMPTY, { tenantId, type, tags }, [], false))}
+      onClick={() => attempt(askForMany(EMPTY, { tenantId, type, queue, tags }, [], false))}
     >
       {t(EMPTY.word)}…
     </ActionButton>

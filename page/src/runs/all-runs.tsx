@@ -22,7 +22,7 @@ import { runsAddress, type Selection, selectionOf, tagsIn } from './selection.ts
 const ERRORS_MAX = 20;
 
 function Filters({ selection, types }: { readonly selection: Selection; readonly types: readonly TypeCounts[] }): JSX.Element {
-  const { tenantId, type = '', tags = [], find = '' } = selection;
+  const { tenantId, type = '', queue = '', tags = [], find = '' } = selection;
   const set = (change: Partial<Selection>): void => go(runsAddress({ ...selection, ...change }));
   const tenants = [...new Set([tenantId, ...types.map((one) => one.tenantId)])].sort();
   const names = new Set(['', ...types.filter((one) => one.tenantId === tenantId).map((one) => one.type), type]);
@@ -48,6 +48,7 @@ function Filters({ selection, types }: { readonly selection: Selection; readonly
           ))}
         </select>
       </label>
+      <TextFilter label={t('Queue')} value={queue} onChange={(text) => set({ queue: text })} />
       <TextFilter label={t('Tags, with commas')} value={tags.join(', ')} onChange={(text) => set({ tags: tagsIn(text) })} />
       <TextFilter label={t('Id, key or field=value')} value={find} onChange={(text) => set({ find: text })} />
       {runsAddress(selection) !== runsAddress({ tenantId }) && <a href={runsAddress({ tenantId })}>{t('Clear')}</a>}
@@ -103,7 +104,7 @@ export function AllRuns({ query }: { readonly query: Query }): JSX.Element {
         {type !== undefined && <a href={link('/jobs', { type })}>{t('Workers, limit and charts')}</a>}
         <span class="right">
           {type !== undefined && <SuspendJobType key={type} name={type} tenantIds={[tenantId]} />}
-          {type !== undefined && find === undefined && <EmptyQueue selection={selection} />}
+          {(type ?? selection.queue) !== undefined && find === undefined && <EmptyQueue selection={selection} />}
           <ActionButton allowed={mayOperateRuns(selection)} onClick={() => askToEnqueue([tenantId], type)}>
             {t('Enqueue…')}
           </ActionButton>

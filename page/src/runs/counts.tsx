@@ -16,9 +16,9 @@ function hintOf(state: RunState): string | undefined {
 }
 
 export function StateTabs({ selection, types }: { readonly selection: Selection; readonly types: readonly TypeCounts[] }): JSX.Element {
-  const { tenantId, type, tags = [], find } = selection;
+  const { tenantId, type, queue, tags = [], find } = selection;
   const counted = types.filter((one) => one.tenantId === tenantId && (type ?? one.type) === one.type);
-  const hasFigures = tags.length === 0 && find === undefined;
+  const hasFigures = tags.length === 0 && (queue ?? find) === undefined;
   return (
     <nav class="tabs" aria-label={t('State')}>
       {[undefined, ...RUN_STATES].map((state) => (

@@ -37,6 +37,7 @@ function Facts({ run, details: { callers } }: Props): JSX.Element {
     Enqueued: clock(startDate),
     Ended: endDate && `${clock(endDate)} (${duration(Date.parse(endDate) - Date.parse(startDate))})`,
     'Called by': caller && <a href={`/runs/${caller.processInstanceKey}`}>{caller.processDefinitionName ?? caller.processDefinitionId}</a>,
+    Queue: run.queue && <a href={runsAddress({ tenantId, queue: run.queue })}>{run.queue}</a>,
     Sequence: sequence && <a href={runsAddress({ tenantId, find: sequence })}>{sequence}</a>,
     Tags: run.tags.length > 0 && <Tags run={run} />,
     Key: nameOfRun(run) !== processInstanceKey && <code>{processInstanceKey}</code>,

@@ -27,7 +27,7 @@ export function RunList({ selection }: { readonly selection: Selection }): JSX.E
   const { value: page, problem } = useAnswer(
     String(limit),
     () => listRuns(selection, limit),
-    selection.tags?.length ? SCAN_PAUSE_MS : undefined,
+    selection.tags?.length || selection.queue ? SCAN_PAUSE_MS : undefined,
   );
   const { rows: live, hold, release } = useHeldRows(page?.items ?? [], keyOf);
   if (page === undefined) return <Pending problem={problem} />;

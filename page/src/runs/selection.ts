@@ -25,6 +25,7 @@ export const RUN_STATES = Object.keys(STATE_WORDS) as readonly RunState[];
 export interface Selection {
   readonly tenantId: string;
   readonly type?: string | undefined;
+  readonly queue?: string | undefined;
   readonly state?: RunState | undefined;
   readonly tags?: readonly string[] | undefined;
   readonly errorHashCode?: number | undefined;
@@ -43,11 +44,12 @@ export function tagsIn(text = ''): readonly string[] {
     .filter(Boolean);
 }
 
-export function selectionOf({ tenant, type, state, tags, error, find }: Query): Selection {
+export function selectionOf({ tenant, type, queue, state, tags, error, find }: Query): Selection {
   const errorHashCode = /^-?\d{1,10}$/.test(error ?? '') ? Number(error) : undefined;
   return {
     tenantId: tenant || ownTenant(),
     type: type || undefined,
+    queue: queue || undefined,
     state: errorHashCode === undefined ? RUN_STATES.find((one) => one.toLowerCase() === state) : 'FAILED',
     tags: tagsIn(tags),
     errorHashCode,
@@ -55,9 +57,9 @@ export function selectionOf({ tenant, type, state, tags, error, find }: Query): 
   };
 }
 
-export function runsAddress({ tenantId, type, state, tags, errorHashCode, find }: Selection): string {
+export function runsAddress({ tenantId, type, queue, state, tags, errorHashCode, find }: Selection): string {
   const tenant = tenantId === DEFAULT_TENANT && ownTenant() === DEFAULT_TENANT ? undefined : tenantId;
-  return link('/runs', { tenant, type, state: state?.toLowerCase(), tags: tags?.join(), error: errorHashCode?.toString(), find });
+  return link('/runs', { tenant, type, queue, state: state?.toLowerCase(), tags: tags?.join(), error: errorHashCode?.toString(), find });
 }
 
 /** Each alternative has an index, which a pattern would not use. */
