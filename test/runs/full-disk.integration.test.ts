@@ -2,9 +2,9 @@
 import { createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster } from '../../../test/cluster/cluster.ts';
-import { inProcess } from '../../../test/cluster/in-process.ts';
-import { DiskClaims } from '../shell/partition/replica/budgets/disk-claims.ts';
+import { DiskClaims } from '../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
+import { startCluster } from '../cluster/cluster.ts';
+import { inProcess } from '../cluster/in-process.ts';
 
 const timeout = 60_000;
 
