@@ -4,6 +4,7 @@ import { createClient } from '@millrace/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startCluster } from '../../../../test/cluster/cluster.ts';
 import { inProcess } from '../../../../test/cluster/in-process.ts';
+import { LocalAnswers } from '../../shell/downstream/read-model/local-answers.ts';
 import { run } from '../program.ts';
 import { leaderlessPartitions } from './leaderless.ts';
 
@@ -37,12 +38,18 @@ test('retry says what is done, and what waits for which partition', { timeout: 1
       await client.failJob({ jobKey: key, retries: 0, message: 'no stock' });
       failed++;
     }
+  // Until the new replica has copied the history, the other broker answers for it.
+  const localAnswers = vi.spyOn(LocalAnswers.prototype, 'ask');
+  await vi.waitFor(async () => {
+    await millrace('incidents');
+    expect(localAnswers.mock.calls.map(([partitions]) => partitions)).toContainEqual([1, 2]);
+  }, PATIENT);
   await expect.poll(async () => (await millrace('incidents')).text, PATIENT).toContain(`${keys.length} incidents`);
   await cluster.stopBroker(1);
   await expect.poll(() => leaderlessPartitions(client), PATIENT).toEqual([2]);
 
   for (const command of [['incidents'], ['show', keys[0] ?? '']])
-    expect((await millrace(...command)).text).toContain('Warning: partition 2 has no leader.');
+    expect(await millrace(...command)).toEqual({ code: 0, text: expect.stringContaining('Warning: partition 2 has no leader.') });
   const retried = millrace('retry', '--process', 'child', '--yes');
   for (let done = 0; done < keys.length - inSecond(); )
     for await (const { key } of client.activateJobs({ type: 'work', lease: '5m', max: 32 })) {
