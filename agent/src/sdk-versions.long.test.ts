@@ -19,7 +19,7 @@ const root = (path: string): string => fileURLToPath(new URL(`../../${path}`, im
 const peersOf = (path: string): unknown => (JSON.parse(readFileSync(root(path), 'utf8')) as Record<string, unknown>)['peerDependencies'];
 
 test('the whole suite, which most use without agents, installs beside any version', () => {
-  expect(peersOf('package.json')).toEqual({ ai: '*' });
+  expect(peersOf('package.json')).toEqual({ '@nestjs/common': '*', '@nestjs/core': '*', ai: '*' });
   expect(peersOf('agent/package.json')).toEqual({ ai: '>=6 <8' });
 });
 
