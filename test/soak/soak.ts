@@ -51,7 +51,8 @@ export interface SoakResult {
 }
 
 const sources: readonly SourceChoice[] = ['job-stream', 'push', 'poll'];
-const leaseMs = 10_000;
+/** It must outlast a restart, also on a busy machine: after its lease, a worker no longer learns whether a job was completed. */
+const leaseMs = 40_000;
 /**
  * Longest wait for the last jobs, milliseconds: two leases, for those that were under way when the
  * broker died.
@@ -109,14 +110,14 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
     if (atSeconds() >= drainAt) {
       drainAt += options.drainSeconds;
       const index = totals.drains++ % workers.length;
-      totals.left += (await workers[index]?.drain({ deadline: '5s' }))?.left.length ?? 0;
+      totals.left += (await workers[index]?.drain({ deadline: leaseMs }))?.left.length ?? 0;
       workers[index] = start(sources[index] ?? 'auto');
     }
   }
   end.isThere = true;
   await creating;
   for (let waitedMs = 0; waitedMs < restMsMax && totals.completed < totals.created; waitedMs += 50) await sleep(50);
-  for (const running of workers) totals.left += (await running.drain({ deadline: '5s' })).left.length;
+  for (const running of workers) totals.left += (await running.drain({ deadline: leaseMs })).left.length;
   await client.close();
   await broker.stop();
   process.off('warning', warn);

@@ -32,7 +32,8 @@ afterAll(() => broker?.stop());
 test(`a broker killed ${RESTARTS} times: no job is lost, none is completed twice`, { timeout: 120_000 + RESTARTS * 45_000 }, async () => {
   const opened = await startBroker('system');
   broker = opened;
-  const client = createClient({ address: opened.gatewayAddress, env: {}, retry: { attemptsMax: 50, budget: '2m', unsentBudget: '2m' } });
+  const retry = { attemptsMax: 50, budget: '2m', unsentBudget: '2m' } as const;
+  const client = createClient({ address: opened.gatewayAddress, env: {}, deadline: '2m', retry });
   await client.deploy({ name: 'restarts.bpmn', content: taskProcess('restarts') });
   const handled = new Map<string, number>();
   const running = worker({ address: opened.gatewayAddress, max: 16, lease: LEASE, log: silentLogger })
