@@ -38,9 +38,9 @@ export interface JobContext {
 
 /** How far a job has come, in units of the handler's choice. */
 export interface ProgressReport {
-  /** A whole number from 0. */
+  /** From 0. A fraction needs `of`, and is reported as a whole percentage. */
   readonly done: number;
-  /** A whole number from 0. Default: unknown. */
+  /** From 0. Default: unknown. */
   readonly of?: number | undefined;
   /** For people. It is cut after 1,000 characters. */
   readonly message?: string | undefined;

@@ -112,6 +112,16 @@ test('a report that is no count is ignored with one warning', async () => {
   expect([completed, reports, log.warn.mock.calls.length]).toEqual([1, [], 1]);
 });
 
+test.each([
+  [33.3, 100, 33],
+  [0.29, 1, 29],
+  [1, 2.5, 40],
+])('%d of %d is reported as a percentage', async (done, of, percent) => {
+  const { reports, run } = reporting();
+  await run((_job, ctx) => ctx.report({ done, of }));
+  expect(reports).toMatchObject([{ progress: { done: percent, of: 100 } }]);
+});
+
 test('nothing is sent without a lease token, and no line with sendLogs off', async () => {
   const settings = [reporting({ hasTokens: false }), reporting({ options: { sendLogs: false } })];
   for (const { run } of settings)

@@ -52,7 +52,7 @@ export class JobReporter {
   }
 
   report(progress: ProgressReport): void {
-    const { done, of, message } = { ...progress };
+    const { done, of, message } = inWholeNumbers({ ...progress });
     if ([done, of ?? 0].every((count) => Number.isSafeInteger(count) && count >= 0)) {
       this.#progress = { done, of, message: message === undefined ? undefined : this.#sendable(textOf(message)) };
       return this.#plan();
@@ -130,6 +130,13 @@ export class JobReporter {
       log.debug('progress and log lines not sent', { jobKey, error: messageOf(error) });
     }
   }
+}
+
+/** The broker stores whole numbers, so a fraction of a known total becomes a percentage. */
+function inWholeNumbers(progress: ProgressReport): ProgressReport {
+  const { done, of = 0 } = progress;
+  const isFraction = [done, of].every(Number.isFinite) && ![done, of].every(Number.isInteger) && done >= 0 && of > 0;
+  return isFraction ? { ...progress, done: Math.round((100 * done) / of), of: 100 } : progress;
 }
 
 /** The same logger, which also gives its lines from `info` on to `onLine`. */
