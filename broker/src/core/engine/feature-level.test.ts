@@ -78,6 +78,12 @@ test('the level reaches all partitions over a network that loses and repeats, an
   expect(levelsOf(cluster)).toEqual([2, 2, 2, 2]);
 });
 
+test('a partition that the distribution has missed confirms the level to a gateway', () => {
+  const cluster = new EngineCluster(2, () => 'is lost', next);
+  cluster.run(1, settings('RAISE_LEVEL', 2));
+  expect(cluster.run(2, settings('RAISE_LEVEL', 2))).toMatchObject({ intent: 'CONFIGURED', value: { level: 2 } });
+});
+
 test('the level never falls, and never passes that of the build', () => {
   const cluster = new EngineCluster(1, undefined, next);
   for (const command of [settings('RAISE_LEVEL', 2), settings('CONFIGURE', 1), settings('RAISE_LEVEL', 1)]) cluster.run(1, command);

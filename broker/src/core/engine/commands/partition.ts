@@ -23,7 +23,9 @@ function raise(p: Processing, { key, value: { level } }: Command): Rejection | u
     return rejection('INVALID_STATE', `Expected a feature level that this broker supports (${rangeText(p.levels)}), but it is ${level}`);
   const configured = raiseLevel(p, level);
   if (p.config.partition !== p.config.deploymentPartition) {
-    acknowledge(p, key);
+    // Only a distributed command has a key.
+    if (key < 0) p.answer(configured);
+    else acknowledge(p, key);
     return undefined;
   }
   // Also if this partition had the level: another one may have begun at a lower one.

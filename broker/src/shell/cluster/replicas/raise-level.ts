@@ -4,7 +4,7 @@ import type { AnyCommand } from '../../../core/protocol/record.ts';
 import { partition } from '../../../core/protocol/values/partition.ts';
 import type { LocalReplica } from './local-replicas.ts';
 
-/** For the deployment partition, which tells the others. */
+/** The deployment partition also tells the others. */
 export function raiseLevelCommand(level: number): AnyCommand {
   return { valueType: 'PARTITION', intent: 'RAISE_LEVEL', key: -1, value: partition.codec.complete({ level }) };
 }

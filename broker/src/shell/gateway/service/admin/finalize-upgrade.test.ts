@@ -15,3 +15,13 @@ test.each([
   const context = { cluster: { clusterSize: 1, upgrade, askBrokers: () => brokers.askOthers() } } as unknown as GatewayContext;
   expect(await finalizeUpgrade({ level: 0, dryRun: true }, context, {})).toMatchObject(expected);
 });
+
+test('a partition that has not confirmed the level is named', async () => {
+  const upgrade = { level: 4, builds: () => [{ member: '1', alive: true, levelMin: 3, levelMax: 4 }], learn: () => undefined };
+  const submit: GatewayContext['submit'] = (_rpc, _level, caller, index) =>
+    caller.answer(index === 1 ? { code: 14, problem: 'no leader' } : ({} as never), undefined, index);
+  const commandTimeout = { schedule: () => () => undefined };
+  const context = { cluster: { upgrade, askBrokers: () => [] }, router: { all: [{ id: 1 }, { id: 2 }] }, submit, commandTimeout };
+  const answer = await finalizeUpgrade({ level: 0, dryRun: false }, context as unknown as GatewayContext, {});
+  expect(answer).toMatchObject({ code: 14, problem: expect.stringContaining('partition 2 has not confirmed it (no leader)') });
+});

@@ -5,18 +5,19 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { raiseLevelCommand } from '../../../cluster/replicas/raise-level.ts';
 import type { MemberBuild } from '../../../cluster/upgrade/feature-level.ts';
+import { submitAll } from '../command-batch.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import type { GatewayContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 
-const raise: CommandRpc<number, object> = {
-  name: 'FinalizeUpgrade',
-  operation: operations.finalizeUpgrade,
-  prepare: raiseLevelCommand,
-  respond: () => ({}),
-};
+/** In builds with this level, every partition answers the command. */
+const CONFIRMED_LEVEL = 4;
+
+const steps = { name: 'FinalizeUpgrade', prepare: raiseLevelCommand, respond: (): object => ({}) };
+const raise: CommandRpc<number, object> = { ...steps, operation: operations.finalizeUpgrade };
+const confirm: CommandRpc<number, object> = { ...steps, operation: { ...operations.finalizeUpgrade, routing: 'all' } };
 
 /** A repeat does no harm. FAILED_PRECONDITION names the members that are missing or too old. */
 export async function finalizeUpgrade(
@@ -43,7 +44,14 @@ export async function finalizeUpgrade(
   const answer = await submitCommand(raise, level, context, requester);
   if (isProblem(answer)) return answer as Refusal;
   upgrade.learn(level);
-  return { previousLevel, level };
+  // That answer does not wait for a partition that is late, which would go on refusing the new features.
+  const [failed] = level >= CONFIRMED_LEVEL ? (await submitAll(confirm, level, context)).failures : [];
+  if (failed === undefined) return { previousLevel, level };
+  const { code, problem } = failed.failure;
+  return refuse(
+    code,
+    `the feature level is ${level} now, but partition ${failed.target.id} has not confirmed it (${problem}): finalize again`,
+  );
 }
 
 /** `unknown`: the number of brokers that the cluster should have, and that this member does not know. */
