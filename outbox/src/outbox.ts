@@ -7,6 +7,7 @@ import {
   type EnqueueOptions,
   encodeVariables,
   type JobDefinition,
+  type NamesOf,
   parseDuration,
   parseJson,
 } from '@millrace/client';
@@ -24,8 +25,27 @@ export interface OutboxOptions extends TableOptions {
   readonly requireTransaction?: boolean | undefined;
 }
 
-/** As for the client's `enqueue`. `delay` counts from this call, `id` is by default that of the row, and `keepId` at least '10m'. */
-export type OutboxJobOptions = Pick<EnqueueOptions, 'id' | 'attempts' | 'backoff' | 'priority' | 'delay' | 'keepId' | 'tenantId'>;
+/**
+ * As for the client's `enqueue`. `delay` counts from this call, `id` is by default that of the row, and `keepId` at least '10m'.
+ * With `onExhausted: 'fail'`, a `sequence`, or another `ifExists` than 'keep', one of the run's 10 tags is `outbox:<id of the row>`.
+ */
+export type OutboxJobOptions = Pick<
+  EnqueueOptions,
+  | 'id'
+  | 'attempts'
+  | 'backoff'
+  | 'priority'
+  | 'delay'
+  | 'keepId'
+  | 'tenantId'
+  | 'onExhausted'
+  | 'keep'
+  | 'ifExists'
+  | 'at'
+  | 'tags'
+  | 'sequence'
+  | 'queue'
+>;
 
 export interface OutboxInstance {
   readonly processId: string;
@@ -63,7 +83,22 @@ export interface Outbox {
   publishMessage(request: OutboxMessage): Promise<string>;
 }
 
-const JOB_NAMES = { id: true, attempts: true, backoff: true, priority: true, delay: true, keepId: true, tenantId: true };
+const JOB_NAMES: NamesOf<OutboxJobOptions> = {
+  id: true,
+  attempts: true,
+  backoff: true,
+  priority: true,
+  delay: true,
+  keepId: true,
+  tenantId: true,
+  onExhausted: true,
+  keep: true,
+  ifExists: true,
+  at: true,
+  tags: true,
+  sequence: true,
+  queue: true,
+};
 const INSTANCE_NAMES = { processId: true, version: true, variables: true, businessId: true, tenantId: true };
 const MESSAGE_NAMES = { name: true, correlationKey: true, variables: true, messageId: true, timeToLive: true, tenantId: true };
 
@@ -116,9 +151,6 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
 
 function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptions {
   if (defaults.debounce !== undefined) throw invalid('Expected a job without a debounce, because the broker does not keep its id');
-  if (defaults.onExhausted === 'fail' || (defaults.ifExists ?? 'keep') !== 'keep' || defaults.keep !== undefined)
-    throw invalid("Expected a job without onExhausted: 'fail', ifExists and keep, which a row cannot carry: pass the job's type");
-  if (defaults.queue !== undefined) throw invalid("Expected a job without a queue, which a row cannot carry: pass the job's type");
   if (typeof (own.backoff ?? {}) !== 'object') throw invalid("Expected a backoff such as { from: '1s', to: '1h' }");
   checkNames('options of backoff', own.backoff ?? {}, { from: true, to: true });
   return {
@@ -130,7 +162,42 @@ function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
     backoffToMs: msOf(own.backoff?.to ?? defaults.backoff?.to),
     delayMs: msOf(own.delay ?? defaults.delay),
     keepMs: msOf(own.keepId ?? defaults.keepId),
+    ...runOptionsOf(own, defaults),
   };
+}
+
+/** Defaults are left out, so that relays which refuse these options can send the row. */
+function runOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptions {
+  const onExhausted = own.onExhausted ?? defaults.onExhausted;
+  // The rule of a definition is for those of its jobs that have an id.
+  const ifExists = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
+  return {
+    onExhausted: onExhausted === 'incident' ? undefined : onExhausted,
+    ifExists: ifExists === 'keep' ? undefined : ifExists,
+    ...keptTimesOf(own.keep ?? {}, defaults.keep ?? {}),
+    atMs: own.at === undefined ? undefined : timeOf(own.at),
+    tags: own.tags,
+    sequence: own.sequence,
+    queue: own.queue ?? defaults.queue,
+  };
+}
+
+function keptTimesOf(own: NonNullable<EnqueueOptions['keep']>, defaults: typeof own): RowOptions {
+  for (const keep of [own, defaults]) {
+    if (typeof keep !== 'object') throw invalid("Expected keep to be like { completed: '1h', failed: '7d' }");
+    checkNames('options of keep', keep, { completed: true, failed: true });
+  }
+  return { keepCompletedMs: msOf(own.completed ?? defaults.completed), keepFailedMs: msOf(own.failed ?? defaults.failed) };
+}
+
+/** Takes what the client takes. `Date` alone would read a time without an offset in the local zone, and February 30 as a day in March. */
+function timeOf(at: Date | number | string): number {
+  const isClear =
+    typeof at !== 'string' ||
+    (/^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(at) && new Date(at.slice(0, 10)).getUTCDate() === Number(at.slice(8, 10)));
+  const ms = isClear && at !== null ? new Date(at).getTime() : Number.NaN;
+  if (Number.isNaN(ms)) throw invalid(`Expected 'at' to be a time such as '2026-03-01T00:00:00Z', but got '${String(at)}'`);
+  return ms;
 }
 
 function msOf(duration: Duration | undefined): number | undefined {

@@ -1,9 +1,9 @@
 /** The column `options`, which programs in other languages write too. */
-import { checkNames } from '@millrace/client';
+import { checkNames, type EnqueueOptions } from '@millrace/client';
 import { invalid } from './table.ts';
 
 /** Times are milliseconds. */
-export interface RowOptions {
+export interface RowOptions extends Pick<EnqueueOptions, 'onExhausted' | 'ifExists' | 'tags' | 'sequence' | 'queue'> {
   readonly tenantId?: string | undefined;
   /** Of a job or a message. Default: that of the row. */
   readonly id?: string | undefined;
@@ -14,6 +14,10 @@ export interface RowOptions {
   readonly backoffFromMs?: number | undefined;
   readonly backoffToMs?: number | undefined;
   readonly delayMs?: number | undefined;
+  /** Since the epoch. */
+  readonly atMs?: number | undefined;
+  readonly keepCompletedMs?: number | undefined;
+  readonly keepFailedMs?: number | undefined;
   readonly version?: number | undefined;
   readonly businessId?: string | undefined;
   readonly correlationKey?: string | undefined;
@@ -23,11 +27,39 @@ export const KEEP_MS_DEFAULT = 24 * 3_600_000;
 /** Leaves time for a few tries. */
 const KEEP_MS_MIN = 600_000;
 
-const [TEXT, NUMBER] = ['string', 'number'];
+/** Limits of the broker, which would refuse a row only after the commit. */
+const TAGS_MAX = 10;
+const TAG = /^[A-Za-z][\w\-:.]{0,99}$/;
+const SEQUENCE_LENGTH_MAX = 200;
+const QUEUE_LENGTH_MAX = 100;
+const TIME_MS_MAX = Date.UTC(10_000, 0) - 1;
+
+type Type = readonly [expected: string, fits: (value: unknown) => boolean];
+
+const TEXT: Type = ['a text', (value) => typeof value === 'string'];
+const NUMBER: Type = ['a whole number', Number.isSafeInteger];
+const oneOf = (...words: readonly string[]): Type => [`one of ${words.join(', ')}`, (value) => words.includes(value as string)];
+const nameOf = (lengthMax: number): Type => [
+  `a text of 1 to ${lengthMax} characters without control characters`,
+  (value) => typeof value === 'string' && value.length <= lengthMax && /^[^\p{Cc}\p{Cs}]+$/u.test(value),
+];
+const RUN: Readonly<Record<string, Type>> = {
+  onExhausted: oneOf('incident', 'fail'),
+  ifExists: oneOf('keep', 'replace', 'fail', 'after'),
+  keepCompletedMs: NUMBER,
+  keepFailedMs: NUMBER,
+  atMs: NUMBER,
+  tags: [
+    "a list of texts, each of up to 100 letters, digits and '_-:.', beginning with a letter",
+    (value) => Array.isArray(value) && value.every((tag) => typeof tag === 'string' && TAG.test(tag)),
+  ],
+  sequence: nameOf(SEQUENCE_LENGTH_MAX),
+  queue: nameOf(QUEUE_LENGTH_MAX),
+};
 const COMMON = { tenantId: TEXT };
 const KEPT = { ...COMMON, id: TEXT, keepMs: NUMBER };
-const TYPES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  job: { ...KEPT, attempts: NUMBER, priority: NUMBER, backoffFromMs: NUMBER, backoffToMs: NUMBER, delayMs: NUMBER },
+const TYPES: Readonly<Record<string, Readonly<Record<string, Type>>>> = {
+  job: { ...KEPT, attempts: NUMBER, priority: NUMBER, backoffFromMs: NUMBER, backoffToMs: NUMBER, delayMs: NUMBER, ...RUN },
   instance: { ...COMMON, version: NUMBER, businessId: TEXT },
   message: { ...KEPT, correlationKey: TEXT },
 };
@@ -39,14 +71,30 @@ export function checkedOptions(kind: string, options: unknown): RowOptions {
     throw invalid('Expected a job, an instance or a message, with an object of options');
   checkNames(`options of the ${kind}`, options, types);
   for (const [name, value] of Object.entries(options)) {
-    const isRight = types[name] === TEXT ? typeof value === TEXT : Number.isSafeInteger(value);
-    if (!isRight && value !== undefined) throw invalid(`Expected ${name} to be a ${types[name] === TEXT ? 'text' : 'whole number'}`);
+    const [expected, fits] = types[name] as Type;
+    if (value !== undefined && !fits(value)) throw invalid(`Expected ${name} to be ${expected}`);
   }
   const { id, keepMs = KEEP_MS_DEFAULT } = options as RowOptions;
   if (id === '') throw invalid('Expected an id that is not empty, or none');
   if (keepMs < KEEP_MS_MIN) throw invalid(`Expected the id to be kept for at least 10 minutes, to detect a repeat, but got ${keepMs} ms`);
   checkRanges(options);
+  checkRun(options);
   return options;
+}
+
+/** Whether no id tells a repeat of this job: a failure frees the id, `ifExists` overrides it, and a sequence has none. */
+export function isKnownByTag({ onExhausted, ifExists = 'keep', sequence }: RowOptions): boolean {
+  return onExhausted === 'fail' || ifExists !== 'keep' || sequence !== undefined;
+}
+
+function checkRun(options: RowOptions): void {
+  const { id, ifExists = 'keep', sequence, tags = [], atMs = 0 } = options;
+  if (id !== undefined && sequence !== undefined)
+    throw invalid('Expected an id or a sequence, but there are both: use a tag in place of the id');
+  if (id === undefined && ifExists !== 'keep') throw invalid("Expected an id to which 'ifExists' applies, but there is none");
+  if (atMs > TIME_MS_MAX) throw invalid(`Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`);
+  const [tagsMax, cause] = isKnownByTag(options) ? [TAGS_MAX - 1, ', because the relay adds one'] : [TAGS_MAX, ''];
+  if (tags.length > tagsMax) throw invalid(`Expected at most ${tagsMax} tags${cause}, but there are ${tags.length}`);
 }
 
 /** The broker would refuse these only after the commit. */

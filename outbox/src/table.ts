@@ -1,4 +1,4 @@
-/** The table and its statements. The Python SDK has the same ones, and docs/guide/outbox.md describes the table. */
+/** The table and its statements. The Python SDK has the same ones, apart from sequences. docs/guide/outbox.md describes the table. */
 import { checkNames, MillraceError } from '@millrace/client';
 
 /** What runs SQL with `$1` parameters, as the clients and pools of `pg` do. */
@@ -75,10 +75,21 @@ export function insertSql(table: string): string {
   return `INSERT INTO ${table} (id, kind, name, variables, options) SELECT $1::text::uuid, $2::text, $3::text, $4::text::json, $5::text::json`;
 }
 
+/** These read the options as text: the JSON operators fail for a row with an escaped NUL, which would stop all others. */
+const MAY_HAVE_SEQUENCE = `options::text LIKE '%"sequence"%'`;
+const WITHOUT_ESCAPED_QUOTES = String.raw`replace(replace(options::text, '\\', '\x5c'), '\"', '\x22')`;
+const SEQUENCE = String.raw`split_part(substring(${WITHOUT_ESCAPED_QUOTES} FROM '"sequence"\s*:\s*"[^"]*'), '"', 4) COLLATE "C"`;
+
+/** Only the oldest row of a sequence may be sent. PostgreSQL reads the table for this once, and only if such a row is due. */
+function hasTurn(table: string): string {
+  return `(NOT ${MAY_HAVE_SEQUENCE} OR ${SEQUENCE} IS NULL OR id IN (
+    SELECT DISTINCT ON (${SEQUENCE}) id FROM ${table} WHERE failed_at IS NULL AND ${MAY_HAVE_SEQUENCE} ORDER BY ${SEQUENCE}, created_at, id))`;
+}
+
 /** Takes rows for a lease. It commits before they are sent, so the next relay knows that they may have taken effect. */
 export async function claim(pool: Queryable, table: string, rowsMax: number, leaseMs: number): Promise<readonly Row[]> {
   const text = `WITH due AS MATERIALIZED (
-      SELECT id, unsure_since FROM ${table} WHERE failed_at IS NULL AND due_at <= now()
+      SELECT id, unsure_since FROM ${table} WHERE failed_at IS NULL AND due_at <= now() AND ${hasTurn(table)}
       ORDER BY due_at LIMIT ${rowsMax} FOR UPDATE SKIP LOCKED
     ), claimed AS (
       UPDATE ${table} AS t

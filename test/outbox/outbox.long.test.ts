@@ -147,6 +147,59 @@ describe.skipIf(postgresPrograms === undefined)('with PostgreSQL', () => {
     await relay.stop();
   });
 
+  test('a row carries the options of a run and of its definition, and leaves out their defaults', async () => {
+    const job = defineJob('report', { onExhausted: 'fail', ifExists: 'replace', keep: { failed: '1h' }, queue: 'reports' });
+    const id = await outbox(direct).enqueue(job, {}, { id: 'r', at: '2999-01-01', tags: ['sequence'], keep: { completed: 5 } });
+    let sent = {};
+    const enqueue = (type: string, variables: object, options: object) => broker.client.enqueue(type, variables, (sent = options));
+    await relayOnce({ client: { ...broker.client, enqueue: enqueue as never } });
+    expect(sent).toMatchObject({ ...job.defaults, keep: { completed: 5, failed: 3_600_000 } });
+    expect(await broker.client.runs.get({ job, id: 'r' })).toMatchObject({
+      state: 'delayed',
+      queue: 'reports',
+      tags: ['sequence', `outbox:${id}`],
+    });
+    await outbox(direct).enqueue('report', {}, { onExhausted: 'incident', ifExists: 'keep' });
+    expect((await rows()).map(({ options }) => options)).toEqual([{}]);
+  });
+
+  test('a run whose id tells no repeat starts once, whether or not a dead relay has sent it', async () => {
+    const writeAll = async (n: number): Promise<void> => {
+      await outbox(direct).enqueue('once', { n }, { onExhausted: 'fail' });
+      await outbox(direct).enqueue('once', { n: n + 1 }, { id: `id-${n}`, ifExists: 'replace' });
+      await outbox(direct).enqueue('once', { n: n + 2 }, { sequence: `line-${n}` });
+    };
+    const started = async () => (await effects(broker.client)).filter((n) => n >= 40);
+    await writeAll(40);
+    await relayAndDie();
+    for await (const { key } of broker.client.activateJobs({ type: 'once', max: 3, lease: '1m' }))
+      await broker.client.failJob({ jobKey: key, retries: 0 });
+    await writeAll(43);
+    await outbox(direct).enqueue('once', { n: 46 }, { id: 'joined', ifExists: 'after' });
+    await outbox(direct).enqueue('once', { n: 47 }, { onExhausted: 'fail', keep: { failed: '1m' } });
+    // A time in the future keeps these tries young on a slow machine.
+    await pool.query(`UPDATE millrace_outbox SET unsure_since = now() + interval '1 hour'`);
+    await relayOnce();
+    await relayOnce();
+    expect([await started(), (await rows()).length]).toEqual([[40, 41, 42], 5]);
+    await pool.query(`UPDATE millrace_outbox SET unsure_since = now() - interval '2 minutes'`);
+    await relayOnce();
+    await relayOnce();
+    const held = { error: expect.stringContaining('IN_DOUBT'), failed_at: expect.any(Date) };
+    expect([await started(), await rows()]).toMatchObject([
+      [40, 41, 42, 43, 44, 45],
+      [held, held],
+    ]);
+  });
+
+  test('a row of a sequence waits for the earlier ones, and for no others', async () => {
+    for (const [at, sequence] of ['a"1', 'a"1', 'a"2', 'a"1'].entries()) await outbox(direct).enqueue('line', { at }, { sequence });
+    for (const left of [[1, 3], [3], []]) {
+      await relayOnce();
+      expect(await rows()).toMatchObject(left.map((at) => ({ variables: { at }, tries: 0 })));
+    }
+  });
+
   test('what cannot work is refused before a row is written', async () => {
     const box = outbox(direct);
     expect(() => outbox(pool)).toThrow('pool.connect()');

@@ -14,6 +14,19 @@ test.each([{ attempts: 0 }, { priority: 2 ** 31 }, { backoff: { from: 2_000, to:
   },
 );
 
+test.each([
+  [{ onExhausted: 'drop' }, 'one of incident, fail'],
+  [{ ifExists: 'replace' }, 'Expected an id'],
+  [{ id: 'a', sequence: 'b' }, 'both'],
+  [{ keep: '1h' }, 'Expected keep'],
+  [{ at: '2030-01-01T00:00' }, "'at'"],
+  [{ tags: ['a b'] }, 'Expected tags'],
+  [{ tags: Array(10).fill('a'), onExhausted: 'fail' }, 'at most 9 tags'],
+  [{ queue: '' }, '1 to 100'],
+])('the options %j of a run are refused before the commit', async (options, text) => {
+  await expect(outbox({ query: async () => ({ rows: [] }) }).enqueue('mail', {}, options as never)).rejects.toThrow(text);
+});
+
 test('the tries of a row store its large value once', async () => {
   const { codec, store } = temporaryCodec();
   const enqueue = (_job: string, variables: object) => codec.encode(variables).then(() => Promise.reject(new Error('down')));
