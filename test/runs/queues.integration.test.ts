@@ -85,3 +85,25 @@ test('a bad name, and one queue too many for a type, are refused', async () => {
   await expect(client.enqueue('many', {}, { queue: 'last' })).rejects.toThrow('at most 100 queues');
   expect(await codeOf(client.enqueue('many', {}, { queue: 'first' }))).toBe('OK');
 });
+
+test('the backlog for autoscaling follows the limit and the suspension of a queue', async () => {
+  await fill('media', 'crop', 'crop', 'crop', 'crop', 'blur', 'blur', 'blur');
+  await client.enqueue('crop', {});
+  await client.enqueue('crop', {}, { delay: '1d' });
+  const backlog = async (...types: string[]): Promise<number> => {
+    // This waits until the history has all that was confirmed.
+    await client.runs.count({ queue: 'media' });
+    return (await client.getJobBacklog({ types })).backlog;
+  };
+  await client.setQueueLimit({ queue: 'media', concurrency: 1, by: '=org' });
+  // No worker has asked, so the jobs have no keys yet.
+  expect(await backlog('blur')).toBe(3);
+  await client.setQueueLimit({ queue: 'media', concurrency: 2 });
+  expect(await offered(client, 'blur')).toHaveLength(2);
+  expect([await backlog('blur'), await backlog('crop'), await backlog('crop', 'blur')]).toEqual([2, 3, 3]);
+  await client.setJobLimit({ type: 'crop', concurrency: 4 });
+  expect(await backlog('crop')).toBe(4);
+  await client.removeJobLimit({ type: 'crop' });
+  await client.suspend({ queue: 'media' });
+  expect([await backlog('blur'), await backlog('crop')]).toEqual([2, 1]);
+});

@@ -342,6 +342,11 @@ export interface Statistics {
       readonly oldestCreationTime: string | null;
     };
   };
+  /** The jobs of a type that run or wait for a worker, by the queue of their run. It reads each of them. */
+  readonly jobQueues: {
+    readonly about: { readonly type: string; readonly tenantId?: string | undefined };
+    readonly item: { readonly queue: string | null; readonly waiting: number; readonly running: number };
+  };
   /** What became of the steps that a batch operation has tried again, as far as is known now. One item. */
   readonly retries: {
     readonly about: { readonly batchOperationKey: string };

@@ -78,6 +78,7 @@ export const mergings: { readonly [S in keyof Statistics]: Merging } = {
     highest: ['lastCreationTime', 'lastCompletionTime', 'lastErrorMessage'],
   },
   jobs: { group: ['type', 'processDefinitionId', 'tenantId'], lowest: ['oldestCreationTime'], highest: ['repeatedError'] },
+  jobQueues: { group: ['queue'] },
   runs: { group: ['type', 'state'] },
   runTypes: { group: ['type', 'tenantId'] },
   runErrors: {

@@ -46,6 +46,7 @@ export const statistics: {
   processInstances,
   errors,
   jobs,
+  jobQueues,
   retries,
   runs,
   runTypes,
@@ -265,6 +266,25 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
     ...(row['repeated_error'] !== null && { repeatedError: textOf(row['repeated_error']) }),
     oldestCreationTime: dateOf(row['oldest']),
     ...(withLeases === true && { leased: Number(row['leased']), leasedSuspended: Number(row['leases']) - Number(row['leased']) }),
+  }));
+}
+
+function* jobQueues(
+  _numbers: PartitionNumbers,
+  { type, tenantId }: Statistics['jobQueues']['about'],
+  condition: Condition,
+): Items<'jobQueues'> {
+  const found = yield* condition('processDefinitions', { tenantId });
+  if (isProblem<QuestionProblem>(found)) return found;
+  const sql = `WITH d AS MATERIALIZED (SELECT x.key, ${isTypeSuspended('?', 'x.tenant')} AS is_suspended FROM definition x WHERE ${found.text})
+    SELECT r.queue, count(*) AS jobs, count(n.deadline) AS running FROM d CROSS JOIN job n LEFT JOIN :runRows r ON r.key = n.instance
+    WHERE n.ended IS NULL AND n.type = ? AND n.definition = d.key AND n.state != ${PARKED_JOB} AND n.state < ${BACKING_OFF}
+      AND NOT (n.state = ${FAILED} AND n.retries <= 0) AND n.key NOT IN (SELECT s.key FROM (${STOPPED}) s)
+      AND (n.deadline IS NOT NULL OR NOT (d.is_suspended OR :jobIsSuspended)) GROUP BY r.queue`;
+  return (yield query(sql, [type, ...found.parameters, type])).map(({ queue, jobs: all, running }) => ({
+    queue: queue === null ? null : textOf(queue),
+    waiting: Number(all) - Number(running),
+    running: Number(running),
   }));
 }
 
