@@ -214,6 +214,7 @@ if (server !== undefined) {
   await import('./open-jobs.test.ts');
   await import('./job-phases.test.ts');
   await import('./runs.test.ts');
+  await import('./run-tags.test.ts');
   await import('./read-model-writer.test.ts');
   await import('./retention.test.ts');
   await import('./read-model.test.ts');

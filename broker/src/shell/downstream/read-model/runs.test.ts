@@ -6,6 +6,7 @@ import { JOB_VERSION_TAG, jobResource, RUNS_LEVEL } from '../../../core/protocol
 import { type JobOptions, jobOptions } from '../../../core/protocol/values/job-options.ts';
 import { journalHistory } from './journal-history.suite.ts';
 import { KEEP_DEFAULT } from './keep.ts';
+import { indexRunTags } from './run-tags.ts';
 import { prepareSchema } from './schema.ts';
 import { change } from './statements.ts';
 import { inOrder, testDatabase } from './test-database.suite.ts';
@@ -77,6 +78,17 @@ test('failed runs are grouped by error and counted, whether they have ended or h
   expect(((await ask(errors)) as object[]).slice(10)).toMatchObject([{ errorHashCode: null, count: 2 }]);
 });
 
+test('the jobs that workers could have are counted by queue', async () => {
+  const { cluster, enqueue, ask } = await begin();
+  for (const id of ['failed', 'running', 'waiting']) enqueue(id, { queue: 'post' });
+  enqueue('delayed', { queue: 'post', delayMs: 60_000 });
+  cluster.ask('JOB', 'FAIL', cluster.activate('mail', { maxJobsToActivate: 1 })[0]?.key ?? -1, { retries: 0 });
+  cluster.attempt('mail');
+  expect(await ask({ kind: 'statistics', name: 'jobQueues', about: { type: 'mail' } })).toEqual([
+    { queue: 'post', waiting: 1, running: 1 },
+  ]);
+});
+
 test.each([10, 2_001])('a search by state finds exactly its runs among %i candidates', async (n) => {
   const database = await databases.open();
   onTestFinished(() => database.close());
@@ -88,6 +100,7 @@ test.each([10, 2_001])('a search by state finds exactly its runs among %i candid
     'INSERT INTO run (key, instance, failed) SELECT key, key, 1 FROM instance WHERE key > 3',
   ];
   await database.transaction(inOrder(...rows.map((text) => change(text))));
+  await database.transaction(indexRunTags(database.dialect));
   const history = directReadModel(new Map([[1, database]]));
   for (const [filter, totalItems] of [
     [{ state: 'FAILED' }, n],

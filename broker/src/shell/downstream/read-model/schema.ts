@@ -20,6 +20,7 @@ import {
   HAS_TIME_SUMS,
   HAS_VARIABLE_PACKS,
 } from './meta.ts';
+import { indexRunTags } from './run-tags.ts';
 import { change, query, type Statements } from './statements.ts';
 import { CHECKED_COLUMNS, checksumColumn } from './text-checksums.ts';
 
@@ -257,11 +258,13 @@ ALTER TABLE journal_entry ADD COLUMN outline TEXT;
 INSERT INTO meta VALUES ('${HAS_REFERENCES}', '1');
 `;
 
-/** Only a run with options of its own, or one that was retried, has a row. Its key is that of its instance. */
+/** Only a run with options of its own, or one that was retried, has a row in `run`. Its key is that of its instance. */
 const RUNS_SCRIPT = `
 CREATE TABLE run (key INTEGER PRIMARY KEY, instance INTEGER, options TEXT, failed INTEGER, retried_as TEXT, expires INTEGER, queue TEXT);
 CREATE INDEX run_of_instance ON run (instance);
 CREATE INDEX run_expires ON run (expires) WHERE expires IS NOT NULL;
+CREATE TABLE run_tag (tag TEXT, instance INTEGER, PRIMARY KEY (tag, instance)) WITHOUT ROWID;
+CREATE INDEX run_tag_of_instance ON run_tag (instance);
 INSERT INTO meta VALUES ('${HAS_RUNS}', '1');
 `;
 
@@ -281,6 +284,8 @@ export interface SchemaUpgrade {
    */
   readonly level: number;
   readonly script: string;
+  /** Fills what the script has added from the rows that exist. */
+  readonly fill?: (dialect: Dialect) => Statements<void>;
 }
 
 /** One entry for each further version: append to it. New databases get them one after the other, too. */
@@ -299,7 +304,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 4, script: CHECKSUMS_SCRIPT },
   { level: 4, script: REFERENCES_SCRIPT },
   { level: 4, script: 'ALTER TABLE instance ADD COLUMN has_result INTEGER;' },
-  { level: 4, script: RUNS_SCRIPT },
+  { level: 4, script: RUNS_SCRIPT, fill: indexRunTags },
   { level: 4, script: FAILED_RUNS_SCRIPT },
 ];
 
@@ -330,6 +335,7 @@ const LATER_TABLES_OF_INSTANCE = [
   ['journal_entry', HAS_JOURNALS],
   ['job_phase', HAS_JOB_PHASES],
   ['run', HAS_RUNS],
+  ['run_tag', HAS_RUNS],
 ] as const;
 
 /** The tables whose rows are deleted with their instance, in a database with these marks. */
@@ -349,7 +355,10 @@ export function* prepareSchema(dialect: Dialect, level = FIRST_LEVEL, upgrades =
   if (version !== 0 && (version < FIRST_VERSION || version > FIRST_VERSION + upgrades.length)) return false;
   if (version >= wanted) return true;
   if (version === 0) yield* eachOf(dialect.definition(SCHEMA));
-  for (const { script } of allowed.slice(Math.max(0, version - FIRST_VERSION))) yield* eachOf(dialect.definition(script));
+  for (const { script, fill } of allowed.slice(Math.max(0, version - FIRST_VERSION))) {
+    yield* eachOf(dialect.definition(script));
+    if (fill !== undefined) yield* fill(dialect);
+  }
   if (version !== 0 && version < COMPARED_FORMS_VERSION)
     for (const [table, column] of Object.entries(JSON_COLUMNS)) yield* addComparedForms(dialect, table, column);
   yield change(dialect.setVersion(wanted));

@@ -4,6 +4,7 @@ import { SqlDatabase } from './database.ts';
 import { wholeValueSql } from './long-values.ts';
 import { remembered } from './meta.ts';
 import { checkOutcomes } from './outcome-check.ts';
+import { checkRunTags } from './run-tags.ts';
 import { CHECKED_COLUMNS, checkText } from './text-checksums.ts';
 import { checkVariable, hasChecksums } from './variable-checksums.ts';
 import { CHECKED_PACKED_VARIABLES } from './variable-packs.ts';
@@ -23,6 +24,7 @@ export async function verifyHistory(path: string, mayBeEmpty = false): Promise<{
     if (isEmpty && !mayBeEmpty) return { problem: `the history in ${path} is damaged: the file has no tables` };
     if (isEmpty || !hasChecksums(database.dialect, await database.read(remembered()))) return { checkedVariables: 0 };
     await database.read(checkOutcomes({ text: 'TRUE', parameters: [] }));
+    await database.read(checkRunTags(database.dialect));
     const single = checkVariables(database, 'variable', 'variable', 'key');
     return { checkedVariables: single + checkVariables(database, 'variable_pack', CHECKED_PACKED_VARIABLES, 'pack') };
   } catch (error) {

@@ -36,7 +36,10 @@ export const processInstances: Projection<'PROCESS_INSTANCE'> = {
   },
   ELEMENT_MIGRATED(tables, { key, value }) {
     const { processDefinitionKey: definition, bpmnProcessId: process, elementId: element, flowScopeKey } = value;
-    if (flowScopeKey < 0) return tables.instances.change(key, { definition, process });
+    if (flowScopeKey < 0) {
+      tables.tagged(key);
+      return tables.instances.change(key, { definition, process });
+    }
     if (value.bpmnElementType !== 'MULTI_INSTANCE_BODY') tables.migrated(key, { definition, element });
     tables.elements.change(key, { definition, element });
   },
@@ -83,6 +86,7 @@ function instanceBegan(tables: Tables, { key, value, timestampMs }: Pick<Record,
     flows: '',
     has_result: null,
   });
+  if (creation?.tags) tables.tagged(key);
   if (parent !== null) tables.called(key, parent);
 }
 

@@ -72,7 +72,8 @@ export class Lookups {
   }
 
   /** Completes the called instances, which must not be written before. A caller that was called itself is earlier in the list. */
-  *inherit({ instances }: Tables, dialect: Dialect): Statements<void> {
+  *inherit(tables: Tables, dialect: Dialect): Statements<void> {
+    const { instances } = tables;
     const unknown = this.#called.filter(({ caller }) => instances.created(caller) === undefined).map(({ caller }) => caller);
     const callers = yield* rowsByKey(dialect, 'instance', 'root, business, tags', unknown);
     for (const { key, caller } of this.#called.splice(0)) {
@@ -83,6 +84,7 @@ export class Lookups {
         business: own?.business ?? found?.business ?? null,
         tags: own?.tags ?? found?.tags ?? null,
       });
+      if (found?.tags) tables.tagged(key);
     }
   }
 }

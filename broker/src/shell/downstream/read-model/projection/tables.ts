@@ -1,6 +1,7 @@
 /** The changes of one transaction, in all tables that belong to instances, and what they need to look up. */
 import type { Dialect } from '../dialect.ts';
 import { HAS_TIME_SUMS } from '../meta.ts';
+import { indexRunTags } from '../run-tags.ts';
 import { change, type SqlValue, type Statement, type Statements } from '../statements.ts';
 import { checksumColumn, textChecksum } from '../text-checksums.ts';
 import { TimeSums } from '../time-sums/time-sums.ts';
@@ -183,6 +184,8 @@ export class Tables {
   readonly #starts = new Map<number, number>();
   /** Instances that have ended since the last write. */
   #ended = new Set<number>();
+  /** See {@link tagged}. */
+  #tagged: number[] = [];
   /** Changes of rows that are few. */
   #added: (Statement | ((dialect: Dialect) => readonly Statement[]))[] = [];
   #addedFirst: Statement[] = [];
@@ -218,6 +221,7 @@ export class Tables {
     yield* this.counts.write(dialect);
     for (const added of this.#added) yield* typeof added === 'function' ? added(dialect) : [added];
     this.#added = [];
+    if (this.#tagged.length > 0) yield* indexRunTags(dialect, this.#tagged.splice(0));
     yield* this.sums.write(dialect);
   }
 
@@ -244,6 +248,7 @@ export class Tables {
     this.sums.clear();
     this.#lookups.clear();
     this.#ended = new Set();
+    this.#tagged = [];
     this.#addedFirst = [];
     this.#added = [];
   }
@@ -276,7 +281,10 @@ export class Tables {
 
   /** An instance was created with tags or a business id. Its own event follows, or came before. */
   creation(processInstanceKey: number, creation: Creation): void {
-    if (this.instances.created(processInstanceKey) !== undefined) return this.instances.change(processInstanceKey, creation);
+    if (this.instances.created(processInstanceKey) !== undefined) {
+      if (creation.tags !== null) this.tagged(processInstanceKey);
+      return this.instances.change(processInstanceKey, creation);
+    }
     this.#creations.set(processInstanceKey, creation);
     const [oldest] = this.#creations.size > CREATIONS_MAX ? this.#creations.keys() : [];
     if (oldest !== undefined) this.#creations.delete(oldest);
@@ -285,6 +293,11 @@ export class Tables {
   /** What the creation of an instance said. Undefined: it had neither tags nor a business id. */
   creationOf(processInstanceKey: number): Creation | undefined {
     return this.#creations.get(processInstanceKey);
+  }
+
+  /** An instance may have become a run with tags, which the next write enters into their index. */
+  tagged(processInstanceKey: number): void {
+    this.#tagged.push(processInstanceKey);
   }
 
   /** A person has given a command. */

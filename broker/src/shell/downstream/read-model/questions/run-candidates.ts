@@ -5,6 +5,7 @@
 import type { RunState } from '../../../../core/protocol/values/run.ts';
 import { BACKING_OFF, PARKED_JOB } from '../collections.ts';
 import type { Dialect } from '../dialect.ts';
+import { HAS_RUNS, readNumber } from '../meta.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
 import { ALL, among, isObject, joined, type LooseFilter } from './conditions.ts';
 import { IS_UNRETRIED_FAILURE } from './run-sql.ts';
@@ -14,6 +15,7 @@ const LOOKED_UP_MAX = 2_000;
 /** So many are kept as a set, while an index gives the order. Of more, only the first and the last key are used. */
 const COLLECTED_MAX = 100_000;
 
+const TAGGED = 'SELECT instance AS key FROM run_tag WHERE tag = ?';
 const OPEN = 'x.state = 0';
 const openJobs = (condition: string): string => `SELECT o.instance AS key FROM definition f CROSS JOIN job o
   WHERE o.ended IS NULL AND o.type = f.name AND o.definition = f.key AND ${condition}`;
@@ -47,21 +49,35 @@ function* candidates(dialect: Dialect, filter: LooseFilter): Statements<Sql> {
   const words = [isObject(state) ? state['$in'] : state].flat();
   const isKnown = words.every((word) => typeof word === 'string' && Object.hasOwn(STATES, word));
   const states = isKnown ? [...new Set(words)].map((word) => STATES[word as RunState]) : [];
-  // To look for a text costs much less than to parse the list.
-  const ofTags = [tags ?? []].flat().map((tag) => ({ text: `${dialect.indexOf}(x.tags, ?) > 0`, parameters: [JSON.stringify(tag)] }));
-  if (states.length === 0) return joined('AND', ofTags);
+  const ofTags = yield* withTags(dialect, [tags ?? []].flat().map(String));
+  if (states.length === 0) return ofTags;
   const rows = joined('OR', [...new Set(states.map(({ row }) => row))].map(plain));
   const hasKeys = isObject(nextKey) && nextKey['$exists'] === false && states.every(({ keys }) => keys !== undefined);
-  const keys = hasKeys ? yield* amongKeys(dialect, states.map((one) => one.keys).join(' UNION ALL ')) : ALL;
-  return joined('AND', [keys, rows, ...ofTags]);
+  const keys = hasKeys ? yield* amongKeys(dialect, plain(states.map((one) => one.keys).join(' UNION ALL '))) : ALL;
+  return joined('AND', [keys, rows, ofTags]);
+}
+
+/** The rarest tag names the candidates. */
+function* withTags(dialect: Dialect, tags: readonly string[]): Statements<Sql> {
+  // To look for a text costs much less than to parse the list.
+  const texts = tags.map((tag) => ({ text: `${dialect.indexOf}(x.tags, ?) > 0`, parameters: [JSON.stringify(tag)] }));
+  if (tags.length === 0 || (yield* readNumber(HAS_RUNS)) === undefined) return joined('AND', texts);
+  let rarest = { tag: '', count: COLLECTED_MAX + 1 };
+  for (const tag of new Set(tags)) {
+    const [found] = yield query(`SELECT count(*) AS count FROM (${TAGGED} LIMIT ?) c`, [tag, rarest.count]);
+    const count = Number(found?.['count']);
+    if (tag === tags[0] || count < rarest.count) rarest = { tag, count };
+  }
+  return joined('AND', [yield* amongKeys(dialect, { text: TAGGED, parameters: [rarest.tag] }), ...texts]);
 }
 
 /** A plus keeps SQLite to the index that gives the order. */
-function* amongKeys(dialect: Dialect, select: string): Statements<Sql> {
-  const keys = (yield query(`${select} LIMIT ${LOOKED_UP_MAX + 1}`)).map(({ key }) => Number(key));
+function* amongKeys(dialect: Dialect, { text: select, parameters }: Sql): Statements<Sql> {
+  const keys = (yield query(`${select} LIMIT ${LOOKED_UP_MAX + 1}`, parameters)).map(({ key }) => Number(key));
   if (keys.length <= LOOKED_UP_MAX) return yield* withTimes(among(dialect, 'x.key', keys));
-  const [all = {}] = yield query(`SELECT count(*) AS count, min(c.key) AS first, max(c.key) AS last FROM (${select}) c`);
-  if (Number(all['count']) <= COLLECTED_MAX) return yield* withTimes(plain(`x.key IN (${select})`), plain(`(+x.key) IN (${select})`));
+  const [all = {}] = yield query(`SELECT count(*) AS count, min(c.key) AS first, max(c.key) AS last FROM (${select}) c`, parameters);
+  if (Number(all['count']) <= COLLECTED_MAX)
+    return yield* withTimes({ text: `x.key IN (${select})`, parameters }, { text: `(+x.key) IN (${select})`, parameters });
   return { text: '+x.key BETWEEN ? AND ?', parameters: [Number(all['first']), Number(all['last'])] };
 }
 
