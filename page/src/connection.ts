@@ -8,6 +8,9 @@ import { noteMissing, noteUnreached } from './fleet.ts';
 /** Counts up when answers can have changed. */
 export const changes = signal(0);
 
+/** How many changes of many runs this page is sending. The broker reads their runs where it answers the questions of views. */
+export const bulkChangesUnderWay = signal(0);
+
 interface Connection {
   readonly behindMs: number;
   /** When the last answer came, milliseconds since 1970. */

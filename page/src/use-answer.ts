@@ -1,12 +1,15 @@
 /** Keeps the answer to a question up to date while a view shows it. */
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { NoConnection } from './api.ts';
-import { changes } from './connection.ts';
+import { bulkChangesUnderWay, changes } from './connection.ts';
 
 /** Shortest time from one answer to the next question, ms. A slow question is asked less often. */
 const PAUSE_MIN_MS = 500;
 /** Part of the time that a question may take from the broker: 1 of 3. */
 const PAUSE_FACTOR = 2;
+/** The same during a change of many runs, for which the questions of a view would leave little time, and the longest such pause, ms. */
+const BULK_PAUSE_FACTOR = 50;
+const BULK_PAUSE_MS_MAX = 60_000;
 
 export interface Answer<T> {
   /** Undefined until the first answer. An old answer stays until the next one is there. */
@@ -15,6 +18,13 @@ export interface Answer<T> {
   readonly problem: string | undefined;
   /** The latest value, also after a question has failed. For views with a form, which must not lose what was typed. */
   readonly known?: T | undefined;
+}
+
+async function pauseAfter(tookMs: number, minMs: number): Promise<void> {
+  const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+  const untilMs = performance.now() + Math.min(tookMs * BULK_PAUSE_FACTOR, BULK_PAUSE_MS_MAX);
+  await sleep(Math.max(minMs, tookMs * PAUSE_FACTOR));
+  while (bulkChangesUnderWay.peek() > 0 && performance.now() < untilMs) await sleep(PAUSE_MIN_MS);
 }
 
 /** Asks when `key` changes, and again when answers can have changed. */
@@ -39,8 +49,7 @@ export function useAnswer<T>(key: string, ask: () => Promise<T>, pauseMinMs = PA
           if (!isOver && !(error instanceof NoConnection))
             setAnswer(({ known }) => ({ value: undefined, problem: String((error as Error).message), known }));
         }
-        const pauseMs = Math.max(pauseMinMs, (performance.now() - startedAtMs) * PAUSE_FACTOR);
-        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+        await pauseAfter(performance.now() - startedAtMs, pauseMinMs);
       }
       isAsking = false;
     };

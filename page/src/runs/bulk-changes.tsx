@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { ownCommand } from '../api.ts';
+import { bulkChangesUnderWay } from '../connection.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { t } from '../words.ts';
 
@@ -43,6 +44,7 @@ export async function changeRuns(change: BulkChange): Promise<void> {
   forget((_, { state }) => state === 'done');
   let progress = note(change, { state: 'running', problem: undefined });
   bulkChangeCount.value++;
+  bulkChangesUnderWay.value++;
   try {
     do {
       const { count, skipped, nextPageToken } = await ownCommand(`/runs/batch/${change.verb}`, {
@@ -59,6 +61,7 @@ export async function changeRuns(change: BulkChange): Promise<void> {
   } catch (error) {
     note(change, { state: 'stopped', problem: (error as Error).message });
   }
+  bulkChangesUnderWay.value--;
   bulkChangeCount.value++;
 }
 
