@@ -14,6 +14,7 @@ import { type CollectionName, collections } from '../../broker/src/shell/downstr
 import { HAS_CAUSES, HAS_SUSPENSIONS, remember } from '../../broker/src/shell/downstream/read-model/meta.ts';
 import { ANY_OBJECT, noteReleases } from '../../broker/src/shell/downstream/read-model/object-releases.ts';
 import type { ReadModel } from '../../broker/src/shell/downstream/read-model/questions.ts';
+import { indexRunTags } from '../../broker/src/shell/downstream/read-model/run-tags.ts';
 import { prepareSchema } from '../../broker/src/shell/downstream/read-model/schema.ts';
 import type { Database } from '../../broker/src/shell/downstream/read-model/statements.ts';
 import { inOrder, testDatabase, usePostgres } from '../../broker/src/shell/downstream/read-model/test-database.suite.ts';
@@ -58,6 +59,7 @@ async function filled(kind: typeof sqlite, seed: number): Promise<ReadonlyMap<nu
     const rows = partitionRows(random, number, PARTITIONS);
     const causes = number === 1 ? causeRows(createSeededRandom(seed), rows) : {};
     await database.transaction(inOrder(...insertionsOf({ ...deployed, ...rows }), ...insertionsOf(causes)));
+    await database.transaction(indexRunTags(database.dialect));
     const releases = [2, 1, 3].map((atMs) => noteReleases(database.dialect, [ANY_OBJECT, atMs, 2 ** 48 - number], atMs));
     await database.transaction(inOrder(...releases));
     databases.set(number, database);
