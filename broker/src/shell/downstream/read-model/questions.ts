@@ -342,7 +342,7 @@ export interface Statistics {
       readonly oldestCreationTime: string | null;
     };
   };
-  /** The jobs of a type that run or wait for a worker, by the queue of their run. It reads each of them. */
+  /** The jobs of a type that run or wait for a worker, by the queue of their run. A partition counts at most 10,000. */
   readonly jobQueues: {
     readonly about: { readonly type: string; readonly tenantId?: string | undefined };
     readonly item: { readonly queue: string | null; readonly waiting: number; readonly running: number };

@@ -269,6 +269,9 @@ function* jobs(_numbers: PartitionNumbers, { type, withLeases }: Statistics['job
   }));
 }
 
+/** No index has the queues of jobs, so each of these is read. */
+const QUEUES_LOOKED_UP_MAX = 10_000;
+
 function* jobQueues(
   _numbers: PartitionNumbers,
   { type, tenantId }: Statistics['jobQueues']['about'],
@@ -277,10 +280,11 @@ function* jobQueues(
   const found = yield* condition('processDefinitions', { tenantId });
   if (isProblem<QuestionProblem>(found)) return found;
   const sql = `WITH d AS MATERIALIZED (SELECT x.key, ${isTypeSuspended('?', 'x.tenant')} AS is_suspended FROM definition x WHERE ${found.text})
-    SELECT r.queue, count(*) AS jobs, count(n.deadline) AS running FROM d CROSS JOIN job n LEFT JOIN :runRows r ON r.key = n.instance
+    SELECT r.queue, count(*) AS jobs, count(o.deadline) AS running FROM (SELECT n.instance, n.deadline FROM d CROSS JOIN job n
     WHERE n.ended IS NULL AND n.type = ? AND n.definition = d.key AND n.state != ${PARKED_JOB} AND n.state < ${BACKING_OFF}
       AND NOT (n.state = ${FAILED} AND n.retries <= 0) AND n.key NOT IN (SELECT s.key FROM (${STOPPED}) s)
-      AND (n.deadline IS NOT NULL OR NOT (d.is_suspended OR :jobIsSuspended)) GROUP BY r.queue`;
+      AND (n.deadline IS NOT NULL OR NOT (d.is_suspended OR :jobIsSuspended)) LIMIT ${QUEUES_LOOKED_UP_MAX}) o
+    LEFT JOIN :runRows r ON r.key = o.instance GROUP BY r.queue`;
   return (yield query(sql, [type, ...found.parameters, type])).map(({ queue, jobs: all, running }) => ({
     queue: queue === null ? null : textOf(queue),
     waiting: Number(all) - Number(running),

@@ -6,7 +6,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { QUEUE_PREFIX } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobsByPhase } from '../../../../summaries/job-counts.ts';
-import type { QuestionOptions, QuestionProblem, ReadModel } from '../../../downstream/read-model/questions.ts';
+import type { QuestionOptions, QuestionProblem, ReadModel, Statistics } from '../../../downstream/read-model/questions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { listJobLimits } from '../list-job-limits.ts';
 import { operations } from '../operations.ts';
@@ -21,6 +21,7 @@ const TYPES_MAX = 50;
 
 type Context = Pick<ServiceContext, 'readModel' | 'query'>;
 type Demand = Pick<JobCounts, 'waiting' | 'running'>;
+type TypeDemand = Demand & { readonly type: string; readonly queues: readonly Statistics['jobQueues']['item'][] };
 
 /** Returns the open jobs of each type, tenant and process. An empty `type` stands for all. */
 export async function countJobs(readModel: ReadModel | undefined, type: string, options: QuestionOptions): Promise<JobCounts[] | Refusal> {
@@ -55,9 +56,16 @@ async function backlogOfCluster(
     ofTypes.set(type, addJobCounts(counts.filter(({ tenantId }) => request.tenantId === '' || tenantId === request.tenantId)));
   }
   const all = addJobCounts([...ofTypes.values()]);
-  const limited = new Set(all.waiting === 0 ? [] : (await limitsOf(context, '')).map(({ limit }) => limit?.type ?? ''));
+  const limited = new Map(all.waiting === 0 ? [] : (await limitsOf(context, '')).map((use) => [use.limit?.type ?? '', use]));
+  const hasQueueLimit = [...limited.keys()].some((name) => name.startsWith(QUEUE_PREFIX));
+  const types: TypeDemand[] = [];
+  for (const [type, whole] of ofTypes) {
+    const about = { type, tenantId: request.tenantId || undefined };
+    const found = hasQueueLimit && !limited.has(type) ? await context.readModel?.()?.statistics('jobQueues', about, scope) : undefined;
+    types.push({ ...whole, type, queues: found === undefined || isProblem<QuestionProblem>(found) ? [] : found.items });
+  }
   let backlog = 0;
-  for (const [name, { waiting, running }] of await byLimit(ofTypes, limited, request, context, scope)) {
+  for (const [name, { waiting, running }] of byLimit(types, limited)) {
     const [use] = waiting > 0 && limited.has(name) ? await limitsOf(context, name) : [];
     // What other types use of a queue is not subtracted: a type gets its turn only while it has a worker.
     backlog += use === undefined ? waiting + running : Math.max(running, Math.min(waiting + running, allowedBy(use)));
@@ -65,25 +73,26 @@ async function backlogOfCluster(
   return { backlog, ...all, gaps: [] };
 }
 
-/** Groups jobs by the name of the limit that they count for: that of their type if it has one, or else that of their queue. */
-async function byLimit(
-  ofTypes: ReadonlyMap<string, Demand>,
-  limited: ReadonlySet<string>,
-  { tenantId }: GetJobBacklogRequest,
-  context: Context,
-  scope: QuestionOptions,
-): Promise<ReadonlyMap<string, Demand>> {
-  const hasQueueLimit = [...limited].some((name) => name.startsWith(QUEUE_PREFIX));
+/**
+ * Groups jobs by the name of the limit that they count for. In a large backlog, `queues` has only some jobs of a type. The others are
+ * taken to wait in the same queues, as far as the limits of those report so many.
+ */
+export function byLimit(types: readonly TypeDemand[], limited: ReadonlyMap<string, Demand>): ReadonlyMap<string, Demand> {
   const demands = new Map<string, Demand>();
-  for (const [type, whole] of ofTypes) {
-    const about = { type, tenantId: tenantId || undefined };
-    const found = hasQueueLimit && !limited.has(type) ? await context.readModel?.()?.statistics('jobQueues', about, scope) : undefined;
-    const parts = found === undefined || isProblem<QuestionProblem>(found) ? [{ ...whole, queue: null }] : found.items;
-    for (const { queue, waiting, running } of parts) {
-      const name = queue === null ? type : QUEUE_PREFIX + queue;
-      const known = demands.get(name) ?? { waiting: 0, running: 0 };
-      demands.set(name, { waiting: known.waiting + waiting, running: known.running + running });
+  for (const { type, queues, ...whole } of types) {
+    let { waiting, running } = whole;
+    let unseen = waiting - queues.reduce((sum, part) => sum + part.waiting, 0);
+    for (const part of queues) {
+      const name = QUEUE_PREFIX + (part.queue ?? '');
+      const [use, known = { waiting: 0, running: 0 }] = [limited.get(name), demands.get(name)];
+      if (use === undefined) continue;
+      const further = Math.max(0, Math.min(unseen, use.waiting - known.waiting - part.waiting));
+      demands.set(name, { waiting: known.waiting + part.waiting + further, running: known.running + part.running });
+      unseen -= further;
+      waiting -= part.waiting + further;
+      running -= part.running;
     }
+    demands.set(type, { waiting: Math.max(0, waiting), running: Math.max(0, running) });
   }
   return demands;
 }

@@ -1,7 +1,7 @@
 /** The list of workers without a network: who is in it and for how long, free slots, misspelled types, deliveries and limits. */
 import { JobLimitUse } from '@millrace/proto/v1/limits';
 import { expect, test } from 'vitest';
-import { allowedBy } from './job-backlog.ts';
+import { allowedBy, byLimit } from './job-backlog.ts';
 import { LocalWorkers, POLL_LINGER_MS, POLLERS_MAX, type WorkerDemand, type WorkerOrigin } from './local-workers.ts';
 import { DELIVERIES_MAX } from './recent-deliveries.ts';
 import { areSimilarTypes } from './similar-types.ts';
@@ -137,4 +137,13 @@ test.each([
     { running: 1, waiting: 0 },
   ];
   expect(allowedBy(JobLimitUse.fromPartial({ limit, running: 3, waiting: 104, keys }))).toBe(allowed);
+});
+
+test('jobs whose queue was not read count for the queue of the others, as far as that has so many', () => {
+  const types = ['crop', 'blur'].map((type) => ({ type, waiting: 500, running: 1, queues: [{ queue: 'media', waiting: 9, running: 1 }] }));
+  expect(Object.fromEntries(byLimit(types, new Map([['millrace:queue:media', { waiting: 800, running: 2 }]])))).toEqual({
+    'millrace:queue:media': { waiting: 800, running: 2 },
+    crop: { waiting: 0, running: 0 },
+    blur: { waiting: 200, running: 0 },
+  });
 });
