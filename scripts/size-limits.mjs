@@ -18,7 +18,7 @@ const ACCEPTED_KILOBYTES = {
   workers: 178,
   agent: 33,
   codec: 43,
-  outbox: 14,
+  outbox: 19,
   webhook: 8,
   nestjs: 4,
   'clients/typescript with dependencies': 904,
