@@ -153,3 +153,22 @@ test('a drain does not wait for the leases of jobs that are completed elsewhere'
   const { clean, tookMs } = await closed(running.drain(), timing);
   expect({ clean, isQuick: tookMs < 1_000 }).toEqual({ clean: true, isQuick: true });
 });
+
+test.each([
+  [2_000, true],
+  [60_000, false],
+])('a drain waits until its deadline for an onFailure of %d ms', async (hookMs, isClean) => {
+  let hasEnded = false;
+  const onFailure = async (): Promise<void> => {
+    await pause(timing, hookMs);
+    hasEnded = true;
+  };
+  const { timing, gateway, declare } = setUpWorker({}, { onFailure });
+  const running = declare()
+    .task('work', () => outcome.fail('down', { retries: 0 }))
+    .run();
+  gateway.add('work');
+  await timing.advance(500);
+  const ended = running.drain({ deadline: '3s' }).then(({ clean }) => [clean, hasEnded]);
+  expect(await closed(ended, timing)).toEqual([isClean, isClean]);
+});

@@ -28,7 +28,7 @@ export interface DrainReport {
 /** What is to be stopped. */
 export interface DrainContext {
   readonly timing: Timing;
-  readonly runner: Pick<Runner, 'held' | 'givingBack'>;
+  readonly runner: Pick<Runner, 'held' | 'givingBack' | 'runningHooks'>;
   /** Jobs whose outcome the broker has not confirmed since the drain began. */
   readonly unconfirmed: DrainReport['left'];
   /** Ends all demand and gives back what was not begun; resolves when the sources have ended. */
@@ -57,13 +57,14 @@ const CHECK_MS = 20;
  * closing. Never rejects.
  */
 export async function drain(context: DrainContext, deadlineMs: number): Promise<DrainReport> {
-  const { timing } = context;
-  const { held, givingBack } = context.runner;
+  const { timing, runner } = context;
+  const { held, givingBack } = runner;
   const beganAtMs = timing.now();
   /** Waits until every job is settled, at most so long. */
   const settled = async (limitMs: number) => {
     const endMs = timing.now() + limitMs;
-    while (held.size + givingBack.size > 0 && timing.now() < endMs) await pause(timing, Math.min(CHECK_MS, endMs - timing.now()));
+    while (held.size + givingBack.size + runner.runningHooks > 0 && timing.now() < endMs)
+      await pause(timing, Math.min(CHECK_MS, endMs - timing.now()));
   };
   const leftMs = () => Math.max(0, beganAtMs + deadlineMs - timing.now());
   const sources = context.stopDemand();
@@ -81,5 +82,5 @@ export async function drain(context: DrainContext, deadlineMs: number): Promise<
   const running = held.values().map(({ raw, task, cluster }) => ({ type: task.type, key: raw.key, cluster: cluster.id }));
   const left = [...running, ...context.unconfirmed];
   await within(timing, Math.min(CLOSE_MS_MAX, endMs - timing.now()), Promise.all([sources, context.close()]));
-  return { clean: late.length === 0 && left.length === 0, left, tookMs: timing.now() - beganAtMs };
+  return { clean: late.length + left.length + runner.runningHooks === 0, left, tookMs: timing.now() - beganAtMs };
 }

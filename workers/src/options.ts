@@ -79,8 +79,8 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    */
   readonly logFailures?: boolean;
   /**
-   * Called after a failed attempt was reported, with what the handler threw. `final`: no attempt is left. The worker does not wait
-   * for it, and logs what it throws. A lost lease and a `BpmnError` do not call it.
+   * Called after a failed attempt was reported, with what the handler threw. `final`: no attempt is left. Only a drain waits
+   * for it, and what it throws is logged. A lost lease and a `BpmnError` do not call it.
    */
   readonly onFailure?: ((job: Job, error: unknown, info: { readonly final: boolean }) => unknown) | undefined;
   /**

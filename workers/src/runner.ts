@@ -75,6 +75,7 @@ export class Runner {
   readonly #context: RunnerContext;
   readonly #held = new InFlight<string, HeldJob>();
   readonly #givingBack = new Set<RawJob>();
+  #runningHooks = 0;
   /** Attempts by job, of jobs that failed here. */
   readonly #attempts = new Map<string, number>();
   readonly #leaseTimers: LeaseTimers;
@@ -93,6 +94,11 @@ export class Runner {
   /** Jobs that nobody requested and that are on their way back. */
   get givingBack(): ReadonlySet<RawJob> {
     return this.#givingBack;
+  }
+
+  /** Calls of `onFailure` that have not ended. */
+  get runningHooks(): number {
+    return this.#runningHooks;
   }
 
   /** Begins a job that holds a credit. The credit is released when the job is settled. */
@@ -331,11 +337,17 @@ export class Runner {
       else if (kind === 'gone' && held.lease.lost?.why === 'gone') log.info('job taken away by the broker', fields);
       else log.warn('job not settled as intended', fields);
     }
-    if (kind !== 'gone' || ambiguous) void held.failureHook?.call(log);
+    if (held.failureHook && (kind !== 'gone' || ambiguous)) void this.#callHook(held.failureHook);
     if (kind === 'unknown') onUnconfirmed({ type: task.type, key: raw.key, cluster: cluster.id });
     onEnd({ kind, attempts, ambiguous, problem, type: task.type, key: raw.key, cluster: cluster.id, heldMs: timing.now() - held.sinceMs });
     if (redelivery && isFinal) redelivery.credits.release(1);
     else if (redelivery) this.#begin(id, redelivery);
+  }
+
+  async #callHook(hook: FailureHook): Promise<void> {
+    this.#runningHooks += 1;
+    await hook.call(this.#context.log);
+    this.#runningHooks -= 1;
   }
 
   /** Remembers the attempts of a job that may come again; 0 forgets the job. */
