@@ -115,7 +115,7 @@ function set(p: Processing, { value: asked }: RecordOf<'SCHEDULE'>): Rejection |
   const draft = new ScheduleDraft(p, before?.key ?? p.nextKey(), { ...asked, progress: before?.progress ?? asked.progress });
   if (settings.endAtMs === 0 && draft.next(p.nowMs) === Number.POSITIVE_INFINITY)
     return rejection('INVALID_ARGUMENT', `Expected a cron expression that matches a date, but '${settings.cron}' matches none`);
-  if (hasOtherTimes) draft.continueAfter(p.nowMs);
+  if (hasOtherTimes) draft.followOtherTimes(old);
   draft.progress.changedAtMs = p.nowMs;
   draft.save();
   return answer(p, draft.key, { isChanged: true });

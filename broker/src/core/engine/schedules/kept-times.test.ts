@@ -128,6 +128,26 @@ test('an interval counts from the start, nothing runs after the end, and a later
   expect(fleet.started()).toEqual([3, 5, 7, 11]);
 });
 
+test('a new end keeps the times that a pause has missed before it', () => {
+  const settings = { processId: 'instant', missed: 'ALL' } as const;
+  fleet.set(settings);
+  fleet.give('PAUSE');
+  fleet.runTo(5);
+  fleet.set({ ...settings, endAtMs: 4 * MINUTE_MS });
+  fleet.give('RESUME');
+  fleet.pass(5);
+  expect(fleet.started()).toEqual([1, 2, 3, 4]);
+});
+
+test('a new end drops the times of a backfill after it', () => {
+  fleet.jumpTo(10);
+  fleet.set();
+  fleet.give('BACKFILL', span(1, 6));
+  fleet.set({ endAtMs: 3 * MINUTE_MS });
+  for (let run = 0; run < 6; run++) fleet.finish();
+  expect(fleet.started()).toEqual([1, 2, 3]);
+});
+
 test('a page reads only its own schedules', () => {
   for (let number = 100; number < 400; number++) fleet.set({}, { scheduleId: `c${number}` });
   fleet.give('REMOVE', { scheduleId: 'c201' });

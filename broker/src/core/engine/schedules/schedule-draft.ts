@@ -3,7 +3,13 @@ import { firstTimes, lastTimes, type Recurrence, recurrenceOf } from '../../mode
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { hashOf } from '../../protocol/text-owner.ts';
-import { KEPT_TIMES_LEVEL, type ScheduleProgress, type ScheduleValue, scheduleProgress } from '../../protocol/values/schedule.ts';
+import {
+  KEPT_TIMES_LEVEL,
+  type ScheduleProgress,
+  type ScheduleSettings,
+  type ScheduleValue,
+  scheduleProgress,
+} from '../../protocol/values/schedule.ts';
 import { instanceValue } from '../lifecycle/element-context.ts';
 import type { Processing } from '../processing.ts';
 import { areSchedulesHeld, mayHaveCopy } from './placement.ts';
@@ -76,6 +82,19 @@ export class ScheduleDraft {
   continueAfter(afterMs: number): void {
     const nextMs = this.next(afterMs);
     this.progress.nextMs = Number.isFinite(nextMs) ? nextMs : -1;
+  }
+
+  /** After a change of its times. If only the start or the end has moved, the times that it has missed between them stay due. */
+  followOtherTimes(old: ScheduleSettings | undefined): void {
+    const { progress } = this;
+    const { nowMs } = this.#p;
+    const { cron, timeZone, everyMs, startAtMs, endAtMs } = this.value.settings;
+    const isSameRule =
+      old?.cron === cron && old.timeZone === timeZone && old.everyMs === everyMs && (cron !== '' || old.startAtMs === startAtMs);
+    this.continueAfter(isSameRule && progress.nextMs >= 0 ? Math.min(nowMs, progress.nextMs - 1) : nowMs);
+    const isWithin = (timeMs: number): boolean => timeMs >= startAtMs && (endAtMs === 0 || timeMs <= endAtMs);
+    progress.waiting = progress.waiting.filter(isWithin);
+    progress.deferred = progress.deferred.filter(isWithin);
   }
 
   /** Does what is due. `wasPaused`: all times that have passed are missed. */
