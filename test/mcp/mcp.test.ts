@@ -180,8 +180,9 @@ test('an assistant finds, retries and cancels runs', async () => {
 
 test('an assistant sets, lists and removes a schedule', async () => {
   const { call } = await overHttp('admin');
-  const set = await call('set_schedule', { id: 'yearly', job: 'report', cron: '@yearly', variables: { a: 1 } });
+  const set = await call('set_schedule', { id: 'yearly', job: 'report', cron: '@yearly', variables: { a: 1 }, queue: 'q', attempts: 2 });
   expect(set.text).toMatch('Schedule yearly is set');
+  expect((await call('list_schedules', { json: true })).text).toMatch(/^(?=.*"queue":"q")(?=.*"attempts":2\b)/s);
   expect((await call('list_schedules', {})).text).toMatch(/yearly +job report +@yearly UTC/);
   expect((await call('control_schedule', { action: 'remove', id: 'yearly' })).text).toMatch('is removed');
 });
