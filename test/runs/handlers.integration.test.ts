@@ -56,8 +56,26 @@ test('a lost lease and an uncaught error end a run too, and a schedule goes on a
   await broker.advance('3h');
   expect(await client.schedules.get('nightly')).toMatchObject({ isPaused: true, lastRun: { state: 'incident', endedAsFailed: true } });
   await client.schedules.remove('nightly');
-  expect(await client.runs.get(lost)).toMatchObject({ state: 'failed', hasIncident: false, error: expect.stringContaining('lease') });
+  expect(await client.runs.get(lost)).toMatchObject({
+    state: 'failed',
+    hasIncident: false,
+    error: expect.stringMatching(/lease.*runs retry/),
+  });
   expect(await all(client.runs.list({ job: 'nightly' }))).toMatchObject(Array(4).fill({ state: 'failed', hasIncident: false }));
+});
+
+test('all failed times of a schedule are retried, oldest first', async () => {
+  const days = ['2020-01-01', '2020-01-02', '2020-01-03'] as const;
+  const billed: unknown[] = [];
+  let isBroken = true;
+  serve(broker.worker().task('bill', ({ variables }) => (isBroken ? broken() : void billed.push(variables['scheduledAt']))));
+  await client.schedules.set({ id: 'bill', job: 'bill', cron: '@daily', endAt: days[2], ...ONCE });
+  await client.schedules.backfill({ id: 'bill', from: days[0], to: days[2] });
+  await expect.poll(() => client.runs.count({ job: 'bill' }), { timeout: 50_000 }).toMatchObject({ failed: 3 });
+  isBroken = false;
+  expect(await client.runs.retryAll({ job: 'bill' })).toEqual({ count: 3, skipped: 0 });
+  await expect.poll(() => billed, { timeout: 50_000 }).toEqual(days.map((day) => `${day}T00:00:00.000Z`));
+  await client.schedules.remove('bill');
 });
 
 test('a schedule warns of a start that would shift its times at each set', async () => {

@@ -3,9 +3,11 @@ import { setTimeout } from 'node:timers/promises';
 import { type ListRunsRequest, type Run, RunFilter, RunState } from '@millrace/proto/v1/runs';
 import { MillraceError } from './errors.ts';
 
-/** The pause between two looks, ms. After a slow look it is a multiple of that, so that a watch never keeps the history busy. */
+/** The pause between two looks, ms. After a slow look it is a multiple of that, so that a watch does not keep the history busy. */
 const PAUSE_MS = 500;
 const PAUSE_PER_LOOK_TIME = 4;
+/** A look is also slow if it has waited through an outage. */
+const PAUSE_MS_MAX = 5_000;
 /** A look begins where the one so many before it has ended: a change can show later than a newer one of another partition. */
 const OVERLAPPING_LOOKS = 10;
 /** Most runs that one look may find. */
@@ -58,7 +60,7 @@ async function* changes(filter: RunFilter, list: List, signal: AbortSignal | und
     await setTimeout(pauseMs, undefined, { signal });
     const beganMs = performance.now();
     seen = [...(await look(list({ filter, changedSinceMs: starts[0] })))];
-    pauseMs = Math.max(PAUSE_MS, PAUSE_PER_LOOK_TIME * (performance.now() - beganMs));
+    pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS, PAUSE_PER_LOOK_TIME * (performance.now() - beganMs)));
     for (const { changedAtMs = 0n } of seen) if (changedAtMs > latestMs) latestMs = changedAtMs;
     if (starts.push(latestMs) > OVERLAPPING_LOOKS) starts.shift();
     yield* seen.filter((run) => versions.get(run.key) !== versionOf(run));

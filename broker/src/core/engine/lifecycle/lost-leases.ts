@@ -38,10 +38,11 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   }
   // The count begins anew for the time after the incident.
   const event = p.emit('JOB', intent, key, { ...job, attempt, lostLeases: 0, recurringTime: -1, leaseToken: tokenAfterAttempt(job) });
+  const retry = job.run.failsWhenExhausted ? 'millrace runs retry' : 'millrace retry';
   // Incidents are grouped by their messages, so this one names neither the job nor the worker.
   const problem =
     `${LOST_ITS_LEASE} ${lostLeases === 1 ? 'once' : `${lostLeases} times in a row`}: its worker stopped or stood still without an outcome. ` +
-    "The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run 'millrace retry'.";
+    `The job may crash its worker, or need a longer lease. Check the worker's log and memory, remove the cause, then run '${retry}'.`;
   exhaustJob(context, failure(NO_RETRIES[job.jobKind], problem), key);
   return event;
 }

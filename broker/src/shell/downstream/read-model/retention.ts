@@ -115,8 +115,22 @@ function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean
       FROM run r JOIN instance i ON i.key = r.key WHERE r.expires < ? AND +i.ended IS NOT NULL ORDER BY r.expires LIMIT ?`,
     [nowMs, INSTANCES_PER_SLICE],
   );
-  if (roots.length > 0) yield* deleteTrees(dialect, roots);
-  return roots.length > 0;
+  if (roots.length === 0) return false;
+  yield supersedeEarlierRuns(dialect, keysOf(roots));
+  yield* deleteTrees(dialect, roots);
+  return true;
+}
+
+/** Marks the run that would otherwise become the newest with the id of one of these. */
+function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement {
+  return change(
+    `INSERT INTO run (key, instance, superseded) SELECT key, key, 1 FROM instance WHERE key IN (
+      SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key
+        AND +o.definition = i.definition AND +o.root IS NULL AND +o.ended IS NOT NULL ORDER BY o.key DESC LIMIT 1)
+      FROM instance i WHERE ${isAmong(dialect, 'i.key')})
+    ON CONFLICT (key) DO UPDATE SET superseded = 1`,
+    [JSON.stringify(keys)],
+  );
 }
 
 /** Deletes one slice of instances with what they have called. Returns when the last root that is gone had ended; 0 if none is. */

@@ -24,6 +24,8 @@ export const runs = {
   isOpen: flag,
   /** It ended while the history was off. */
   isEndUnknown: flag,
+  /** A later run with its id was deleted before it, so the id no longer names it. */
+  isSuperseded: flag,
   attempt: integer,
   tags: textList,
   queue: nullable(text),

@@ -27,7 +27,7 @@ async function begin() {
 
 test('keep deletes a run by the time for its kind of end, and no other', async () => {
   const { cluster, enqueue, found, writer } = await begin();
-  const options = { failsWhenExhausted: true, keepCompletedMs: 1_000, keepFailedMs: 5_000 };
+  const options = { failsWhenExhausted: true, keepCompletedMs: 0, keepFailedMs: 50_000 };
   for (const [id, own, intent] of [
     ['done', options, 'COMPLETE'],
     ['failed', options, 'FAIL'],
@@ -38,13 +38,29 @@ test('keep deletes a run by the time for its kind of end, and no other', async (
   }
   enqueue('open', options);
   for (const [ms, ids] of [
-    [0, 'done failed plain open'],
-    [2_000, 'failed plain open'],
-    [6_000, 'plain open'],
+    [29_000, 'done failed plain open'],
+    [31_000, 'failed plain open'],
+    [51_000, 'plain open'],
   ] as const) {
     await writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + ms, 1);
     expect(await found('runs')).toMatchObject(ids.split(' ').map((businessId) => ({ businessId })));
   }
+});
+
+test('the deletion of a run supersedes the earlier one with its id, and no other', async () => {
+  const { cluster, enqueue, found, writer } = await begin();
+  for (const id of ['a', 'b']) {
+    enqueue(id, { keepIdMs: 0 });
+    cluster.ask('JOB', 'COMPLETE', cluster.take('mail'), {});
+  }
+  enqueue('a', { keepCompletedMs: 0 });
+  cluster.ask('JOB', 'COMPLETE', cluster.take('mail'), {});
+  expect(await found('runs')).toMatchObject(Array(3).fill({ isSuperseded: false }));
+  await writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + 60_000, 1);
+  expect(await found('runs')).toMatchObject([
+    { businessId: 'a', isSuperseded: true },
+    { businessId: 'b', isSuperseded: false },
+  ]);
 });
 
 test('a history that begins with a snapshot knows the states and options of runs, and their later ends', async () => {

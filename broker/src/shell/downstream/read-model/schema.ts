@@ -258,9 +258,10 @@ ALTER TABLE journal_entry ADD COLUMN outline TEXT;
 INSERT INTO meta VALUES ('${HAS_REFERENCES}', '1');
 `;
 
-/** Only a run with options of its own, or one that was retried, has a row in `run`. Its key is that of its instance. */
+/** Only a run with options of its own, or one that was retried or superseded, has a row in `run`. Its key is that of its instance. */
 const RUNS_SCRIPT = `
-CREATE TABLE run (key INTEGER PRIMARY KEY, instance INTEGER, options TEXT, failed INTEGER, retried_as TEXT, expires INTEGER, queue TEXT);
+CREATE TABLE run (key INTEGER PRIMARY KEY, instance INTEGER, options TEXT, failed INTEGER, retried_as TEXT, expires INTEGER, queue TEXT,
+  superseded INTEGER);
 CREATE INDEX run_of_instance ON run (instance);
 CREATE INDEX run_expires ON run (expires) WHERE expires IS NOT NULL;
 CREATE TABLE run_tag (tag TEXT, instance INTEGER, PRIMARY KEY (tag, instance)) WITHOUT ROWID;

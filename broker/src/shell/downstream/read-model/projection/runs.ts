@@ -13,6 +13,9 @@ import type { Tables } from './tables.ts';
 
 type Job = RecordOf<'JOB'>;
 
+/** Those who wait for a result or watch a run read its end from the history, so no `keep` is shorter. Milliseconds. */
+const KEEP_MS_MIN = 30_000;
+
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
 
@@ -21,7 +24,7 @@ const NOTE_FAILURE =
 
 export const runs: Projection<'RUN'> = {
   FAILED(tables, { key, value, timestampMs }) {
-    tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + value.keepMs });
+    tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + Math.max(value.keepMs, KEEP_MS_MIN) });
     tables.add(change(NOTE_FAILURE, [textHash(errorPattern(value.errorMessage)), timestampMs, key]));
     tables.jobs.change(value.jobKey, { error_message: value.errorMessage });
     for (const { entryKey, value: whole, failureMessage } of value.longEntries)
@@ -46,7 +49,8 @@ export function runDelayed(tables: Tables, { value, timestampMs }: Job): void {
 }
 
 export function runCompleted(tables: Tables, { value, timestampMs }: Job): void {
-  if (value.run.keepCompletedMs >= 0) tables.runs.change(value.processInstanceKey, { expires: timestampMs + value.run.keepCompletedMs });
+  if (value.run.keepCompletedMs >= 0)
+    tables.runs.change(value.processInstanceKey, { expires: timestampMs + Math.max(value.run.keepCompletedMs, KEEP_MS_MIN) });
 }
 
 function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFromMs, backoffToMs }: Job['value']): void {

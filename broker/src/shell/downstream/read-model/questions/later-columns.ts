@@ -50,7 +50,7 @@ const PLACEHOLDERS = [
   [':cutEntries', HAS_JOURNALS, noRows('key, instance', 'outline'), '(SELECT * FROM journal_entry WHERE is_cut = 1)'],
   [':outline', HAS_REFERENCES, NO_TEXT, 'x.outline'],
   [':objectReleases', HAS_REFERENCES, `(SELECT ${NO_NUMBER} AS key, ${NO_NUMBER} AS at WHERE FALSE)`, 'object_release'],
-  [':runRows', HAS_RUNS, noRows('key, definition, error_hash, ended, failed', 'options, retried_as, queue'), 'run'],
+  [':runRows', HAS_RUNS, noRows('key, definition, error_hash, ended, failed, superseded', 'options, retried_as, queue'), 'run'],
   ['j.:runAttempt', HAS_JOB_PROGRESS, NO_NUMBER, 'j.attempt'],
   [':touched', HAS_JOB_PHASES, NO_NUMBER, 'x.touched'],
   [

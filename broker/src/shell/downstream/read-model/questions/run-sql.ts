@@ -40,6 +40,7 @@ export const runSource = {
       WHEN ${INCIDENT} IS NOT NULL THEN ${numberOf('FAILED')} ELSE coalesce((${STATE_OF_JOB}), ${numberOf('WAITING')}) END`,
     isOpen: 'x.state = 0',
     isEndUnknown: 'x.end_unknown = 1',
+    isSuperseded: `coalesce(${ofRun('superseded')}, 0) = 1`,
     attempt: 'coalesce(j.:runAttempt, 1)',
     tags: 'x.tags',
     queue: ofRun('queue'),

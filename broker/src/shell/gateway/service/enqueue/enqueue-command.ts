@@ -24,7 +24,7 @@ import { checkedTenant, checkedVariables, durationMs } from '../request-fields.t
 const PARTS_MAX = 100;
 /** Is added to the request part of a job with options of feature level 4, so that an older gateway refuses it. */
 export const NEWER_PARTS = 1_000;
-const SEQUENCE_LENGTH_MAX = 200;
+export const SEQUENCE_LENGTH_MAX = 200;
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999n;
 

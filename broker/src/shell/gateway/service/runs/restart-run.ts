@@ -2,18 +2,21 @@
 import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
 import { EntryKind, type JournalEntry } from '@millrace/proto/v1/journal';
 import { entriesBefore, withoutFinalFailures } from '../../../../core/engine/enqueue/kept-entries.ts';
+import { documentEntries } from '../../../../core/protocol/document.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import { ENTRY_KINDS, keptEntry } from '../../../../core/protocol/values/journal.ts';
+import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
 import { RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { StoredRunOptions } from '../../../downstream/read-model/run-collection.ts';
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
-import { enqueueCommand, jobOptionsToWire, responseOf, textOf } from '../enqueue/enqueue-command.ts';
+import { enqueueCommand, jobOptionsToWire, responseOf, SEQUENCE_LENGTH_MAX, textOf } from '../enqueue/enqueue-command.ts';
 import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
@@ -86,7 +89,7 @@ async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistor
   const job = jobs.at(-1);
   if (job === undefined) return refuse(status.NOT_FOUND, `Expected to retry run ${run.processInstanceKey}, but the history has deleted it`);
   const options = optionsOf(run, job);
-  const { id, sequence } = namesOfRun(run.businessId ?? '');
+  const { id, sequence } = namesOfRetry(run.businessId ?? '', data.input);
   return {
     job: {
       ...NO_JOB,
@@ -105,6 +108,12 @@ async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistor
     checkpoint: goesOn && fromStep === '' ? data.checkpoint : '',
     jobId: goesOn ? (job.customHeaders[JOB_ID_HEADER] ?? job.jobKey) : '',
   };
+}
+
+/** The runs of a schedule share an id, but each is work of its own. As a sequence, their retries neither refuse nor overlap each other. */
+function namesOfRetry(businessId: string, input: string): ReturnType<typeof namesOfRun> {
+  const isScheduled = businessId.startsWith(scheduleText('')) && documentEntries(input).has('scheduledAt');
+  return isScheduled ? { id: '', sequence: wellFormed(businessId.slice(0, SEQUENCE_LENGTH_MAX)) } : namesOfRun(businessId);
 }
 
 function optionsOf({ options, attempt }: Item<'runs'>, { priority, retries }: Item<'jobs'>): JobOptions {
