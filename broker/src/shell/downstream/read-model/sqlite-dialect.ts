@@ -50,7 +50,7 @@ function updateOf(table: string, columns: readonly string[], count: number): str
   const values = Array(count)
     .fill(`(?${',?'.repeat(columns.length)})`)
     .join(',');
-  return `UPDATE ${table} SET ${assignments} FROM (VALUES ${values}) v WHERE ${table}.key = v.column1`;
+  return `UPDATE OR FAIL ${table} SET ${assignments} FROM (VALUES ${values}) v WHERE ${table}.key = v.column1`;
 }
 
 /** Turns a pattern with `*`, `?` and backslashes into one of GLOB. */

@@ -128,5 +128,6 @@ function insertionOf(
   };
   const rows = Array.from({ length: count }, () => `(${[...shared, ...own.map(ownValue)].join(',')})`);
   const updates = columns.filter((column) => column !== 'key' && !kept.includes(column)).map((column) => `${column} = excluded.${column}`);
-  return `INSERT INTO ${table} (${columns.join(',')}) VALUES ${rows.join(',')} ON CONFLICT (key) DO UPDATE SET ${updates.join(', ')}`;
+  // With OR FAIL, SQLite copies no pages to undo the statement alone. An error rolls the whole transaction back anyway.
+  return `INSERT OR FAIL INTO ${table} (${columns.join(',')}) VALUES ${rows.join(',')} ON CONFLICT (key) DO UPDATE SET ${updates.join(', ')}`;
 }

@@ -130,7 +130,7 @@ function valueInsertion(count: number): string {
     const rows = Array.from({ length: count }, (_, index) => `(?1,?2,?${2 * index + 3},?${2 * index + 4})`);
     valueInsertions.set(
       count,
-      (text = `INSERT INTO packed_value (name, written, start, instances) VALUES ${rows.join(',')} ${JOIN_LISTS}`),
+      (text = `INSERT OR FAIL INTO packed_value (name, written, start, instances) VALUES ${rows.join(',')} ${JOIN_LISTS}`),
     );
   }
   return text;
