@@ -11,6 +11,8 @@ const CALLED_OFF_EVERY = 4;
 const CALL_OFF_MS_MAX = 1_000;
 
 export class Mover {
+  /** The key before each confirmed move, by the key after it. */
+  readonly formerKeys = new Map<bigint, bigint>();
   readonly #fleet: SimFleet;
   readonly #random: Random;
 
@@ -55,6 +57,7 @@ export class Mover {
     const what = `${mode} ${processInstanceKey} to cluster ${clusterId}`;
     this.#fleet.tell('mover', what);
     const result = await submitCommand(moveInstance, request, gateway);
+    if (!isProblem(result) && result.movedKey > 0n) this.formerKeys.set(result.movedKey, processInstanceKey);
     this.#fleet.tell('mover', `${what}: ${isProblem(result) ? result.problem : result.reason || `it is ${result.movedKey}`}`);
     return isProblem(result) ? result.problem : result.reason || undefined;
   }

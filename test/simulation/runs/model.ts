@@ -146,14 +146,15 @@ export class RunModel {
     return undefined;
   }
 
-  /** After all answers: a repeated job has not run, and its answer names a run with its id. */
-  checkRepeated(): void {
+  /** After all answers: a repeated job has not run, and its answer names a run with its id, by its first key or a later one. */
+  checkRepeated(formerKeys: ReadonlyMap<bigint, bigint>): void {
+    const firstKey = (key: bigint, former = formerKeys.get(key)): bigint => (former === undefined ? key : firstKey(former));
     const hasRun = ({ label }: Ask): boolean => this.#runs.has(jobName(label));
     for (const [ask, { key, repeated, wasResent }] of this.#answers) {
       if (!repeated || overridesId(ask)) continue;
       if (hasRun(ask) && (ask.keepsId || !wasResent)) throw new Error(`id forgotten: job ${ask.label} counts as repeated, and has run`);
       const holders = [...this.#answers].filter(([other]) => other.id === ask.id && hasRun(other));
-      if (!holders.some(([, answer]) => key === undefined || answer.key === key || answer.repeated))
+      if (!holders.some(([, answer]) => key === undefined || answer.key === key || answer.key === firstKey(key) || answer.repeated))
         throw new Error(`swallowed: job ${ask.label} was answered with ${key}, which is no run with the id ${ask.id}`);
     }
   }

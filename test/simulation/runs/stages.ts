@@ -116,6 +116,7 @@ function fleet(random: Random): Promise<Outcome> {
   });
   world.add(new Recovery(actors));
   const workload = world.add(new Workload(world, () => actors.fleet.anyProxy()));
+  workload.formerKeys = mover.formerKeys;
   return world.run(knobs, async () => {
     await startProcesses(actors);
     await workload.begin();

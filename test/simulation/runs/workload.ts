@@ -65,6 +65,8 @@ export class Workload implements Part {
   confirmed: () => void = () => undefined;
   /** Whether the cluster is known to be at the feature level of this build. */
   isUpgraded = true;
+  /** Of the runs that have moved. */
+  formerKeys: ReadonlyMap<bigint, bigint> = new Map();
   readonly #world: World;
   readonly #anyChannel: () => Channel | undefined;
   readonly #model: RunModel;
@@ -131,7 +133,7 @@ export class Workload implements Part {
     for (const freed of [...FREED_IDS.map((id) => ({ id })), ...(this.isUpgraded ? [FAILING] : [])])
       await world.retry(async () => ((await this.#enqueue(freed)).repeated ? `id not freed: ${freed.id}` : undefined));
     await world.retry(() => model.unfinishedJob());
-    model.checkRepeated();
+    model.checkRepeated(this.formerKeys);
     return model.digest;
   }
 
