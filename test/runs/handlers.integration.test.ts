@@ -140,6 +140,8 @@ test('a job runs at its time, at once if that is over, and at the latest when it
   const dueAt = inMinutes(15);
   expect(await client.runs.get(await client.enqueue('timed', {}, { at: new Date(0) }))).toMatchObject({ state: 'waiting' });
   expect(await client.runs.get(await client.enqueue('timed', {}, { at: dueAt }))).toMatchObject({ state: 'delayed', times: { dueAt } });
+  expect(await client.runs.get(await client.enqueue('timed', {}, { delay: -5 }))).toMatchObject({ state: 'waiting' });
+  expect(await client.runs.get(await client.enqueue('timed', {}, { delay: new Date(dueAt) as never }))).toMatchObject({ times: { dueAt } });
   const save = () => client.enqueue('timed', {}, { id: 'doc', debounce: '10m', maxDebounce: '15m' });
   await save();
   await broker.advance('9m');

@@ -214,9 +214,10 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
   const { id = '' } = own;
   if (typeof id !== 'string' || own.id === '')
     throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
-  const { at, sequence } = own;
+  const { sequence } = own;
   if (sequence !== undefined && typeof sequence !== 'string')
     throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
+  const { delayMs, atMs } = dueToWire(own.delay ?? defaults.delay, own.at);
   const debounceMs = msOf(own.debounce ?? defaults.debounce) ?? 0n;
   return {
     type,
@@ -226,16 +227,24 @@ function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions,
     requestPart: 0,
     id,
     keepIdMs: msOf(own.keepId ?? defaults.keepId),
-    delayMs: msOf(own.delay ?? defaults.delay) ?? 0n,
+    delayMs,
     debounceMs,
     options: jobOptionsToWire(own, defaults),
     ifExists: ifExistsToWire(own, defaults),
-    atMs: at === undefined ? undefined : timeToWire(at, 'at'),
+    atMs,
     tags: own.tags === undefined ? undefined : { values: textsOf('tags', own.tags) },
     sequence,
     queue: checkedQueue(own.queue ?? defaults.queue),
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
+}
+
+/** Programs calculate a delay as the due time minus now, which can be negative, or pass that time itself. */
+function dueToWire(delay: EnqueueOptions['delay'], at: EnqueueOptions['at']): Pick<EnqueueJobRequest, 'delayMs' | 'atMs'> {
+  const given: unknown = delay;
+  if (given instanceof Date && at === undefined) return dueToWire(undefined, given);
+  const delayMs = msOf(delay) ?? 0n;
+  return { delayMs: delayMs < 0n ? 0n : delayMs, atMs: at === undefined ? undefined : timeToWire(at, 'at') };
 }
 
 /** The rule of a definition is for those of its jobs that have an id. */

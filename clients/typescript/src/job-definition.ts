@@ -19,7 +19,7 @@ export interface JobDefaults {
   readonly backoff?: { readonly from?: Duration | undefined; readonly to?: Duration | undefined } | undefined;
   /** Jobs of a type with a higher number come first. Default: 0. */
   readonly priority?: number | undefined;
-  /** Time until workers get the job. Default: none. */
+  /** Time until workers get the job; a negative one means now. Default: none. */
   readonly delay?: Duration | undefined;
   /** Needs an `id`. The job waits so long; a call with its id meanwhile replaces its input, and the wait begins anew. */
   readonly debounce?: Duration | undefined;

@@ -20,10 +20,11 @@ export const exemptions: readonly Exemption[] = [
   },
   {
     until: '323d9dbb',
-    reason: "It expects the refusal of a duration that is valid now: '1h30m', or '5s' in a header.",
+    reason: "It expects the refusal of a duration that is valid now: '1h30m', '5s' in a header, or a negative delay.",
     tests: [
       'clients/typescript/src/duration.test.ts > parseDuration refuses 1h30m',
       'http-tasks/src/http-task.test.ts > a header that is not valid stops the job before the call',
+      'workers/src/testing/broker/enqueued-jobs.test.ts > the options {"delay":-1} are refused',
     ],
   },
   {

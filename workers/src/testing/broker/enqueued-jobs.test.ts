@@ -124,7 +124,7 @@ test('a handler calls a definition with its types and attempts', async () => {
 test.each([
   [{ attempts: 0 }, 'at least 1 attempt'],
   [{ attempts: 1.5 }, 'whole number'],
-  [{ delay: -1 }, 'delay of 0 ms or more'],
+  [{ id: 'a', debounce: -1 }, 'debounce of 0 ms or more'],
   [{ debounce: '1s' }, 'Expected an id'],
   [{ id: '' }, 'not empty'],
   [{ id: 7 }, 'but got number'],
