@@ -25,6 +25,7 @@ type LaterField =
   | 'journalCalls'
   | 'journalEntries'
   | 'parkDelayMs'
+  | 'openedAfter'
   | 'keepsRate'
   | 'backoffFromMs'
   | 'backoffToMs'

@@ -9,7 +9,7 @@ import { job } from '../../protocol/values/job.ts';
 import { keepResult } from '../enqueue/result.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
-import { nextAttempt, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
+import { nextAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
@@ -115,9 +115,11 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'fail', OPEN);
   if (isProblem(row)) return row;
   if (isGivenBack(command.value, row)) return yieldJob(p, command);
-  const { retries, errorMessage, variables, stackTrace } = command.value;
+  const { retries: asked, errorMessage, variables, stackTrace } = command.value;
+  // Any other number is the handler's own choice, and 0 may be.
+  const retries = asked > 0 && asked === row.value.retries - 1 ? renewedRetries(row.value) - 1 : asked;
   const message = errorMessage.length > ERROR_MESSAGE_MAX ? `${errorMessage.slice(0, ERROR_MESSAGE_MAX)}...` : errorMessage;
-  const usesRetry = retries < Math.max(1, row.value.retries);
+  const usesRetry = asked < Math.max(1, row.value.retries);
   const attempt = usesRetry ? attemptAfter(p, row) : row.value.attempt;
   const storedMs = usesRetry && retries > 0 ? storedBackoffMs(p, row.value, attempt) : 0;
   const retryBackoff = storedMs > 0 ? Math.max(storedMs, command.value.retryBackoff) : command.value.retryBackoff;

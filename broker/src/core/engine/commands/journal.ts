@@ -1,9 +1,11 @@
 /** Processor of JOURNAL WRITE: adds the entries of a worker, tells it what has settled, and parks its job. */
+import { RUNS_LEVEL } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
+import { renewedRetries } from '../lifecycle/attempt-numbers.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
@@ -40,6 +42,7 @@ function write(p: Processing, command: Command): Rejection | undefined {
     if (p.state.journals.of(jobKey).has(entry)) continue;
     const refused = addEntry(context, jobKey, entry) ?? refuseOversize(context, jobKey);
     if (refused !== undefined) return refused;
+    if (entry.kind !== 'SLEEP' && !entry.isFailed) noteProgress(p, jobKey);
   }
   if (request.resumeWithParkDelayMs > 0) resume(p, jobKey, request.resumeWithParkDelayMs);
   const answer = request.park ? park(p, command) : news(p, command);
@@ -91,12 +94,20 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry): Rej
     return undefined;
   }
   entry.dueDate = dueDate;
+  if (kind === 'WAIT' && p.state.partition.level >= RUNS_LEVEL) entry.openedAfter = p.state.journals.of(jobKey).settledCount;
   p.emitWhole('JOURNAL_ENTRY', 'OPENED', entryKey, entry);
   const { elementId } = instance;
   if (dueDate >= 0) openTimer(context, { targetElementId: elementId, dueDate, entryKey });
   if (kind === 'WAIT')
     subscribeToMessage(context, { elementId, messageName: added.target, correlationKey: added.correlationKey, entryKey });
   return undefined;
+}
+
+/** The retries change only when the lease ends, because the worker counts from those that it got. */
+function noteProgress(p: Processing, jobKey: number): void {
+  const { state, value } = p.state.jobs.get(jobKey) as JobRow;
+  if (state === 'ACTIVATED' && value.enqueuedAt >= 0 && value.run.renewedIn < value.attempt)
+    p.emitWhole('JOB', 'UPDATED', jobKey, { ...value, run: { ...value.run, renewedIn: value.attempt } });
 }
 
 function refuseOversize({ p, instance }: ElementContext, jobKey: number): Rejection | undefined {
@@ -136,6 +147,8 @@ function park(p: Processing, command: Command): Answer | Rejection {
   if (settledCount > command.value.known) return answer;
   if (openCount === 0)
     return rejection('INVALID_ARGUMENT', 'Expected an open sleep, wait or call for a job that is parked, but nothing would ever resume it');
-  p.emitWhole('JOB', 'PARKED', key, { ...value, deadline: -1, lostLeases: 0 });
+  const retries = renewedRetries(value);
+  if (retries > value.retries) p.emitWhole('JOB', 'RETRIES_UPDATED', key, { ...value, retries });
+  p.emitWhole('JOB', 'PARKED', key, { ...value, retries, deadline: -1, lostLeases: 0 });
   return { ...answer, isParked: true };
 }

@@ -6,7 +6,8 @@
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
-import { overflowOf, settleEntry } from '../lifecycle/journal.ts';
+import { overflowOf, settleEntry, settleIfPutOff } from '../lifecycle/journal.ts';
+import { liveWaitFor, passSubscriptions } from '../lifecycle/journal-waits.ts';
 import { isOfPairing } from '../lifecycle/pairing.ts';
 import { closeSiblings } from '../lifecycle/subscription-copies.ts';
 import { answerOffer, sendSubscription } from '../lifecycle/subscription-kinds.ts';
@@ -32,8 +33,9 @@ export const processMessageSubscriptionCommands: Processors<'PROCESS_MESSAGE_SUB
  */
 function created(p: Processing, command: Command): Rejection | undefined {
   const found = find(p, command.value);
-  if (found?.row.state === 'CREATING' && found.row.value.revision === command.value.revision)
-    p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', found.key, found.row.value);
+  if (found?.row.state !== 'CREATING' || found.row.value.revision !== command.value.revision) return undefined;
+  const { elementInstanceKey, entryKey } = p.emit('PROCESS_MESSAGE_SUBSCRIPTION', 'CREATED', found.key, found.row.value).value;
+  if (entryKey >= 0) settleIfPutOff(p, elementInstanceKey, entryKey);
   return undefined;
 }
 
@@ -95,8 +97,13 @@ function takeForJob(p: Processing, found: Found, offered: Command['value']): voi
   const entry = p.state.journals.openEntry(entryKey);
   if (entry === undefined || p.state.jobs.get(entry.jobKey)?.state === 'REPORTED') return answerOffer(p, 'REJECT', offered, offeredBy);
   const settlement = { value: offered.variables };
-  const taken = overflowOf(p, entry, settlement) === undefined ? accept(p, found, offered) : undefined;
-  settleEntry(p, entryKey, entry, settlement);
+  const [liveKey, live] = liveWaitFor(p, entryKey, entry);
+  const taken = overflowOf(p, live, settlement) === undefined ? accept(p, found, offered) : undefined;
+  if (liveKey !== entryKey) {
+    if (taken === undefined) settleEntry(p, entryKey, entry, settlement);
+    else passSubscriptions(p, liveKey, live, entryKey);
+  }
+  settleEntry(p, liveKey, live, settlement);
   if (taken === undefined) answerOffer(p, 'REJECT', offered, offeredBy);
   else answerOffer(p, 'CORRELATE', taken, offeredBy, found.row.value);
 }

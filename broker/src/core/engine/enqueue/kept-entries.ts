@@ -2,9 +2,9 @@
 import type { Problem } from '../../protocol/problem.ts';
 import type { Entry } from '../state/journals.ts';
 
-/** The entries before the first one with this name. `settled` are in their order. */
+/** The entries before the first one with this name, and any key. `settled` are in their order. */
 export function entriesBefore<E extends Pick<Entry, 'name'>>(settled: readonly E[], name: string): readonly E[] | Problem {
-  const index = settled.findIndex((entry) => entry.name === name);
+  const index = settled.findIndex((entry) => entry.name === name || entry.name.startsWith(`${name}[`));
   if (index >= 0) return settled.slice(0, index);
   return {
     problem: `Expected a finished step '${name}' in the journal of the run, but there is none: without a step, a failed run goes on behind its last one`,

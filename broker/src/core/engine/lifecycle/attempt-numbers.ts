@@ -14,10 +14,15 @@ export function nextAttempt(p: Processing, { attempt }: Job): number {
   return p.state.partition.level >= ATTEMPTS_LEVEL ? attempt + 1 : attempt;
 }
 
+/** The retries of a job, the running attempt included. A run gets all its attempts again when that one has made progress. */
+export function renewedRetries({ retries, attempt, run }: Job): number {
+  return attempt > 1 && run.renewedIn === attempt ? Math.max(retries, run.attempts) : retries;
+}
+
 /** The wait before the attempt with this number, in milliseconds; 0 without a stored backoff. */
-export function storedBackoffMs(p: Processing, { backoffFromMs, backoffToMs }: Job, attempt: number): number {
+export function storedBackoffMs(p: Processing, { backoffFromMs, backoffToMs, run }: Job, attempt: number): number {
   if (backoffFromMs <= 0) return 0;
-  const doubledMs = Math.min(backoffToMs, backoffFromMs * 2 ** Math.max(0, attempt - 2));
+  const doubledMs = Math.min(backoffToMs, backoffFromMs * 2 ** Math.max(0, attempt - run.renewedIn - 1));
   const shortestMs = Math.max(backoffFromMs, doubledMs * (1 - JITTER));
   const longestMs = Math.min(backoffToMs, doubledMs * (1 + JITTER));
   return Math.round(shortestMs + p.random() * (longestMs - shortestMs));

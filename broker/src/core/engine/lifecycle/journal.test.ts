@@ -1,7 +1,9 @@
 /** Steps, sleeps and waits in the journal of a job. */
 import { describe, expect, test } from 'vitest';
 import { between, extended, file, serviceTask, tag, timer, withBoundary } from '../../model/testing/bpmn-xml.ts';
+import { jobResource } from '../../protocol/job-definition.ts';
 import { partitionOfMessage } from '../../protocol/partition-of-message.ts';
+import { jobOptions } from '../../protocol/values/job-options.ts';
 import type { Delivery } from '../testing/engine-cluster.suite.ts';
 import { type Job, JournalCluster, ONE_TASK, sleep, step, wait } from '../testing/journal.suite.ts';
 
@@ -226,6 +228,35 @@ describe('a wait', () => {
     },
   );
 
+  test.each([
+    ['a stored message', 1, true, 'poll {}'],
+    ['the answer that there is none', 1, false, 'poll'],
+    ['a partition that is down, but not for long', 100, true, 'poll'],
+  ])('puts off its time-out for %s', (_name, losses, isStored, expected) => {
+    let requests = 0;
+    const cluster = new JournalCluster([ONE_TASK], 2, ({ valueType, intent }) =>
+      valueType === 'MESSAGE_SUBSCRIPTION' && intent === 'CREATE' && requests++ < losses ? 'is lost' : 'arrives',
+    );
+    if (isStored) cluster.publish('{}', 60_000, 2, KEY);
+    cluster.park(wait('poll', 0, KEY));
+    cluster.pass(5);
+    expect(cluster.offered()).toEqual([]);
+    cluster.pass(losses === 1 ? 8 : 11);
+    expect(cluster.replay()).toEqual([expected]);
+  });
+
+  test.each([
+    ['that has lost against a sleep comes after', sleep('between', 0), ['new', 'old']],
+    ['that is followed by a step comes before', step('between'), ['old', 'new']],
+  ])('%s a later wait for its message', (_name, between, order) => {
+    const cluster = new JournalCluster([ONE_TASK], 2);
+    const job = cluster.attempt();
+    cluster.write(job, [wait('old', -1, KEY), between, wait('new', -1, KEY)]);
+    for (const n of [0, 1]) cluster.publish(`{"n":${n}}`, 0, 2, KEY);
+    expect(cluster.write(job, [], { known: 1 })).toEqual(order.map((name, n) => `${name} {"n":${n}}`));
+    expect(cluster.leftovers()).toEqual(['journal-entries', 'element-instances']);
+  });
+
   test('fails for a message that does not fit, and leaves it to another job', () => {
     const cluster = new JournalCluster();
     const full = cluster.attempt();
@@ -235,4 +266,24 @@ describe('a wait', () => {
     cluster.publish(`{"text":"${'x'.repeat(200_000)}"}`, 60_000);
     expect([cluster.write(full, [], { known: 1 }), cluster.replay()[0]?.length]).toEqual([['paid JournalFull'], 200_016]);
   });
+});
+
+test('progress renews the attempts and the backoff of a run, and nothing else does', () => {
+  const cluster = new JournalCluster([ONE_TASK, new TextDecoder().decode(jobResource('mail').resource)]);
+  cluster.ask('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, { bpmnProcessId: 'job.mail', enqueued: jobOptions.complete({ attempts: 3 }) });
+  const failAfter = (...entries: readonly ReturnType<typeof step>[]) => {
+    const job = cluster.attempt('mail');
+    cluster.write(job, entries);
+    cluster.ask('JOB', 'FAIL', job.key, { retries: job.retries - 1 });
+    const { retries, retryBackoff = 0 } = cluster.state.jobs.get(job.key)?.value ?? {};
+    cluster.pass(3);
+    return `${retries} left, ${retryBackoff < 1_500 ? 'first' : 'longer'} wait`;
+  };
+  expect(['a', 'b', 'c', 'd'].map((name) => failAfter(step(name)))).toEqual(Array(4).fill('2 left, first wait'));
+  expect(failAfter(step('d'), sleep('e', 0), step('f', '', { isFailed: true }))).toBe('1 left, longer wait');
+  cluster.write(cluster.attempt('mail'), [wait('g', 1_000)], { park: true, known: 6 });
+  cluster.pass(2);
+  const last = cluster.attempt('mail');
+  cluster.ask('JOB', 'FAIL', last.key, { retries: 0 });
+  expect([last.retries, last.attempt, cluster.count('INCIDENT', 'CREATED')]).toEqual([3, 6, 1]);
 });

@@ -6,6 +6,7 @@ import type { Processing } from '../processing.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
 import { instanceValue } from './element-context.ts';
 import { announceJob } from './jobs.ts';
+import { timeOutDateOf } from './journal-waits.ts';
 import { sendSubscription } from './subscription-kinds.ts';
 
 /** A job brings its journal in base64, and its variables must fit into the message, too. */
@@ -52,8 +53,27 @@ export function settleByTimer(p: Processing, timerKey: number): void {
   if (timer === undefined) return;
   p.state.elements.require(timer.elementInstanceKey);
   const entry = p.state.journals.openEntry(timer.entryKey);
+  const dueDate = entry?.kind === 'WAIT' ? timeOutDateOf(p, timer.entryKey, entry) : -1;
+  if (dueDate > Math.max(p.nowMs, timer.dueDate)) {
+    p.emitWhole('TIMER', 'CANCELED', timerKey, timer);
+    p.emitWhole('TIMER', 'CREATED', p.nextKey(), { ...timer, dueDate });
+    return;
+  }
   p.emitWhole('TIMER', entry === undefined ? 'CANCELED' : 'TRIGGERED', timerKey, timer);
   if (entry !== undefined) settleEntry(p, timer.entryKey, entry);
+}
+
+/** A subscription of a wait has found no stored message. Ends the wait if its time-out was put off for that answer. */
+export function settleIfPutOff(p: Processing, elementInstanceKey: number, entryKey: number): void {
+  const { elements, journals, timers, timeline } = p.state;
+  elements.require(elementInstanceKey);
+  const entry = journals.openEntry(entryKey);
+  if (entry === undefined || entry.dueDate < 0 || entry.dueDate > p.nowMs || timeline.isPaused) return;
+  const timer = timers
+    .ofElement(elementInstanceKey)
+    .map((key) => timers.get(key)?.value)
+    .find((one) => one?.entryKey === entryKey);
+  if (timer !== undefined && timer.dueDate > entry.dueDate && timeOutDateOf(p, entryKey, entry) <= p.nowMs) settleEntry(p, entryKey, entry);
 }
 
 /** Must be called before the event that ends a job. Its called instances are canceled, and the job does not wait for their end. */

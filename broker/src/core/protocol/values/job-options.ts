@@ -44,12 +44,14 @@ export const runOptions = shape({
   keepCompletedMs: int(-1),
   keepFailedMs: int(-1),
   queue: text(),
+  /** The last attempt that has added work to the journal. Attempts and backoff count from there. */
+  renewedIn: int(1),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id'>): boolean {
+export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn'>): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&

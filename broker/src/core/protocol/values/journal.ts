@@ -1,5 +1,5 @@
 /** Records of journals: the durable steps of a job's handler. */
-import { type FieldValue, flag, int, key, list, longText, shape, text, word } from '../field.ts';
+import { type FieldValue, flag, int, key, list, longText, shape, since, text, word } from '../field.ts';
 import { valueType } from '../value-type.ts';
 import { jobOptions } from './job-options.ts';
 
@@ -49,6 +49,8 @@ export const journalEntry = valueType({
     dueDate: int(-1),
     /** Of an open call. */
     calledInstanceKey: key(),
+    /** Of a wait: how many entries had settled when it was opened. */
+    openedAfter: since(4, int(0)),
   },
 });
 
