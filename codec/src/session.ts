@@ -156,7 +156,9 @@ export class Session implements JobCodec {
     if (entry.kind === 'call') return { ...entry, name, variables: await this.#encodeCall(entry.variables) };
     if (entry.kind !== 'step') return { ...entry, name };
     const failure = entry.failure && { ...entry.failure, message: this.sealText(this.redact(entry.failure.message)) };
-    const packed = pack(this.unpack(parseJson(entry.value || 'null')));
+    // The value of any other failure is the worker's mark, which says whether another try follows.
+    const hasData = failure === undefined || failure.type === 'BpmnError';
+    const packed = hasData ? pack(this.unpack(parseJson(entry.value || 'null'))) : null;
     if (packed === null && name === entry.name) return { ...entry, failure };
     return ofVariable(name, async () => {
       // A result has no name that could say whether it is secret.

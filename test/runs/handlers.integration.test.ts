@@ -227,6 +227,42 @@ test('a client with a codec opens the input and the result, also after a retry, 
   expect(JSON.stringify(await client.runs.get(key))).not.toContain(IBAN);
 });
 
+test('a strict run stops at changed code, and goes on with a patch', async () => {
+  const ran: string[] = [];
+  let version = 'first';
+  serve(
+    broker.worker({ steps: 'strict' }).task('changed', async (_job, ctx) => {
+      for (const key of [1, 2]) {
+        if (version === 'careless' || (version === 'patched' && (await ctx.patched('fee'))))
+          await ctx.step('fee', () => ran.push(`fee ${key}`), { key });
+        await ctx.step('pay', () => ran.push(`pay ${key}`), { key });
+        if (key === 1) await ctx.sleep('month', '1s');
+      }
+    }),
+  );
+  const { key } = await client.enqueue('changed');
+  await broker.untilIdle();
+  version = 'careless';
+  await broker.advance('1s');
+  await expect(client.result(key)).rejects.toThrow('ctx.patched');
+  version = 'patched';
+  await client.runs.retry(key);
+  await broker.untilIdle();
+  await client.runs.retry(key, { fromStep: 'fee' });
+  await broker.untilIdle();
+  expect(ran).toEqual(['pay 1', 'fee 2', 'pay 2', 'fee 2', 'pay 2']);
+});
+
+test('a handler enqueues a job that outlives it, with sealed values', async () => {
+  const { codec } = temporaryCodec();
+  const secret = { customerId: 17, iban: IBAN };
+  serve(broker.worker({ codec }).task('spawns', (_job, ctx) => ctx.enqueue('later', 'spawned', secret, { delay: '300d' })));
+  const sealing = connect(broker.address, { codec, deadline: '1m' });
+  const { key } = await sealing.result((await sealing.enqueue<Pick<RunSummary, 'key'>>('spawns', secret)).key);
+  expect(await sealing.runs.get(BigInt(key))).toMatchObject({ state: 'delayed', input: secret });
+  expect(JSON.stringify(await client.runs.get(BigInt(key)))).not.toContain(IBAN);
+});
+
 test('options and filters that cannot work are refused', async () => {
   const options = [
     { ifExists: 'replace' },

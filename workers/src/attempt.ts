@@ -7,8 +7,10 @@ import { contextWith } from './handler-context.ts';
 import type { Job } from './job.ts';
 import type { Logger } from './log.ts';
 import type { Outcome } from './outcome.ts';
+import type { Enqueue } from './steps/enqueue-step.ts';
 import type { HandlerRun } from './steps/handler-run.ts';
 import type { Journal } from './steps/journal.ts';
+import type { StepRules } from './steps/step-rules.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 /** How long the worker waits for a handler that it has told to stop, in milliseconds. */
@@ -29,6 +31,11 @@ export interface AttemptScope {
   readonly isDraining: boolean;
   /** The `maxLifetime` of the task, in milliseconds. */
   readonly lifetimeMsMax?: number;
+  /** Undefined for a gateway without a client. */
+  readonly enqueue: Enqueue | undefined;
+  readonly stepRules: StepRules;
+  /** An earlier call of the handler has used steps. */
+  readonly isReplay: boolean;
   /** The only call of the handler that may use steps. */
   latestRun: HandlerRun | undefined;
   /** Set before any interceptor of the user runs. */

@@ -84,7 +84,19 @@ export { type Drainable, type DrainOnSignalOptions, drainOnSignal } from './sigt
 export type { SourceMode } from './sources/source.ts';
 export type { ClusterStatus, SourceStatus, WorkerState, WorkerStatus } from './status.ts';
 export { StepFailed } from './steps/step-failed.ts';
-export type { CallTarget, RunningStep, StepContext, StepOptions, Steps, WaitOptions, WithSteps } from './steps/steps.ts';
+export type {
+  CallTarget,
+  DurableCalls,
+  DurableContext,
+  KeyOption,
+  RunningStep,
+  StepContext,
+  StepOptions,
+  Steps,
+  WaitOptions,
+  WithDurableCalls,
+  WithSteps,
+} from './steps/steps.ts';
 export type { TaskOptions } from './task.ts';
 export { type Cancel, realTiming, type Timing } from './timing.ts';
 export type { Rate } from './token-bucket.ts';

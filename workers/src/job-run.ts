@@ -6,6 +6,7 @@ import type { ProgressReport } from './context.ts';
 import { type LeaseLost, messageOf } from './errors.ts';
 import type { RawJob } from './gateway.ts';
 import { type Job, readJob } from './job.ts';
+import { clients } from './job-codec.ts';
 import { copyOfJob } from './job-copy.ts';
 import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
@@ -14,10 +15,16 @@ import { type Outcome, outcome, outcomeOfError } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import type { HandlerRun } from './steps/handler-run.ts';
 import { hasJournal, Journal } from './steps/journal.ts';
+import type { StepRules } from './steps/step-rules.ts';
 import type { Cancel, Timing } from './timing.ts';
 
 interface Subject {
-  readonly task: { readonly fetch: readonly string[]; readonly sendsLogs: boolean; readonly warnsOfLogFields: boolean };
+  readonly task: {
+    readonly fetch: readonly string[];
+    readonly sendsLogs: boolean;
+    readonly warnsOfLogFields: boolean;
+    readonly stepRules: StepRules;
+  };
   readonly cluster: Pick<Cluster, 'id' | 'gateway' | 'channel'>;
   readonly lease: Lease;
   readonly headersJson: string;
@@ -80,6 +87,19 @@ export class JobRun implements AttemptScope {
     return this.#held.cluster.gateway;
   }
 
+  get enqueue(): AttemptScope['enqueue'] {
+    const client = clients.get(this.gateway);
+    return client?.enqueue.bind(client);
+  }
+
+  get stepRules(): StepRules {
+    return this.#held.task.stepRules;
+  }
+
+  get isReplay(): boolean {
+    return this.journal !== undefined || hasJournal(this.#held.headersJson);
+  }
+
   openJournal(): Journal {
     const { timing, log, stop } = this.#worker;
     const { cluster, lease, headersJson } = this.#held;
@@ -132,6 +152,7 @@ export class JobRun implements AttemptScope {
     }
     // The values are those of this moment, in the form in which the broker would deliver them.
     const saved = parseJson(text || '{}') as object;
+    if (this.latestRun?.admitCheckpoint(saved) === false) return;
     this.#checkpoints = { ...this.#checkpoints, ...saved };
     this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec });
     this.#writer.write(saved);

@@ -88,6 +88,11 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
    * credentials are redacted. Default true, with one warning if fields bypass a `log` of your own.
    */
   readonly sendLogs?: boolean;
+  /**
+   * With `strict`, a run stops before a step whose name repeats without a `key`, or that is new in its replayed past without
+   * `ctx.patched`. `StepFailed` then has no `cause`, and checkpoints between steps are not saved. Default: `warn`, once for each task.
+   */
+  readonly steps?: 'strict' | 'warn' | undefined;
   /** Seals and offloads variables and the results of steps: `createCodec` of `@millrace/codec`. Default: that of its client. */
   readonly codec?: VariableCodec | undefined;
   /** Look for credits that outlive their lease; default true unless NODE_ENV is `production`. */
@@ -125,6 +130,7 @@ export const workerOptionNames: NamesOf<WorkerOptions> = {
   logFailures: true,
   onFailure: true,
   sendLogs: true,
+  steps: true,
   codec: true,
   leakDetection: true,
   drainDeadline: true,

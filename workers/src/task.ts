@@ -16,6 +16,7 @@ import type { Job } from './job.ts';
 import type { FailurePolicy } from './report.ts';
 import { dropsOtherVariables, fieldsOf } from './schema-fields.ts';
 import { noStepsKey, type StepMembers } from './steps/handler-run.ts';
+import { StepRules } from './steps/step-rules.ts';
 import type { Timing } from './timing.ts';
 import { createTokenBucket, type Rate, readRate } from './token-bucket.ts';
 
@@ -98,6 +99,7 @@ export interface TaskDefaults {
   readonly warnsOfLogFields: boolean;
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
+  readonly hasStrictSteps: boolean;
   readonly codec?: VariableCodec | undefined;
 }
 
@@ -132,6 +134,7 @@ export interface Task {
   readonly sendsLogs: boolean;
   /** The program has a logger of its own, which may hide fields, and has not set `sendLogs`. */
   readonly warnsOfLogFields: boolean;
+  readonly stepRules: StepRules;
   readonly hasCodec: boolean;
   readonly onDuplicate: 'join' | 'restart';
   readonly work: Work;
@@ -183,6 +186,7 @@ export function createTask(
     // The lines of a batch are about several jobs, which may belong to different tenants.
     warnsOfLogFields: defaults.warnsOfLogFields,
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
+    stepRules: new StepRules(defaults.hasStrictSteps),
     hasCodec: codec !== undefined,
     onDuplicate: options.onDuplicate ?? 'join',
     work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), run[noStepsKey]),

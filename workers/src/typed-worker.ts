@@ -10,7 +10,7 @@ import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptor.
 import type { Job, Variables } from './job.ts';
 import type { WorkerOptions } from './options.ts';
 import type { RunningWorker } from './running-worker.ts';
-import type { WithSteps } from './steps/steps.ts';
+import type { WithDurableCalls } from './steps/steps.ts';
 import type { TaskOptions } from './task.ts';
 import { worker as declareWorker, type WorkerBuilder } from './worker.ts';
 
@@ -49,21 +49,24 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
     interceptor: C extends Needs ? Interceptor<Needs, Adds> : never,
   ): TypedWorkerBuilder<J, Open, C & Adds>;
   /** Adds the task of a definition. It need not be listed; if it is, `without` ticks it off. */
-  task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>): TypedWorkerBuilder<J, Open, C>;
+  task<I, O>(
+    job: JobDefinition<I, O, unknown>,
+    handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
+  ): TypedWorkerBuilder<J, Open, C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     options: TaskOptions<I, O>,
-    handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>,
+    handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
   ): TypedWorkerBuilder<J, Open, C>;
   /** Adds the task of a listed type that has none yet. */
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
-    handler: TypedHandler<J[T], V, O, WithSteps<C>>,
+    handler: TypedHandler<J[T], V, O, WithDurableCalls<C>>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     options: TaskOptions<V, O>,
-    handler: TypedHandler<J[T], V, O, WithSteps<C>>,
+    handler: TypedHandler<J[T], V, O, WithDurableCalls<C>>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   /** Adds a task whose handler gets many jobs at once. */
   batch<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(

@@ -9,7 +9,7 @@ import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptor.
 import type { Variables } from './job.ts';
 import { clusterOptionNames, sourceChoices, type WorkerOptions, workerDefaults, workerOptionNames } from './options.ts';
 import { type RunningWorker, runWorker } from './running-worker.ts';
-import type { WithSteps } from './steps/steps.ts';
+import type { WithDurableCalls } from './steps/steps.ts';
 import { createTask, type Task, type TaskDefaults, type TaskOptions, taskOptionNames } from './task.ts';
 import { realTiming } from './timing.ts';
 
@@ -18,18 +18,18 @@ export interface WorkerBuilder<C extends object = JobContext> {
   /** Adds an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
   /** Adds the task of a definition, whose types, schemas and tenant it takes. */
-  task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>): WorkerBuilder<C>;
+  task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>): WorkerBuilder<C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     options: TaskOptions<I, O>,
-    handler: Handler<NoInfer<I>, NoInfer<O>, WithSteps<C>>,
+    handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
   ): WorkerBuilder<C>;
   /** Adds a task. Throws for a blank type, or one that was added before. */
-  task<I = Variables, O extends object = object>(type: string, handler: Handler<I, O, WithSteps<C>>): WorkerBuilder<C>;
+  task<I = Variables, O extends object = object>(type: string, handler: Handler<I, O, WithDurableCalls<C>>): WorkerBuilder<C>;
   task<I = Variables, O extends object = object>(
     type: string,
     options: TaskOptions<I, O>,
-    handler: Handler<I, O, WithSteps<C>>,
+    handler: Handler<I, O, WithDurableCalls<C>>,
   ): WorkerBuilder<C>;
   /** Adds a task whose handler gets many jobs at once. */
   batch<I = Variables, O extends object = object>(type: string, handler: BatchHandler<I, O>): WorkerBuilder<C>;
@@ -57,6 +57,8 @@ function checkOptions(options: WorkerOptions): void {
   checkNumber('max', max, 1);
   checkCount('maxLostLeases', options.maxLostLeases);
   for (const name of ['lease', 'longPoll', 'backlogPoll', 'drainDeadline'] as const) durationMs(options[name] ?? workerDefaults[name]);
+  if (![undefined, 'strict', 'warn'].includes(options.steps))
+    throw new RangeError(`Expected steps to be strict or warn, but got ${JSON.stringify(options.steps)}`);
   if (!sourceChoices.includes(source))
     throw new RangeError(`Expected source to be one of ${sourceChoices.join(', ')}, but got ${JSON.stringify(source)}`);
 }
@@ -89,6 +91,7 @@ function builder<C extends object>(
     max: options.max ?? workerDefaults.max,
     lease: options.lease ?? workerDefaults.lease,
     codec: options.codec ?? [options, ...(options.clusters ?? [])].map((one) => (one.client ?? one.connect)?.codec).find(Boolean),
+    hasStrictSteps: options.steps === 'strict',
     sendsLogs: options.sendLogs !== false,
     warnsOfLogFields: options.sendLogs === undefined && options.log !== undefined,
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,

@@ -135,12 +135,14 @@ function LocalVariables({ scopeKey }: { readonly scopeKey: string }): JSX.Elemen
 }
 
 function EntryFacts({ entry }: { readonly entry: Item<'journalEntries'> }): JSX.Element {
+  // The value of any other failure only tells workers whether another try follows.
+  const hasResult = entry.state !== 'FAILED' || entry.failureType === 'BpmnError';
   return (
     <>
       <Fact name="Message">{entry.kind === 'WAIT' && entry.target}</Fact>
       <Fact name="Correlation key">{entry.correlationKey}</Fact>
       <Fact name="Due">{entry.dueDate && clock(entry.dueDate)}</Fact>
-      <Fact name="Result">{entry.value && <Json text={entry.value} isCut={entry.isValueCut} isIndented />}</Fact>
+      <Fact name="Result">{hasResult && entry.value && <Json text={entry.value} isCut={entry.isValueCut} isIndented />}</Fact>
     </>
   );
 }

@@ -1,19 +1,23 @@
 /** The steps, sleeps, waits and calls of one run of a handler: their names, their tries, and the promises that the handler gets. */
-import { encodeVariables, type JobCodec, type JournalEntry, parseJson } from '@millrace/client';
-import type { AroundStep } from '../attempt.ts';
-import { BpmnError, failureOf, messageOf, NonRetryable } from '../errors.ts';
+import { encodeVariables, type JournalEntry, parseJson } from '@millrace/client';
+import type { AttemptScope } from '../attempt.ts';
+import { BpmnError, failureOf, isError, NonRetryable } from '../errors.ts';
+import type { Logger } from '../log.ts';
 import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
-import type { Timing } from '../timing.ts';
 import { withoutEnvelopes } from '../unopened.ts';
-import { askedPauseMs, checkName, type Opening, resultText, type Tries, triesOf } from './entries.ts';
+import type { CheckpointWatch } from './checkpoint-watch.ts';
+import { askedPauseMs, type Opening, resultText, type Tries, triesOf } from './entries.ts';
 import { isInsideStep, runAsStep } from './inside-step.ts';
 import { idOf } from './journal.ts';
+import { entryName, type Identity, PATCH_PREFIX } from './names.ts';
 import type { Replay, StepEntry } from './replay.ts';
-import { endsTries, errorOf, journalFailureOf, StepFailed } from './step-failed.ts';
-import type { RunningStep, StepOptions } from './steps.ts';
+import { ReplayChecks, refusalOf } from './replay-checks.ts';
+import { endsTries, errorOf, journalFailureOf, retryMark, StepFailed } from './step-failed.ts';
+import { type StepCode, withTimeout } from './step-timeout.ts';
+import type { KeyOption, RunningStep, StepOptions } from './steps.ts';
 
 type Kind = JournalEntry['kind'];
-type Code = (step: RunningStep) => unknown;
+type HandOver = (entry: JournalEntry) => void;
 
 /** One call of `ctx.step`, `ctx.sleep`, `ctx.waitFor` or `ctx.call`. It notices whether the handler awaits it. */
 class Use extends Promise<unknown> {
@@ -64,12 +68,20 @@ interface Counter {
   askedPauseMs: number;
 }
 
+const nextOf = ({ kind, name, count }: Counter): Identity => ({ kind, name, occurrence: count + 1 });
+
+function freeing(counter: Counter, handOver: HandOver): HandOver {
+  return (entry) => {
+    counter.isInUse = false;
+    handOver(entry);
+  };
+}
+
 export class DurableSteps {
   readonly #replay: Replay;
   readonly #jobId: string;
-  readonly #timing: Timing;
-  readonly #codec: JobCodec | undefined;
-  readonly #around: AroundStep | undefined;
+  readonly #scope: AttemptScope;
+  readonly #checks: ReplayChecks;
   readonly #counters = new Map<string, Counter>();
   /** Uses that the handler may not have awaited. */
   #unawaited: Use[] = [];
@@ -79,31 +91,55 @@ export class DurableSteps {
   readonly #originals = new Map<JournalEntry, unknown>();
   /** The entries of the errors that the handler has got for those. */
   readonly #entriesByError = new Map<unknown, JournalEntry>();
+  /** Failures of steps that have no tries of their own, and so are repeated by the attempts of the job. */
+  readonly #repeatable = new Set<JournalEntry>();
 
-  constructor(replay: Replay, jobId: string, timing: Timing, codec?: JobCodec, around?: AroundStep) {
-    this.#around = around;
-    this.#codec = codec;
+  constructor(replay: Replay, jobId: string, scope: AttemptScope, log: () => Logger, watch: CheckpointWatch | undefined) {
     this.#replay = replay;
     this.#jobId = jobId;
-    this.#timing = timing;
+    this.#scope = scope;
+    this.#checks = new ReplayChecks(replay, scope.stepRules, log, watch);
   }
 
-  step(name: string, code: Code, options: StepOptions | undefined): Promise<unknown> {
-    return this.#use('step', name, (counter, onEntry) => {
+  step(name: string, code: StepCode, options: StepOptions | undefined): Promise<unknown> {
+    return this.#use('step', name, (onEntry) => {
+      const counter = this.#begin('step', name, options);
       const tries = triesOf(code, options);
-      const argument = new StepArgument(`${this.#jobId}:${name}:${counter.count + 1}`, this.#replay);
-      if (tries.attempts === 1) this.#try(counter, code, argument, true, onEntry);
-      else void this.#tryAll(counter, code, argument, tries).then(onEntry);
+      if (this.#replay.past.isUnmarkedTry(nextOf(counter), this.#nextPause(counter)))
+        throw new Error('Its last round had more tries than its attempts allow now. Restore them until this run has ended');
+      const limited = tries.timeoutMs === undefined ? code : withTimeout(code, tries.timeoutMs, this.#scope.timing);
+      void this.#tryAll(counter, limited, tries).then(freeing(counter, onEntry));
     });
   }
 
   /** `describe` throws for bad arguments. */
-  open(kind: Kind, name: string, describe: () => Opening): Promise<unknown> {
-    return this.#use(kind, name, (counter, onEntry) => this.#open(counter, describe(), onEntry));
+  open(kind: Kind, name: string, options: KeyOption | undefined, describe: () => Opening): Promise<unknown> {
+    return this.#use(kind, name, (onEntry) => this.#open(this.#begin(kind, name, options), describe(), onEntry));
+  }
+
+  /** Only a true answer is written. A false one stays false, because the entries that show it stay. */
+  patched(name: string): Promise<unknown> {
+    const before = [this.#last, this.#lastTurn] as const;
+    return this.#use('patch', name, (handOver) => {
+      const replay = this.#replay;
+      const counter = this.#counterOf('step', entryName('patch', PATCH_PREFIX + entryName('patch', name)));
+      const entry = { kind: 'step', name: counter.name, occurrence: ++counter.count, value: 'true' } as const;
+      if (replay.past.has(entry) || !replay.past.wasPassed())
+        return this.#whenAdmitted(() => replay.request({ id: idOf(entry), isOpen: false, handOver }) || replay.send(entry));
+      // It ends at once, so the handler may return in this turn.
+      [this.#last, this.#lastTurn] = before;
+      handOver({ ...entry, value: 'false' });
+    });
+  }
+
+  /** Returns whether a checkpoint of the handler is to be saved. */
+  admitCheckpoint(variables: object): boolean {
+    return this.#checks.admitCheckpoint(variables);
   }
 
   /** The outcome of a handler that has returned. */
   outcomeOfReturn(end: Outcome): Outcome {
+    this.#checks.refuseShift();
     if (end.kind !== 'complete' && end.kind !== 'later') return end;
     // What was made since the handler was last idle has lost no race. It belongs to a function that nobody awaits.
     const forgotten =
@@ -115,18 +151,28 @@ export class DurableSteps {
 
   /** The outcome of a handler that has thrown. */
   outcomeOfThrow(error: unknown): Outcome {
+    this.#checks.refuseShift();
+    // Pools such as p-map go on after a failure, and throw all of them at their end.
+    if (isError(error) && error.name === 'AggregateError' && 'errors' in error && Array.isArray(error.errors))
+      for (const one of error.errors) this.#runsAgain(one);
     if (!StepFailed.is(error)) return outcomeOfError(error);
     const entry = this.#entriesByError.get(error);
     const message = `'${error.step}' failed: ${failureOf(error)}`;
-    if (entry && this.#replay.isUnwritten(entry)) {
-      const end = outcomeOfError(this.#originals.get(entry));
+    if (entry && this.#runsAgain(error)) {
+      const end = outcomeOfError(this.#originals.has(entry) ? this.#originals.get(entry) : error);
       return end.kind === 'fail' ? { ...end, message: `Step ${message}` } : end;
     }
-    const cure = 'The failure is in the journal, so each attempt gets it again. Catch it, or rename it to run it anew';
+    const cure = 'The failure is in the journal, so each attempt gets it again. Catch it, or repeat it with fromStep of runs.retry';
     return outcome.fail(`The step or call ${message.replace(/\.$/, '')}. ${cure}`, { retries: 0, cause: error });
   }
 
-  #use(kind: Kind, name: string, begin: (counter: Counter, onEntry: (entry: JournalEntry) => void) => void): Promise<unknown> {
+  /** An error ends the attempt. Lets the next one run its step again if it may, and returns whether it will. */
+  #runsAgain(error: unknown): boolean {
+    const entry = this.#entriesByError.get(error);
+    return entry !== undefined && (this.#replay.isUnwritten(entry) || (this.#repeatable.has(entry) && this.#replay.markForRerun(entry)));
+  }
+
+  #use(kind: Kind | 'patch', name: string, begin: (onEntry: HandOver) => void): Promise<unknown> {
     let settle!: { resolve(value: unknown): void; reject(error: unknown): void };
     const use = new Use((resolve, reject) => (settle = { resolve, reject }));
     use.label = typeof name === 'string' ? `the ${kind} '${name}'` : `a ${kind}`;
@@ -136,15 +182,12 @@ export class DurableSteps {
     this.#last = use;
     this.#lastTurn = this.#replay.turn;
     try {
-      checkName(kind, name);
       if (this.#replay.running > 0 && isInsideStep()) {
         // The outer step would never end.
         this.#replay.dropRunningSteps();
         throw new Error('It is inside a step, whose code a replay skips. Move it out, or make the outer step a plain function');
       }
-      const counter = this.#take(kind, name);
-      begin(counter, (entry) => {
-        counter.isInUse = false;
+      begin((entry) => {
         if (kind !== 'step' && entry.failure?.type === 'JournalFull') return this.#refuse(use.label, entry.failure.message);
         let value: unknown;
         try {
@@ -153,7 +196,7 @@ export class DurableSteps {
           return this.#refuse(`the result of ${use.label}`, error);
         }
         try {
-          settle.resolve(this.#resultOf(entry, value));
+          settle.resolve(this.#resultOf(name, entry, value));
         } catch (error) {
           use.markHandled();
           settle.reject(error);
@@ -165,35 +208,47 @@ export class DurableSteps {
     return use;
   }
 
-  /** The job gets an incident. The handler does not get the error: it would take it for a failure of its step. */
   #refuse(label: string, error: unknown): void {
-    const message = `The worker refused ${label}. ${messageOf(error)}`;
-    this.#replay.end(outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) }));
+    this.#replay.end(refusalOf(label, error));
+  }
+
+  /** Takes the name of a use of the handler. Throws if it may not be made. */
+  #begin(kind: Kind, name: string, options: KeyOption | undefined): Counter {
+    const counter = this.#take(kind, entryName(kind, name, options?.key));
+    this.#checks.checkName(nextOf(counter), options?.key !== undefined);
+    return counter;
+  }
+
+  #counterOf(kind: Kind, name: string): Counter {
+    const key = `${kind}:${name}`;
+    const counter = this.#counters.get(key) ?? { kind, name, count: 0, isInUse: false, askedPauseMs: 0 };
+    this.#counters.set(key, counter);
+    return counter;
   }
 
   #take(kind: Kind, name: string): Counter {
-    const key = `${kind}:${name}`;
-    const counter = this.#counters.get(key) ?? { kind, name, count: 0, isInUse: false, askedPauseMs: 0 };
+    const counter = this.#counterOf(kind, name);
     if (counter.isInUse)
-      // biome-ignore lint/suspicious/noTemplateCurlyInString: it shows code
-      throw new Error('Another one of that name has not ended. Give those that overlap different names, such as `send-${order.id}`');
-    this.#counters.set(key, counter);
+      throw new Error('Another one of that name has not ended. Give those that overlap different names or keys, such as { key: order.id }');
     counter.isInUse = true;
     return counter;
   }
 
   /** Throws for an entry that has failed. */
-  #resultOf(entry: JournalEntry, value: unknown): unknown {
+  #resultOf(name: string, entry: JournalEntry, value: unknown): unknown {
     if (!entry.failure) return entry.value === '' && entry.kind === 'call' ? {} : value;
     const variables = value as object | undefined;
-    const error = errorOf(entry.name, entry.failure, variables, this.#originals.has(entry) ? { cause: this.#originals.get(entry) } : {});
+    // A replay has no original, so a handler that decides by it would go another way.
+    const hasCause = this.#originals.has(entry) && !this.#scope.stepRules.isStrict;
+    const error = errorOf(name, entry.failure, variables, hasCause ? { cause: this.#originals.get(entry) } : {});
     this.#entriesByError.set(error, entry);
     throw error;
   }
 
   #valueOf({ name, value }: JournalEntry): unknown {
     if (value === '') return undefined;
-    return this.#codec ? this.#codec.unpack(parseJson(value)) : withoutEnvelopes(parseJson(value), value, name);
+    const { codec } = this.#scope;
+    return codec ? codec.unpack(parseJson(value)) : withoutEnvelopes(parseJson(value), value, name);
   }
 
   /** What has to wait keeps the asynchronous context of the handler, such as its span. */
@@ -203,65 +258,72 @@ export class DurableSteps {
     else begin();
   }
 
-  #open(counter: Counter, opening: Opening, handOver: (entry: JournalEntry) => void): void {
+  #open(counter: Counter, opening: Opening, onEntry: HandOver, isChecked = true): void {
     const entry = { ...opening, name: counter.name, occurrence: ++counter.count };
+    this.#request(entry, isChecked, freeing(counter, onEntry), () => this.#replay.send(entry));
+  }
+
+  /** Calls `begin` unless the entry has settled or is refused. What only continues a step of the journal is not checked. */
+  #request(entry: Identity, isChecked: boolean, handOver: HandOver, begin: () => void): void {
     this.#whenAdmitted(() => {
-      if (!this.#replay.request({ id: idOf(entry), isOpen: true, handOver })) this.#replay.send(entry);
+      if (this.#replay.request({ id: idOf(entry), isOpen: entry.kind !== 'step', handOver }) || this.#checks.refuseShift()) return;
+      if (isChecked) this.#checks.whenItFits(entry, begin);
+      else begin();
     });
   }
 
-  async #tryAll(counter: Counter, code: Code, argument: RunningStep, { attempts, pauseMs }: Tries): Promise<JournalEntry> {
+  async #tryAll(counter: Counter, code: StepCode, { attempts, pauseMs }: Tries): Promise<JournalEntry> {
+    const { past } = this.#replay;
+    const argument = new StepArgument(`${this.#jobId}:${counter.name}:${counter.count + 1}`, this.#replay);
     for (let count = 1; ; count += 1) {
-      const entry = await new Promise<JournalEntry>((resolve) => this.#try(counter, code, argument, count >= attempts, resolve));
-      if (!entry.failure || count >= attempts || endsTries(entry.failure)) return entry;
-      await new Promise<void>((resolve) => this.#pause(counter.name, Math.max(pauseMs(count), counter.askedPauseMs), resolve));
+      const own = nextOf(counter);
+      counter.count += 1;
+      const step = past.latestOf(own);
+      const isLast = count >= attempts || step !== own;
+      const run = (): void => this.#try(counter, step, code, argument, isLast);
+      const begin = (): unknown => this.#replay.waitsOpened()?.then(run) ?? run();
+      const entry = await new Promise<JournalEntry>((resolve) => this.#request(step, count === 1 && step === own, resolve, begin));
+      if (!entry.failure) return entry;
+      if (attempts === 1 && !endsTries(entry.failure)) this.#repeatable.add(entry);
+      if (!past.isTriedAgain(entry, this.#nextPause(counter), !isLast)) return entry;
+      await new Promise((resolve) => this.#pause(entry, Math.max(pauseMs(count), counter.askedPauseMs), resolve));
     }
   }
 
-  #pause(name: string, durationMs: number, onEnd: () => void): void {
+  #nextPause({ name }: Counter): Identity {
+    return nextOf(this.#counterOf('sleep', name));
+  }
+
+  #pause(failed: JournalEntry, durationMs: number, onEnd: HandOver): void {
     try {
-      const counter = this.#take('sleep', name);
-      this.#open(counter, { kind: 'sleep', durationMs }, () => {
-        counter.isInUse = false;
-        onEnd();
-      });
+      this.#open(this.#take('sleep', failed.name), { kind: 'sleep', durationMs }, onEnd, failed.value !== retryMark(true));
     } catch (error) {
-      this.#refuse(`the sleep '${name}' between two tries of its step`, error);
+      this.#refuse(`the sleep '${failed.name}' between two tries of its step`, error);
     }
   }
 
-  #try(counter: Counter, code: Code, argument: RunningStep, isLast: boolean, handOver: (entry: JournalEntry) => void): void {
-    const { name } = counter;
-    const occurrence = ++counter.count;
+  #try(counter: Counter, step: Identity, code: StepCode, argument: RunningStep, isLast: boolean): void {
+    const { timing, codec, aroundStep } = this.#scope;
     const replay = this.#replay;
-    const id = idOf({ kind: 'step', name, occurrence });
-    const run = (): void => {
-      if (!replay.stepBegins(id)) return;
-      const beganAtMs = this.#timing.now();
-      const onEnd = (hasFailed: boolean) => (result: unknown) => {
-        try {
-          const durationMs = Math.round(this.#timing.now() - beganAtMs);
-          const failure = hasFailed ? journalFailureOf(result) : undefined;
-          const given = hasFailed ? (BpmnError.is(result) ? result.variables : undefined) : result;
-          const packed = this.#codec ? this.#codec.pack(given) : given;
-          const value = hasFailed ? encodeVariables(packed as object | undefined) : resultText(packed);
-          const entry: StepEntry = { kind: 'step', name, occurrence, value, failure, durationMs };
-          if (failure) this.#originals.set(entry, result);
-          counter.askedPauseMs = failure && !isLast ? askedPauseMs(result) : 0;
-          replay.stepEnded(entry, failure && (isLast || endsTries(failure)));
-        } catch (error) {
-          replay.stepEnded(undefined);
-          this.#refuse(`the result of the step '${name}'`, error);
-        }
-      };
-      const around = this.#around;
-      runAsStep(around ? () => around(name, () => code(argument)) : code, argument).then(onEnd(false), onEnd(true));
+    if (!replay.stepBegins(idOf(step))) return;
+    const beganAtMs = timing.now();
+    const onEnd = (hasFailed: boolean) => (result: unknown) => {
+      try {
+        const durationMs = Math.round(timing.now() - beganAtMs);
+        const failure = hasFailed ? journalFailureOf(result) : undefined;
+        const given = hasFailed ? (BpmnError.is(result) ? result.variables : undefined) : result;
+        const packed = codec ? codec.pack(given) : given;
+        const text = hasFailed ? encodeVariables(packed as object | undefined) : resultText(packed);
+        const value = failure && !endsTries(failure) ? retryMark(!isLast) : text;
+        const entry: StepEntry = { kind: 'step', name: step.name, occurrence: step.occurrence, value, failure, durationMs };
+        if (failure) this.#originals.set(entry, result);
+        counter.askedPauseMs = failure && !isLast ? askedPauseMs(result) : 0;
+        replay.stepEnded(entry, failure && (isLast || endsTries(failure)));
+      } catch (error) {
+        replay.stepEnded(undefined);
+        this.#refuse(`the result of the step '${counter.name}'`, error);
+      }
     };
-    this.#whenAdmitted(() => {
-      if (replay.request({ id, isOpen: false, handOver })) return;
-      const opened = replay.waitsOpened();
-      if (opened) void opened.then(run);
-      else run();
-    });
+    runAsStep(aroundStep ? () => aroundStep(counter.name, () => code(argument)) : code, argument).then(onEnd(false), onEnd(true));
   }
 }

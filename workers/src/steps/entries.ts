@@ -4,7 +4,6 @@ import {
   encodeVariables,
   exponentialBackoffMs,
   type JobDefinition,
-  type JournalEntry,
   type NamesOf,
   type NewJournalEntry,
   parseDuration,
@@ -13,29 +12,20 @@ import {
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import { Retryable } from '../errors.ts';
-import type { StepOptions, WaitOptions } from './steps.ts';
-
-/** Longest name of an entry, in UTF-16 units. */
-const NAME_LENGTH_MAX = 256;
+import { shown } from './names.ts';
+import type { KeyOption, StepOptions, WaitOptions } from './steps.ts';
 
 type Without<Entry, Name extends string> = Entry extends unknown ? Omit<Entry, Name> : never;
 /** A sleep, wait or call before it has its name. */
 export type Opening = Without<Exclude<NewJournalEntry, { readonly kind: 'step' }>, 'name' | 'occurrence'>;
 
-const stepOptionNames: NamesOf<StepOptions> = { attempts: true, backoff: true };
-const waitOptionNames: NamesOf<WaitOptions> = { correlationKey: true, timeout: true, message: true };
-
-const shown = (value: unknown): string => (typeof value === 'string' ? `'${value.slice(0, 40)}'` : value === null ? 'null' : typeof value);
-
-export function checkName(kind: JournalEntry['kind'], name: unknown): void {
-  // Half of a surrogate pair would come back from the broker as another character.
-  if (typeof name === 'string' && name !== '' && name.length <= NAME_LENGTH_MAX && !/\p{Surrogate}/u.test(name)) return;
-  throw new TypeError(`Expected the name of the ${kind} first, a text of 1 to ${NAME_LENGTH_MAX} whole characters, but got ${shown(name)}`);
-}
+const stepOptionNames: NamesOf<StepOptions> = { attempts: true, backoff: true, key: true, timeout: true };
+const waitOptionNames: NamesOf<WaitOptions> = { correlationKey: true, timeout: true, message: true, key: true };
 
 /** How a step is repeated. */
 export interface Tries {
   readonly attempts: number;
+  readonly timeoutMs?: number | undefined;
   /** The sleep after so many failures, in milliseconds. */
   pauseMs(failures: number): number;
 }
@@ -54,7 +44,13 @@ export function triesOf(code: unknown, options: StepOptions | undefined): Tries 
   const fromMs = backoff.from === undefined ? Math.min(1_000, givenToMs ?? 1_000) : durationMs(backoff.from);
   const toMs = givenToMs ?? Math.max(60_000, fromMs);
   if (toMs < fromMs) throw new RangeError(`Expected a backoff that rises, but it goes from ${fromMs} ms to ${toMs} ms`);
-  return { attempts: Math.floor(attempts), pauseMs: (failures) => exponentialBackoffMs({ firstMs: fromMs, maxMs: toMs }, failures - 1) };
+  const timeoutMs = options.timeout === undefined ? undefined : durationMs(options.timeout);
+  checkNumber('timeout of a step in ms', timeoutMs, 1);
+  return {
+    attempts: Math.floor(attempts),
+    timeoutMs,
+    pauseMs: (failures) => exponentialBackoffMs({ firstMs: fromMs, maxMs: toMs }, failures - 1),
+  };
 }
 
 /** The wait that a step's error asks for, in milliseconds. */
@@ -70,7 +66,8 @@ export function resultText(result: unknown): string {
   return encodeVariables({ result }).slice('{"result":'.length, -1);
 }
 
-export function sleepOf(time: Duration | Date): Opening {
+export function sleepOf(time: Duration | Date, options: KeyOption | undefined): Opening {
+  checkNames('options of sleep', options ?? {}, { key: true });
   if (typeof time === 'string' && /^\d{4}-\d\d-/.test(time))
     throw new TypeError(`Expected a duration or a Date, but got the text ${shown(time)}. Pass new Date(text)`);
   if (typeof time !== 'object') return { kind: 'sleep', durationMs: remainingMs(time) };
@@ -88,7 +85,14 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
 }
 
 /** `tenantId` is that of the calling job. */
-export function callOf(target: object, variables: object | undefined, tenantId: string, options?: JobDefinition['defaults']): Opening {
+export function callOf(
+  target: object,
+  variables: object | undefined,
+  tenantId: string,
+  keyed?: JobDefinition['defaults'] & KeyOption,
+): Opening {
+  const { key: _, ...rest } = keyed ?? {};
+  const options = Object.keys(rest).length === 0 ? undefined : rest;
   if (isDefinition(target)) return callOfDefinition(target, variables, tenantId, options);
   const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
   const given = job ?? process;

@@ -5,21 +5,23 @@ import { NonRetryable } from '../errors.ts';
 import type { Job } from '../job.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
 import { passedOn } from '../unopened.ts';
+import { CheckpointWatch } from './checkpoint-watch.ts';
 import { DurableSteps } from './durable-steps.ts';
+import { enqueueStep } from './enqueue-step.ts';
 import { callOf, sleepOf, waitOf } from './entries.ts';
 import { Replay } from './replay.ts';
-import type { Steps } from './steps.ts';
+import type { DurableCalls } from './steps.ts';
 
-export type StepMembers = { readonly [Name in keyof Steps]: (...given: Parameters<Steps[Name]>) => Promise<unknown> };
+export type StepMembers = { readonly [Name in keyof DurableCalls]: (...given: Parameters<DurableCalls[Name]>) => Promise<unknown> };
 
-const NAMES = ['step', 'sleep', 'waitFor', 'call', 'report'] as const;
+const NAMES = ['step', 'sleep', 'waitFor', 'call', 'patched', 'enqueue', 'report'] as const;
 
 /** The members of a context that has no steps. Each throws. */
 export function refusingSteps(place: string): StepMembers {
   const refuse = (): never => {
     throw new NonRetryable(`Durable steps do not work in ${place}. Use worker().task(type, handler) for this job type`);
   };
-  return { step: refuse, sleep: refuse, waitFor: refuse, call: refuse };
+  return { step: refuse, sleep: refuse, waitFor: refuse, call: refuse, patched: refuse, enqueue: refuse };
 }
 
 /** The member of a handler that has what its context gets in place of steps. */
@@ -36,6 +38,7 @@ export class HandlerRun {
   readonly #scope: AttemptScope;
   readonly #earlier: HandlerRun | undefined;
   readonly #members: StepMembers & Reports;
+  readonly #watch: CheckpointWatch | undefined;
   #replay: Replay | undefined;
   #steps: DurableSteps | undefined;
   #handlerEnd: Outcome['kind'] | undefined;
@@ -52,13 +55,17 @@ export class HandlerRun {
       : {
           report,
           step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
-          sleep: (name, time) => this.#use()?.open('sleep', name, () => sleepOf(this.#checked(time))) ?? never(),
-          waitFor: (name, options) => this.#use()?.open('wait', name, () => waitOf(name, options)) ?? never(),
+          sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(this.#checked(time), options)) ?? never(),
+          waitFor: (name, options) => this.#use()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
           call: (name, target, variables, options) =>
-            this.#use()?.open('call', name, () =>
+            this.#use()?.open('call', name, options, () =>
               callOf(target, (scope.codec?.pack(variables) ?? passedOn(variables)) as object, job.tenantId, options),
             ) ?? never(),
+          enqueue: (name, target, variables, options) =>
+            this.#members.step(name, enqueueStep(scope, job.tenantId, target, variables as object, options), { key: options?.key }),
+          patched: (name) => this.#use()?.patched(name) ?? never(),
         };
+    if (scope.isReplay) this.#watch = new CheckpointWatch(job);
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
     if (this.#earlier) this.#earlier.#replay?.supersede();
@@ -78,6 +85,11 @@ export class HandlerRun {
     return this.#steps !== undefined;
   }
 
+  /** Returns whether a checkpoint is to be saved. */
+  admitCheckpoint(variables: object): boolean {
+    return !this.isRunning || (this.#steps?.admitCheckpoint(variables) ?? true);
+  }
+
   /**
    * The context for the handler. Interceptors never see the steps on their way in, so members of their own with these names
    * are kept. It is the object that they passed, unless an earlier run may still use that.
@@ -91,6 +103,8 @@ export class HandlerRun {
       if (!('sleep' in given)) given.sleep = members.sleep;
       if (!('waitFor' in given)) given.waitFor = members.waitFor;
       if (!('call' in given)) given.call = members.call;
+      if (!('patched' in given)) given.patched = members.patched;
+      if (!('enqueue' in given)) given.enqueue = members.enqueue;
       if (!('report' in given)) given.report = members.report;
       return given;
     }
@@ -149,7 +163,7 @@ export class HandlerRun {
       return undefined;
     }
     this.#replay = new Replay(scope.openJournal(), scope, this.#ctx, (end) => this.onEnd(end));
-    return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope.timing, scope.codec, scope.aroundStep));
+    return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope, () => this.#ctx.log, this.#watch));
   }
 }
 

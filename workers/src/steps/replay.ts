@@ -9,6 +9,9 @@ import { whenAborted } from '../handler-context.ts';
 import { type Outcome, outcome, outcomeOfError, parkedOutcome } from '../outcome.ts';
 import type { Cancel } from '../timing.ts';
 import { idOf, type Journal } from './journal.ts';
+import { rerunMarkOf } from './names.ts';
+import { ReplayedPast } from './replayed-past.ts';
+import { retryMarkOf } from './step-failed.ts';
 
 /** Longest time between two writes while the handler has an open entry and is not parked, in milliseconds. */
 const POLL_MS_MAX = 1_000;
@@ -56,6 +59,10 @@ export class Replay {
   readonly #held: (() => void)[] = [];
   /** Steps that may cause the message of a wait, and begin when the broker has opened that. */
   readonly #behindWaits: (() => void)[] = [];
+  /** New uses that are checked when the handler has got all that it asks for from the journal. */
+  readonly #behindPast: (() => void)[] = [];
+  /** Marks that are written although the run ends. */
+  readonly #marks = new Set<NewJournalEntry>();
   #lastWriteHasWait = false;
   /** A write decides whether this run may begin anything: one that parks, or one of an earlier run. */
   #blockedBy: 'park' | 'earlier run' | undefined;
@@ -80,10 +87,12 @@ export class Replay {
   running = 0;
   /** Counts the moments at which the handler was idle. */
   turn = 0;
+  readonly past: ReplayedPast;
 
   constructor(journal: Journal, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
     this.#journal = journal;
     this.#scope = scope;
+    this.past = new ReplayedPast(journal);
     this.#onEnd = onEnd;
     this.#seen = journal.settled.length;
     this.#replayedCount = journal.settled.length;
@@ -104,6 +113,21 @@ export class Replay {
   /** Whether the next attempt would run this failed step again. */
   isUnwritten(entry: JournalEntry): boolean {
     return this.#unwritten.includes(entry as StepEntry);
+  }
+
+  /** Lets the next attempt run a step again whose failure is in the journal. Returns false if it is not there yet. */
+  markForRerun(entry: JournalEntry): boolean {
+    const position = this.#journal.positionOf(idOf(entry));
+    if (position === undefined) return false;
+    const mark = { ...rerunMarkOf(position), durationMs: 0 };
+    this.#marks.add(mark);
+    this.#unsent.push(mark);
+    return true;
+  }
+
+  /** Returns a promise while other branches may still ask for entries of the past; it may never resolve. */
+  pastReplayed(): Promise<void> | undefined {
+    return this.#behindPast.length > 0 || this.past.wasPassed() ? new Promise((resolve) => this.#behindPast.push(resolve)) : undefined;
   }
 
   /** The handler makes a step, sleep, wait or call. Returns a promise if that may not begin at once; it may never resolve. */
@@ -141,6 +165,10 @@ export class Replay {
     this.#scope.checkLease();
     // Another worker can go on from here, so no step is cut off at the deadline of the drain.
     if (this.#scope.isDraining || this.#scope.lost) this.end(outcome.giveBack());
+    if (this.#scope.stepRules.replaysEachStep && !this.#ending && this.running === 0 && this.#seen > this.#replayedCount) {
+      this.#journal.needsReplay = true;
+      this.end(outcome.giveBack());
+    }
     // Another worker may have finished the step while it was behind a wait.
     if (this.#ending || !this.#waiting.has(id)) return false;
     this.running += 1;
@@ -245,6 +273,7 @@ export class Replay {
     if (this.#held.length > 0) return this.#release(this.#held);
     if (this.#behindWaits.length > 0 && !this.#isOpeningWait()) return this.#release(this.#behindWaits);
     if (this.#ready.length > 0) return this.#handOver();
+    if (this.#behindPast.length > 0) return this.#release(this.#behindPast);
     if (journal.writing) return;
     const first = this.#unsent[0];
     if (first?.kind === 'step' && this.#withheld.delete(first)) return this.#handOverFailure(first);
@@ -261,6 +290,7 @@ export class Replay {
 
   #makeReady(position: number, request: Request): void {
     this.#waiting.delete(request.id);
+    this.past.noteAsked(position);
     this.#isSorted = this.#ready.push({ position, request }) === 1;
   }
 
@@ -270,6 +300,7 @@ export class Replay {
     const next = this.#ready.pop();
     if (!next) return;
     if (next.request.isOpen) this.#openCount -= 1;
+    this.past.place = next.position;
     this.isPastJournal ||= next.position >= this.#replayedCount - 1;
     this.#isOvertaken ||= this.#unwritten.length > 0;
     this.#noteActivity();
@@ -284,6 +315,7 @@ export class Replay {
     if (!request) return;
     this.#waiting.delete(request.id);
     this.#unwritten.push(entry);
+    this.past.place = this.#journal.settled.length;
     request.handOver(entry);
   }
 
@@ -311,7 +343,8 @@ export class Replay {
     const positions = this.#committing.map((entry) => journal.positionOf(idOf(entry)) ?? -1);
     const isSame = this.#committing.every(({ failure }, at) => {
       const position = positions[at] ?? -1;
-      return position > (positions[at - 1] ?? -1) && journal.settled[position]?.failure?.type === failure?.type;
+      const written = journal.settled[position];
+      return written && position > (positions[at - 1] ?? -1) && written.failure?.type === failure?.type && retryMarkOf(written) !== true;
     });
     const isPreceded = this.#ready.some(({ position }) => position < (positions.at(-1) ?? -1));
     return isSame && !isPreceded && !this.#isOvertaken;
@@ -350,7 +383,8 @@ export class Replay {
   #windDown(ending: Outcome): void {
     const journal = this.#journal;
     if (journal.writing) return;
-    this.#unsent = this.#unsent.filter((entry) => entry.kind === 'step' && !this.#withheld.has(entry) && !journal.refusal);
+    const isKept = (entry: NewJournalEntry): boolean => (entry.kind === 'step' ? !this.#withheld.has(entry) : this.#marks.has(entry));
+    this.#unsent = journal.refusal ? [] : this.#unsent.filter(isKept);
     if (this.#unsent.length > 0) return this.#write(false);
     // After a signal the next attempt should not run beside code of this one. The worker limits that wait.
     const isInOwnCode = !this.#hasHandlerEnded && this.#waiting.size + this.#ready.length + this.#held.length === 0;

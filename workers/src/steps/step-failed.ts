@@ -1,10 +1,10 @@
 /** The failures of steps and calls: how the journal keeps them, and what a handler gets for them. */
-import type { JournalFailure } from '@millrace/client';
+import type { JournalEntry, JournalFailure } from '@millrace/client';
 import { BpmnError, isError, messageOf, NonRetryable, shortened } from '../errors.ts';
 
 /**
  * A step or a call has failed. The handler gets the same in the first run and in each replay, so decide by `type` and `code`:
- * only the first run has the original error as `cause`.
+ * only the first run has the original error as `cause`, and with `steps: 'strict'` no run has.
  */
 export class StepFailed extends Error {
   override readonly name = 'StepFailed';
@@ -61,4 +61,12 @@ export function endsTries({ type }: JournalFailure): boolean {
 export function errorOf(name: string, failure: JournalFailure, variables: object | undefined, options: ErrorOptions): Error {
   if (failure.type !== 'BpmnError') return new StepFailed(name, failure, options);
   return new BpmnError(failure.code, failure.message, variables === undefined ? options : { ...options, variables });
+}
+
+/** The value of a failed try. It says whether another one follows, so that other `attempts` do not change the past. */
+export const retryMark = (isRetried: boolean): string => `{"retried":${isRetried}}`;
+
+/** Undefined for a failure of a worker that writes no mark. */
+export function retryMarkOf({ value }: Pick<JournalEntry, 'value'>): boolean | undefined {
+  return [true, false].find((isRetried) => value === retryMark(isRetried));
 }

@@ -158,7 +158,7 @@ describe('failures', () => {
   test('a failure in the journal that is not caught is an incident', async () => {
     const end = await run(async (ctx) => {
       try {
-        await ctx.step('charge', thrower(declined));
+        await ctx.step('charge', thrower(declined), { attempts: 2 });
       } finally {
         await ctx.step('release', () => {});
       }

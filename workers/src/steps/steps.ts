@@ -1,5 +1,5 @@
 /** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
-import type { JobDefinition, Jsonified } from '@millrace/client';
+import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
 import type { JobContext, Reports } from '../context.ts';
 import type { Duration } from '../duration.ts';
 import type { Variables } from '../job.ts';
@@ -12,8 +12,19 @@ export interface RunningStep {
   readonly signal: AbortSignal;
 }
 
-/** How often a step is tried before the handler sees its failure. */
-export interface StepOptions {
+/** Tells apart the steps, sleeps, waits or calls of one name. */
+export interface KeyOption {
+  /**
+   * Names the item of a loop, such as an order's id, and must be the same in each replay. The journal has it as `name[key]`.
+   * Default: none, and the uses of a name are matched by their count.
+   */
+  readonly key?: string | number | bigint | undefined;
+}
+
+/** How a step is found, and how it is tried before the handler sees its failure. */
+export interface StepOptions extends KeyOption {
+  /** Limits each try. Then its `signal` aborts, and it fails with the type `TimeoutError`. Default: no limit. */
+  readonly timeout?: Duration;
   /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1. */
   readonly attempts?: number;
   /** The durable sleep between two tries doubles from `from` (default '1s') to `to` (default '1m'). `Retryable` can ask for more. */
@@ -21,7 +32,7 @@ export interface StepOptions {
 }
 
 /** Which message a handler waits for. */
-export interface WaitOptions {
+export interface WaitOptions extends KeyOption {
   readonly correlationKey: string;
   /** Longest wait; a negative one counts as 0. Default: no limit. */
   readonly timeout?: Duration;
@@ -46,7 +57,7 @@ export interface Steps {
    */
   readonly step: <T>(name: string, code: (step: RunningStep) => T, options?: StepOptions) => Promise<Jsonified<Awaited<T>>>;
   /** Waits for a duration or until a date, by the broker's clock; not at all if that is negative or past. Meanwhile the job is parked. */
-  readonly sleep: (name: string, time: Duration | Date) => Promise<void>;
+  readonly sleep: (name: string, time: Duration | Date, options?: KeyOption) => Promise<void>;
   /** Waits for a message, and resolves with its variables; with undefined after the `timeout`. */
   readonly waitFor: {
     <V extends object = Variables>(name: string, options: WaitOptions & { readonly timeout?: undefined }): Promise<V>;
@@ -54,19 +65,48 @@ export interface Steps {
   };
   /**
    * Starts a job or a process, and resolves with its result. Rejects with a `BpmnError` that it has not caught, or with
-   * `StepFailed` if it is canceled or ends as failed. An incident keeps the caller waiting. `options` are for a job, and override
-   * those of its definition.
+   * `StepFailed` if it is canceled or ends as failed. An incident keeps the caller waiting. `options` but `key` are for a job, and
+   * override those of its definition.
    */
   readonly call: <O extends object | void = Variables, Given = object>(
     name: string,
     target: CallTarget | JobDefinition<unknown, O, Given> | { readonly job: JobDefinition<unknown, O, Given> },
     variables?: NoInfer<Given>,
-    options?: Pick<JobDefinition['defaults'], 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'queue'>,
+    options?: Pick<JobDefinition['defaults'], 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'queue'> & KeyOption,
   ) => Promise<Jsonified<O>>;
 }
 
 /** A context with durable steps and `report`. Members that an interceptor has added under the same names come first. */
 export type WithSteps<C extends object> = C & Omit<Steps & Reports, keyof C>;
 
-/** What the handler of a task gets beside its job. */
+/** The part of a {@link DurableContext} that most handlers need. */
 export interface StepContext extends JobContext, Steps, Reports {}
+
+/** All that a handler can do with its journal. */
+export interface DurableCalls extends Steps {
+  /**
+   * Guards a change of the code: resolves with false where the run had passed this place before, and otherwise with true. Each
+   * call gets the same answer in every replay. In a loop it is asked for each round, so the loop needs a fixed order.
+   *
+   * @example
+   * if (await ctx.patched('fee')) await ctx.step('fee', () => bank.fee(account));
+   */
+  readonly patched: (name: string) => Promise<boolean>;
+  /**
+   * A step that enqueues a job in the caller's cluster and tenant, with the options of `client.enqueue`. The job outlives its caller.
+   * Without an `id` or a `sequence`, it gets an id made of the step's, so a repeat within 24 hours starts no second run.
+   * Rejects with `StepFailed`.
+   */
+  readonly enqueue: <O = Variables, Given = object>(
+    name: string,
+    job: string | JobDefinition<unknown, O, Given>,
+    variables?: NoInfer<Given>,
+    options?: EnqueueOptions & KeyOption,
+  ) => Promise<{ readonly key: RunKey<O> }>;
+}
+
+/** Like {@link WithSteps}, with all of {@link DurableCalls}. */
+export type WithDurableCalls<C extends object> = WithSteps<C> & Omit<DurableCalls, keyof C | keyof Steps>;
+
+/** What the handler of a task gets beside its job. */
+export interface DurableContext extends StepContext, DurableCalls {}

@@ -1,5 +1,5 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
-import type { VariableCodec } from '@millrace/client';
+import type { EnqueueOptions, VariableCodec } from '@millrace/client';
 import type { AttemptScope } from '../attempt.ts';
 import { compose } from '../compose.ts';
 import type { JobContext, Reports } from '../context.ts';
@@ -14,7 +14,8 @@ import { copyOf, copyOfJob } from '../job-copy.ts';
 import { silentLogger } from '../log.ts';
 import { comparable, type Outcome, outcome, outcomeOfError } from '../outcome.ts';
 import type { Journal } from '../steps/journal.ts';
-import type { StepContext } from '../steps/steps.ts';
+import { StepRules } from '../steps/step-rules.ts';
+import type { DurableContext } from '../steps/steps.ts';
 import { realTiming, type Timing } from '../timing.ts';
 import { packed, packedAnswers, sent } from './coded-values.ts';
 import { HandlerJournal } from './handler-journal.ts';
@@ -29,6 +30,10 @@ export interface RunHandlerOptions {
   readonly timing?: Timing;
   /** Answers the handler's waits and calls. Sleeps and time-outs take no time, and the handler is replayed after each. */
   readonly steps?: StepAnswers;
+  /** Checks steps as `worker({ steps: 'strict' })` does, and also replays the handler between two steps. Default: false. */
+  readonly strict?: boolean;
+  /** Is told of each `ctx.enqueue`, which starts nothing here and gets the key '1'. What it throws fails that step. */
+  readonly onEnqueue?: (run: { readonly job: string; readonly variables: Variables; readonly options: EnqueueOptions }) => unknown;
   /** The codec of the worker. The test gives and gets plain values, and the handler gets them as in that worker. */
   readonly codec?: VariableCodec;
 }
@@ -67,7 +72,7 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
  * const outcome = await runHandler(chargeCard, { variables: { total: 12 } });
  * expect(outcome).toEqual({ kind: 'complete', variables: { charged: 12 } });
  */
-export async function runHandler<V = Variables, C extends object = StepContext>(
+export async function runHandler<V = Variables, C extends object = DurableContext>(
   handler: Handler<V, object, C>,
   job: Partial<Job<V>> = {},
   options: RunHandlerOptions = {},
@@ -95,8 +100,13 @@ async function replayed(run: Run, first: Job, options: RunHandlerOptions): Promi
   const journals = new HandlerJournal(options.steps ?? {}, timing);
   const delivered = copyOfJob(first);
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
+  const stepRules = new StepRules(options.strict === true, options.strict);
   for (let given = first; ; given = copyOfJob(delivered, checkpoints)) {
-    const ctx = testContext(first, options, timing, checkpoints);
+    const ctx = testContext(first, options, timing, (saved): boolean => {
+      if (scope.latestRun?.admitCheckpoint(saved) === false) return false;
+      Object.assign(checkpoints, saved);
+      return true;
+    });
     let journal: Journal | undefined;
     const beganAtMs = realTiming.now();
     // The caller only awaits the outcome, so nobody would move a virtual clock on. Steps need one that goes.
@@ -109,6 +119,15 @@ async function replayed(run: Run, first: Job, options: RunHandlerOptions): Promi
       beginsLost: ctx.signal.aborted,
       isWatched: true,
       isDraining: false,
+      stepRules,
+      async enqueue(job, input, own) {
+        const variables = ((await scope.codec?.open(sent(input))) ?? sent(input)) as Variables;
+        await options.onEnqueue?.({ job: typeof job === 'string' ? job : job.type, variables, options: own });
+        return { key: '1' };
+      },
+      get isReplay() {
+        return given !== first || journal !== undefined;
+      },
       latestRun: undefined,
       openJournal: () => (journal ??= journals.open(first, scope.timing, ctx.log)),
       checkLease() {},
@@ -122,7 +141,7 @@ async function replayed(run: Run, first: Job, options: RunHandlerOptions): Promi
   }
 }
 
-function testContext(job: Job, options: RunHandlerOptions, timing: Timing, checkpoints: object): JobContext {
+function testContext(job: Job, options: RunHandlerOptions, timing: Timing, save: (checkpoint: object) => boolean): JobContext {
   let deadlineMs = timing.now() + 60_000;
   return {
     signal: new AbortController().signal,
@@ -137,8 +156,7 @@ function testContext(job: Job, options: RunHandlerOptions, timing: Timing, check
     cluster: 'test',
     ...options.ctx,
     progress(variables) {
-      Object.assign(checkpoints, options.codec ? packed(variables, options.codec.openJob([])) : copyOf(variables));
-      options.ctx?.progress?.(variables);
+      if (save(options.codec ? packed(variables, options.codec.openJob([])) : copyOf(variables))) options.ctx?.progress?.(variables);
     },
   };
 }

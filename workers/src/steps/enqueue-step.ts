@@ -1,0 +1,41 @@
+/** The code of the step that `ctx.enqueue` makes. */
+import { createHash } from 'node:crypto';
+import { type EnqueueOptions, type JobDefinition, MillraceError } from '@millrace/client';
+import type { AttemptScope } from '../attempt.ts';
+import { NonRetryable } from '../errors.ts';
+import { passedOn } from '../unopened.ts';
+import type { StepCode } from './step-timeout.ts';
+import type { KeyOption } from './steps.ts';
+
+type Target = string | JobDefinition<unknown, unknown, unknown>;
+
+/** `client.enqueue`, or what a test has in its place. */
+export type Enqueue = (job: Target, variables: object, options: EnqueueOptions) => Promise<{ readonly key: string }>;
+
+/** `tenantId` is that of the handler's job. */
+export function enqueueStep(
+  { codec, enqueue }: AttemptScope,
+  tenantId: string,
+  job: Target,
+  variables: object = {},
+  { key: _, ...given }: EnqueueOptions & KeyOption = {},
+): StepCode {
+  return async (step) => {
+    if (!enqueue)
+      throw new NonRetryable('Expected a worker with an address or a client for ctx.enqueue. In a test, use runHandler or a test broker');
+    const definition = typeof job === 'string' ? undefined : job;
+    // The step may run twice. A hash has a fixed length, and does not show the step's key.
+    const once = { id: `step:${createHash('sha256').update(step.id).digest('base64url')}`, ifExists: 'keep', keepId: '24h' } as const;
+    const isNamed = (given.id ?? given.sequence ?? given.ifExists ?? given.debounce ?? definition?.defaults?.debounce) !== undefined;
+    const options = { ...given, ...(!isNamed && once), tenantId: given.tenantId ?? definition?.defaults?.tenantId ?? tenantId };
+    const input = codec ? await codec.encode(variables) : passedOn(variables);
+    codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.tags ?? []].flat(), input);
+    try {
+      // No schema can read sealed values. The worker of the job checks them.
+      const { key } = await enqueue(definition && input !== variables ? { ...definition, input: undefined } : job, input, options);
+      return { key };
+    } catch (error) {
+      throw MillraceError.is(error) && error.code === 'INVALID_ARGUMENT' ? new NonRetryable(error.message, { cause: error }) : error;
+    }
+  };
+}

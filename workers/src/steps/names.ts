@@ -1,0 +1,49 @@
+/** The names of entries. A key is part of the name, so brokers, codecs and other workers need not know about keys. */
+import type { JournalEntry } from '@millrace/client';
+
+export type Identity = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
+
+/** Longest name of an entry, in UTF-16 units. */
+const NAME_LENGTH_MAX = 256;
+/** Begins the name of the step that records a true answer of `patched`. */
+export const PATCH_PREFIX = 'millrace:patch:';
+const RERUN_SUFFIX = ' (rerun)';
+
+export const shown = (value: unknown): string =>
+  typeof value === 'string' ? `'${value.slice(0, 40)}'` : value === null ? 'null' : typeof value;
+
+// Half of a surrogate pair would come back from the broker as another character.
+const isName = (name: unknown): name is string =>
+  typeof name === 'string' && name !== '' && name.length <= NAME_LENGTH_MAX && !/\p{Surrogate}/u.test(name);
+
+/** Throws for a name or key that cannot be. */
+export function entryName(kind: string, name: unknown, key?: unknown): string {
+  if (!isName(name))
+    throw new TypeError(
+      `Expected the name of the ${kind} first, a text of 1 to ${NAME_LENGTH_MAX} whole characters, but got ${shown(name)}`,
+    );
+  if (key === undefined) return name;
+  if (!((typeof key === 'string' && key !== '') || (typeof key === 'number' && Number.isFinite(key)) || typeof key === 'bigint'))
+    throw new TypeError(`Expected a text or a finite number as key, such as the id of an item, but got ${shown(key)}`);
+  if (name.includes('[')) throw new TypeError(`Expected no '[' in a name that has a key, but got ${shown(name)}`);
+  const whole = `${name}[${key}]`;
+  if (isName(whole)) return whole;
+  throw new RangeError(`Expected name and key to have at most ${NAME_LENGTH_MAX - 2} whole characters together. Use a hash as key`);
+}
+
+/** The opposite of {@link entryName}. */
+export function splitName(name: string): { readonly base: string; readonly key?: string } {
+  const at = name.endsWith(']') ? name.indexOf('[') : -1;
+  return at < 0 ? { base: name } : { base: name.slice(0, at), key: name.slice(at + 1, -1) };
+}
+
+/** Says that the failure at this position of the journal has ended an attempt. As a step, it would renew the job's attempts. */
+export function rerunMarkOf(position: number): Identity & { readonly kind: 'sleep' } {
+  return { kind: 'sleep', name: 'millrace:rerun', occurrence: position + 1 };
+}
+
+/** The entry that takes the place of such a failure. The next occurrence of its own name may belong to the next round. */
+export function rerunOf(name: string, position: number): Identity {
+  const start = name.slice(0, NAME_LENGTH_MAX - RERUN_SUFFIX.length).replace(/\p{Surrogate}/u, '');
+  return { kind: 'step', name: start + RERUN_SUFFIX, occurrence: position + 1 };
+}
