@@ -1,7 +1,10 @@
 /** Faults of a replay that the simulation must find. */
 import { JournalState } from '@millrace/proto/v1/journal';
+import { CheckpointWatch } from '../../../workers/src/steps/checkpoint-watch.ts';
 import { JOURNAL_HEADER, Journal } from '../../../workers/src/steps/journal.ts';
 import { Replay } from '../../../workers/src/steps/replay.ts';
+import { ReplayChecks } from '../../../workers/src/steps/replay-checks.ts';
+import { ReplayedPast } from '../../../workers/src/steps/replayed-past.ts';
 import { method, type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug, Outcome } from '../simulation.ts';
 import { runSeed } from './world.ts';
@@ -31,6 +34,43 @@ export const plantedBugs: readonly PlantedStepBug[] = [
     name: 'a handler acts on a caught failure that a replay sees later',
     breaks: /that of ordinary code/,
     member: method(Replay.prototype, 'agreesWithJournal', () => true),
+  },
+];
+
+const MIXED_UP = /gets the result of|idempotency key|after its fallback|left out/;
+
+/** Faults that only edited handlers show, each with a seed from which the search is short. */
+export const editBugs: readonly (PlantedStepBug & { readonly from: number })[] = [
+  {
+    name: 'the attempts of today say which entries were tries',
+    breaks: MIXED_UP,
+    from: 4,
+    member: method(ReplayedPast.prototype, 'isTriedAgain', (_sound, _entry, _pause, isWanted) => isWanted),
+  },
+  {
+    name: 'an added step runs for past rounds',
+    breaks: /in the past/,
+    from: 8,
+    member: method(ReplayedPast.prototype, 'departureOf', () => undefined),
+  },
+  { name: 'a renamed step runs again', breaks: /twice/, from: 19, member: method(ReplayedPast.prototype, 'departureOf', () => undefined) },
+  {
+    name: 'a loop in another order is matched by its count',
+    breaks: MIXED_UP,
+    from: 21,
+    member: method(ReplayChecks.prototype, 'checkName', () => {}),
+  },
+  {
+    name: 'a checkpoint shifts the count',
+    breaks: MIXED_UP,
+    from: 30,
+    member: method(CheckpointWatch.prototype, 'shiftedBy', () => undefined),
+  },
+  {
+    name: 'a clean-up step makes a failure final',
+    breaks: /stops without need/,
+    from: 2,
+    member: method(Replay.prototype, 'markForRerun', () => false),
   },
 ];
 

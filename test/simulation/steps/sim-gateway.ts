@@ -64,12 +64,16 @@ export class SimGateway implements JobGateway {
       await this.#toJob(jobKey, 'JOB', 'THROW_ERROR', { leaseToken, variables, errorCode: command.code, errorMessage: command.message });
     else {
       const errorMessage = command.kind === 'fail' ? command.message : 'given back by the worker';
-      await this.#toJob(jobKey, 'JOB', 'FAIL', { leaseToken, errorMessage, retries: command.retries });
+      await this.#toJob(jobKey, 'JOB', 'FAIL', { leaseToken, variables, errorMessage, retries: command.retries });
     }
   }
 
   async extendLease(jobKey: string, timeout: number, _limits: CallLimits, leaseToken?: string): Promise<void> {
     await this.#toJob(jobKey, 'JOB', 'UPDATE_TIMEOUT', { leaseToken, timeout });
+  }
+
+  async saveCheckpoint(jobKey: string, leaseToken: string, variables: object): Promise<void> {
+    await this.#toJob(jobKey, 'JOB', 'SAVE_CHECKPOINT', { leaseToken, variables: JSON.stringify(variables) });
   }
 
   writeJournal(request: WriteJournalRequest): Promise<WrittenJournal> {

@@ -42,6 +42,8 @@ class World {
       this.#clock.after(delayMs, () => this.#fleet.at(() => this.#fleet.submit(0, 'MESSAGE', 'PUBLISH', value)));
     },
   });
+  /** No fault may make a strict worker stop unchanged code. */
+  readonly #isStrict: boolean;
   #faultsLeft: number;
   #result: Outcome | undefined;
   readonly counts: Record<string, number> = {};
@@ -49,6 +51,7 @@ class World {
 
   constructor(seed: number) {
     this.#random = createSeededRandom(seed);
+    this.#isStrict = seed % 2 === 0;
     this.#program = drawProgram(this.#random);
     for (const kind of ['loop', 'all', 'race', 'first', 'try'])
       if (JSON.stringify(this.#program).includes(`"kind":"${kind}"`)) this.#count(`handlers with ${kind}`);
@@ -105,11 +108,13 @@ class World {
     gateway.onWritten = () => this.#maybeFault(index);
     const use = this.#random.integer(3) === 0 ? [retry()] : [];
     const options = { source: 'poll', lease: '3s', maxLostLeases: 100, leakDetection: false, log: silentLogger } as const;
-    const running = worker({ ...options, gateway, timing, use, name: `worker-${index}` })
+    const running = worker({ ...options, gateway, timing, use, steps: this.#isStrict ? 'strict' : 'warn', name: `worker-${index}` })
       .task('main', (_job, ctx) => {
         this.#count('runs');
         const run = { ctx, timing, onStep: () => this.#maybeFault(index) };
-        return interpret(this.#program, { leaf: (...given) => this.#leaves.run(run, ...given) });
+        return interpret(this.#program, {
+          leaf: (leaf, name, path, value) => this.#leaves.run(run, leaf, this.#isStrict ? path : name, path, value),
+        });
       })
       .task<ChildInput>('child', async ({ variables }) => {
         await pause(timing, pick(this.#random, [0, 300]));

@@ -1,0 +1,54 @@
+/** One seed: a handler is edited between its replays on real engines. Each effect happens as in ordinary code, or the run stops before it. */
+import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
+import { silentLogger } from '../../../workers/src/log.ts';
+import { worker } from '../../../workers/src/worker.ts';
+import type { Outcome } from '../simulation.ts';
+import { Clock } from '../workers/clock.ts';
+import { EditedHandler } from './edited-handler.ts';
+import { allowedStops, drawEditedProgram } from './edited-program.ts';
+import { SimFleet } from './sim-fleet.ts';
+import { SimGateway } from './sim-gateway.ts';
+
+/** A handler that has not ended by then hangs, ms. */
+const END_MS = 120_000;
+const CRASHES_MAX = 4;
+
+export async function runEditedSeed(seed: number): Promise<Outcome> {
+  const random = createSeededRandom(seed);
+  const program = drawEditedProgram(random);
+  const clock = new Clock(random);
+  const fleet = new SimFleet(clock);
+  const timing = clock.worker;
+  let [failure, end, deployed, crashes] = ['', '', 0, 0];
+  const fail = (problem: string): void => void (failure ||= `${problem}, after ${deployed} edits of ${JSON.stringify(program)}`);
+  const handler = new EditedHandler(program, timing, fail);
+  fleet.listeners.add(() => {
+    for (const event of fleet.newEvents()) {
+      if (event.valueType === 'JOB' && event.intent === 'COMPLETED' && event.value.type === 'main') end = 'completed';
+      if (event.valueType !== 'INCIDENT') continue;
+      const { errorMessage } = event.value;
+      if (!allowedStops(program, deployed).some((cause) => cause.test(errorMessage))) fail(`the run stops without need: ${errorMessage}`);
+      end = 'stopped';
+    }
+  });
+  const mayCrash = (): void => {
+    if (random.integer(10) === 0 && crashes++ < CRASHES_MAX) throw new Error('crashed');
+  };
+  const gateway = new SimGateway(fleet, timing, random);
+  worker({ gateway, timing, source: 'poll', leakDetection: false, log: silentLogger, ...(program.isStrict && { steps: 'strict' }) })
+    .task('main', ({ variables }, ctx) => {
+      const version = program.versions[deployed] ?? [];
+      // No name has repeated in the first round, so without keys no worker could tell that its item has changed.
+      const isKnowable = program.hasKeys || program.edits[deployed] !== 'order' || handler.hasFinishedARound;
+      if (deployed < program.edits.length && random.integer(4) === 0 && isKnowable) deployed += 1;
+      return handler.run(version, variables, ctx, mayCrash);
+    })
+    .task<{ deed: string }>('child', ({ variables }) => ({ deed: handler.commit(variables.deed) }))
+    .run();
+  fleet.at(() => fleet.create('main-process'));
+  await clock.runUntil(END_MS, () => failure !== '' || end !== '');
+  if (end === '') fail('the handler never ends');
+  if (end === 'completed') handler.checkEnd();
+  const marks = Object.fromEntries([end, ...program.edits.slice(0, deployed)].map((name) => [name, 1]));
+  return { failure, virtualMs: clock.nowMs, hash: JSON.stringify([clock.nowMs, marks]), story: [], marks };
+}
