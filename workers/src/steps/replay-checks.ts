@@ -42,7 +42,7 @@ export class ReplayChecks {
     this.#watch?.noteUse(labelOf(use), isReplayed, past.hasFurtherRound(use));
     if (isReplayed || use.occurrence === 1) return;
     if (this.#rules.isStrict) throw new Error(REPEATED);
-    this.#rules.warnOnce(this.#log(), 'worker-step-repeated', `check ${labelOf(use)}. ${REPEATED}`);
+    this.#rules.warnOnce(this.#log(), { code: 'worker-step-repeated' }, `check ${labelOf(use)}. ${REPEATED}`);
   }
 
   /** Begins a new use. A strict worker first waits until it knows that the use is not in the replayed past. */
@@ -59,7 +59,7 @@ export class ReplayChecks {
         `It is new, but this run has passed its place, and went on with ${labelOf(other)}. Guard a change of the code with ` +
         'ctx.patched, and put into steps whatever the handler awaits or may find changed';
       if (isStrict) this.#replay.end(refusalOf(labelOf(use), `${problem}. Then retry the run`));
-      else this.#rules.warnOnce(this.#log(), 'worker-replay-departed', `check ${labelOf(use)}. ${problem}`);
+      else this.#rules.warnOnce(this.#log(), { code: 'worker-replay-departed' }, `check ${labelOf(use)}. ${problem}`);
     });
   }
 
@@ -69,7 +69,7 @@ export class ReplayChecks {
     this.#watch?.noteCheckpoint(variables);
     if (!this.#rules.isStrict) return true;
     const message = 'checkpoint between steps not saved: a replay must begin as the first run did. Remove it, or move it into a step';
-    this.#rules.warnOnce(this.#log(), 'worker-checkpoint-ignored', message);
+    this.#rules.warnOnce(this.#log(), { code: 'worker-checkpoint-ignored' }, message);
     return false;
   }
 

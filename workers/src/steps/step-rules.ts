@@ -1,10 +1,8 @@
 /** How the handler of one task is held to its journal. */
 import type { Logger } from '../log.ts';
 
-type Doubt = 'worker-step-repeated' | 'worker-replay-departed' | 'worker-checkpoint-ignored';
-
 export class StepRules {
-  readonly #warned = new Set<Doubt>();
+  readonly #warned = new Set<string>();
   /** What cannot be known to be right is refused, and not only logged. */
   readonly isStrict: boolean;
   /** For tests: the handler is replayed before each step that follows a new entry. */
@@ -15,9 +13,9 @@ export class StepRules {
     this.replaysEachStep = replaysEachStep;
   }
 
-  warnOnce(log: Logger, code: Doubt, message: string): void {
-    if (this.#warned.has(code)) return;
-    this.#warned.add(code);
-    log.warn(message, { code });
+  warnOnce(log: Logger, fields: { readonly code: string }, message: string): void {
+    if (this.#warned.has(fields.code)) return;
+    this.#warned.add(fields.code);
+    log.warn(message, fields);
   }
 }
