@@ -7,11 +7,6 @@ const INTERCEPTORS = 'workers/src/interceptors/interceptors.test.ts';
 export const exemptions: readonly Exemption[] = [
   {
     until: '323d9dbb',
-    reason: 'It pins a wrong result: a step in `finally` made the first failure of another step final.',
-    tests: ['workers/src/steps/steps.test.ts > failures a failure in the journal that is not caught is an incident'],
-  },
-  {
-    until: '323d9dbb',
     reason: 'It asserts a real time, which a busy machine exceeds.',
     tests: [
       `${WORKER} > thousands of job types the start takes time in proportion to their number`,

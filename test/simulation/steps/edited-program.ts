@@ -42,7 +42,9 @@ export function drawEditedProgram(random: Random): EditedProgram {
   const action = (): Action => ({ effect: `e${++count}`, name: `e${count}`, kind: pick(random, KINDS), attempts: 1 + random.integer(3) });
   const loop = (items: readonly number[]): Loop => ({ items, actions: Array.from({ length: 1 + random.integer(3) }, action) });
   const isStrict = random.integer(3) > 0;
-  const style = { isStrict, hasKeys: random.integer(8) < (isStrict ? 7 : 2), hasCheckpoints: random.integer(4) === 0 };
+  const hasKeys = random.integer(8) < (isStrict ? 7 : 2);
+  // A worker that is not strict only warns of a checkpoint in a loop without keys.
+  const style = { isStrict, hasKeys, hasCheckpoints: random.integer(4) === 0 && (isStrict || hasKeys) };
   const choices = editsFor(style, random);
   const edits = Array.from({ length: 1 + random.integer(3) }, () => pick(random, choices));
   const versions: Version[] = [[loop([0]), loop([1, 2, 3, 4]), loop([5])]];
@@ -76,11 +78,12 @@ function edited({ items, actions }: Loop, edit: Edit, fresh: Action, random: Ran
 }
 
 /** The causes with which a run may stop after so many edits. */
-export function allowedStops({ isStrict, hasKeys, hasCheckpoints, edits }: EditedProgram, deployed: number): readonly RegExp[] {
+export function allowedStops({ isStrict, hasKeys, versions, edits }: EditedProgram, deployed: number): readonly RegExp[] {
   const isSafe = edits.slice(0, deployed).every((edit) => SAFE_EDITS.some((safe) => safe === edit));
+  const hasCleanUp = versions.flat().some(({ actions }) => actions.some(({ kind }) => kind === 'cleaned up'));
   return [
     ...(isStrict && !isSafe ? [/ctx\.patched/] : []),
     ...(isStrict && !hasKeys ? [/without a key/] : []),
-    ...(!isStrict && !hasKeys && hasCheckpoints ? [/checkpoint/] : []),
+    ...(!isStrict && hasCleanUp ? [/The failure is in the journal/] : []),
   ];
 }

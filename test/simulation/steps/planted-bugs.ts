@@ -1,6 +1,5 @@
 /** Faults of a replay that the simulation must find. */
 import { JournalState } from '@millrace/proto/v1/journal';
-import { CheckpointWatch } from '../../../workers/src/steps/checkpoint-watch.ts';
 import { JOURNAL_HEADER, Journal } from '../../../workers/src/steps/journal.ts';
 import { Replay } from '../../../workers/src/steps/replay.ts';
 import { ReplayChecks } from '../../../workers/src/steps/replay-checks.ts';
@@ -64,7 +63,7 @@ export const editBugs: readonly (PlantedStepBug & { readonly from: number })[] =
     name: 'a checkpoint shifts the count',
     breaks: MIXED_UP,
     from: 30,
-    member: method(CheckpointWatch.prototype, 'shiftedBy', () => undefined),
+    member: method(ReplayChecks.prototype, 'admitCheckpoint', () => true),
   },
   {
     name: 'a clean-up step makes a failure final',

@@ -138,14 +138,24 @@ describe('a checkpoint', () => {
     }
   };
 
-  test('that would shift the count stops the run, and keeps its value', async () => {
-    expect(await run(pages(true, false))).toMatchObject({
-      end: { ...incident(/checkpoint 'next'/), variables: { next: 1 } },
-      effects: ['page:1'],
-    });
+  test('that may shift the count is logged', async () => {
+    expect((await run(pages(true, false))).warnings).toContain('worker-checkpoint-shift');
+    expect((await run(pages(false, false))).warnings).not.toContain('worker-checkpoint-shift');
   });
 
-  test('stops a loop whose rounds begin with a sleep, too', async () => {
+  test('that differs in each replay stops no run', async () => {
+    let time = 0;
+    const seen = await run(async (ctx, { variables, effect }) => {
+      for (let page = 0; page < 3; page++) {
+        await ctx.step('page', effect);
+        ctx.progress({ ...variables, savedAt: ++time });
+        await ctx.sleep('rest', '1s');
+      }
+    });
+    expect(seen).toMatchObject({ end: COMPLETED, effects: { length: 3 } });
+  });
+
+  test('is logged in a loop whose rounds begin with a sleep, too', async () => {
     const seen = await run(async (ctx, { variables, effect }) => {
       for (let page = Number(variables['next'] ?? 0); page < 3; page++) {
         await ctx.sleep('rest', '1s');
@@ -153,7 +163,7 @@ describe('a checkpoint', () => {
         ctx.progress({ next: page + 1 });
       }
     });
-    expect(seen.end).toMatchObject({ ...incident(/checkpoint 'next'/), variables: { next: 1 } });
+    expect(seen.warnings).toContain('worker-checkpoint-shift');
   });
 
   test('does no harm if the loop begins at its top, or is strict', async () => {
@@ -199,6 +209,18 @@ test.each<[string, (error: Error) => Error, object, number]>([
     { ...RETRIED, ...STRICT },
   );
   expect(seen).toMatchObject({ end, effects: ['use:1', 'release:1', ...Array(reruns).fill('use:1')] });
+});
+
+test('without strict steps, a handler that undoes its work and rethrows does not go on', async () => {
+  const seen = await run(async (ctx, { effect }) => {
+    try {
+      await ctx.step('ship', (step) => (effect(step), decline()));
+    } catch (error) {
+      await ctx.step('refund', effect);
+      throw error;
+    }
+  }, RETRIED);
+  expect(seen).toMatchObject({ end: incident(/in the journal/), effects: ['ship:1', 'refund:1'] });
 });
 
 test('a try that times out is told so, and a strict handler gets the same error in each run', async () => {

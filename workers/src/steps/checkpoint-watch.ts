@@ -79,9 +79,8 @@ export class CheckpointWatch {
     }
   }
 
-  /** If the count has shifted: the checkpoint as the job came with it. */
-  shiftedBy(): Readonly<Record<string, unknown>> | undefined {
-    const names = [...this.#inLoop].filter((name) => this.#saved.get(name) === false);
-    return names.length === 0 ? undefined : Object.fromEntries(names.map((name) => [name, this.#read.get(name)]));
+  /** The name of a variable that seems to have shifted the count. */
+  shiftedBy(): string | undefined {
+    return [...this.#inLoop].find((name) => this.#saved.get(name) === false);
   }
 }

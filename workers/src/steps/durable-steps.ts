@@ -139,7 +139,7 @@ export class DurableSteps {
 
   /** The outcome of a handler that has returned. */
   outcomeOfReturn(end: Outcome): Outcome {
-    this.#checks.refuseShift();
+    this.#checks.warnOfShift();
     if (end.kind !== 'complete' && end.kind !== 'later') return end;
     // What was made since the handler was last idle has lost no race. It belongs to a function that nobody awaits.
     const forgotten =
@@ -151,7 +151,7 @@ export class DurableSteps {
 
   /** The outcome of a handler that has thrown. */
   outcomeOfThrow(error: unknown): Outcome {
-    this.#checks.refuseShift();
+    this.#checks.warnOfShift();
     // Pools such as p-map go on after a failure, and throw all of them at their end.
     if (isError(error) && error.name === 'AggregateError' && 'errors' in error && Array.isArray(error.errors))
       for (const one of error.errors) this.#runsAgain(one);
@@ -266,7 +266,8 @@ export class DurableSteps {
   /** Calls `begin` unless the entry has settled or is refused. What only continues a step of the journal is not checked. */
   #request(entry: Identity, isChecked: boolean, handOver: HandOver, begin: () => void): void {
     this.#whenAdmitted(() => {
-      if (this.#replay.request({ id: idOf(entry), isOpen: entry.kind !== 'step', handOver }) || this.#checks.refuseShift()) return;
+      if (this.#replay.request({ id: idOf(entry), isOpen: entry.kind !== 'step', handOver })) return;
+      this.#checks.warnOfShift();
       if (isChecked) this.#checks.whenItFits(entry, begin);
       else begin();
     });
@@ -284,7 +285,8 @@ export class DurableSteps {
       const begin = (): unknown => this.#replay.waitsOpened()?.then(run) ?? run();
       const entry = await new Promise<JournalEntry>((resolve) => this.#request(step, count === 1 && step === own, resolve, begin));
       if (!entry.failure) return entry;
-      if (attempts === 1 && !endsTries(entry.failure)) this.#repeatable.add(entry);
+      // Other handlers may undo their earlier steps and rethrow, and rely on the incident.
+      if (this.#scope.stepRules.isStrict && attempts === 1 && !endsTries(entry.failure)) this.#repeatable.add(entry);
       if (!past.isTriedAgain(entry, this.#nextPause(counter), !isLast)) return entry;
       await new Promise((resolve) => this.#pause(entry, Math.max(pauseMs(count), counter.askedPauseMs), resolve));
     }

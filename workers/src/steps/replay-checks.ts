@@ -13,9 +13,9 @@ const REPEATED = "Its name repeats without a key, so a replay in another order w
 const KEY_ADDED = "The journal has it without a key, so it would run twice. Use { key: (await ctx.patched('keys')) ? id : undefined }";
 
 /** The job gets an incident. The handler does not get the error: it would take it for a failure of its step. */
-export function refusalOf(label: string, error: unknown, variables?: object): Outcome {
+export function refusalOf(label: string, error: unknown): Outcome {
   const message = `The worker refused ${label}. ${messageOf(error)}`;
-  return outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }), ...(variables && { variables }) });
+  return outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) });
 }
 
 export class ReplayChecks {
@@ -73,15 +73,13 @@ export class ReplayChecks {
     return false;
   }
 
-  /** Ends the run if a checkpoint has shifted the count of a name, and returns whether it has. */
-  refuseShift(): boolean {
-    const checkpoint = this.#watch?.shiftedBy();
-    if (!checkpoint) return false;
-    const problem =
-      `A loop begins at the checkpoint '${Object.keys(checkpoint).join("', '")}', but its steps count from 1, so it would skip work. ` +
-      'Let it begin at its first item, since finished steps return at once. Then retry the run';
-    // This run has saved positions that it has not reached.
-    this.#replay.end(refusalOf('to go on', problem, checkpoint));
-    return true;
+  /** It is no proof: a saved time also differs in each replay. */
+  warnOfShift(): void {
+    const variable = this.#watch?.shiftedBy();
+    if (variable === undefined) return;
+    const message =
+      `check the checkpoint '${variable}'. A loop that begins there skips work, because its steps count from 1. ` +
+      'Let it begin at its first item, since finished steps return at once';
+    this.#rules.warnOnce(this.#log(), { code: 'worker-checkpoint-shift' }, message);
   }
 }

@@ -158,7 +158,7 @@ describe('failures', () => {
   test('a failure in the journal that is not caught is an incident', async () => {
     const end = await run(async (ctx) => {
       try {
-        await ctx.step('charge', thrower(declined), { attempts: 2 });
+        await ctx.step('charge', thrower(declined));
       } finally {
         await ctx.step('release', () => {});
       }
