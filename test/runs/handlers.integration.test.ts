@@ -78,6 +78,26 @@ test('all failed times of a schedule are retried, oldest first', async () => {
   await client.schedules.remove('bill');
 });
 
+test.each([
+  ['small', 10],
+  ['large', 90_000],
+])('each of many %s runs is retried with its own input and steps', { timeout: 180_000 }, async (size, length) => {
+  const [job, count, ends] = [`import-${size}`, 110, new Set<string>()];
+  let isBroken = true;
+  serve(
+    broker.worker().task<{ at: number; text: string }>(job, async ({ variables: { at, text } }, ctx) => {
+      const kept = await ctx.step('read', () => (isBroken ? at : -1));
+      if (isBroken) broken();
+      ends.add(`${at} ${kept} ${text.length}`);
+    }),
+  );
+  await client.enqueueAll(Array.from({ length: count }, (_, at) => ({ job, variables: { at, text: 'x'.repeat(length) }, ...ONCE })));
+  await expect.poll(() => client.runs.count({ job }), { timeout: 80_000, interval: 300 }).toMatchObject({ failed: count });
+  isBroken = false;
+  expect(await client.runs.retryAll({ job })).toEqual({ count, skipped: 0 });
+  await expect.poll(() => ends, { timeout: 80_000 }).toEqual(new Set(Array.from({ length: count }, (_, at) => `${at} ${at} ${length}`)));
+});
+
 test('a schedule warns of a start that would shift its times at each set', async () => {
   const onWarning = vi.fn<(warning: string) => void>();
   for (const startAt of ['2020-01-01', broker.nowMs()])

@@ -1240,7 +1240,7 @@ type RetryRunsRequest struct {
 	Filter *RunFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	// The `next_page_token` of the last response. Default (empty): the first page.
 	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 100.
+	// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
 	PageSize      uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -23,9 +23,10 @@ const LISTED_DEFAULT = 100;
 const LISTED_MAX = 500;
 /** A page of a list must fit into a message. */
 const ERROR_LENGTH_MAX = 4_000;
-/** The runs of one call, and how many of them are under way together. A retry reads its run from the history. */
-const CANCELED = { limit: 500, atOnce: 250 };
-const RETRIED = { limit: 100, atOnce: 10 };
+/** The runs of one call, and how many of them are under way together. */
+const CHANGED = { limit: 500, atOnce: 250 };
+/** For runs that are large, or wait for each other. */
+const RETRIED_SLOWLY = { limit: 100, atOnce: 10 };
 /** Refusals that are about one run, and do not stop the others. */
 const SKIPPED: ReadonlySet<number> = new Set([
   status.NOT_FOUND,
@@ -96,7 +97,7 @@ export async function cancelRuns(
     );
   const filter = filterOf(given, context);
   if (isProblem<Refusal>(filter)) return filter;
-  const limit = Math.min(pageSize || CANCELED.limit, CANCELED.limit);
+  const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
   const search = {
     filter: { ...filter, ...only, isOpen: true },
     sort: NEWEST_FIRST,
@@ -109,7 +110,7 @@ export async function cancelRuns(
     (await refusalOfAll(page, context, requester)) ??
     (await changeEach(
       page.items.map((run) => [run]),
-      CANCELED.atOnce,
+      CHANGED.atOnce,
       (run) => changeOpen('CANCEL', run, states, context, requester),
     ));
   return isProblem(done) ? done : { ...done, nextPageToken: cursorBehind(page, limit) };
@@ -138,23 +139,35 @@ export async function retryRuns(
   if (isProblem<Refusal>(lastKeys)) return lastKeys;
   if (lastKeys.length === 0) return wire.RetryRunsResponse.create();
   const $or = lastKeys.map(($lte) => ({ processInstanceKey: { $gte: String(wireKey(partitionOfKey(BigInt($lte)), 0)), $lte } }));
-  const limit = Math.min(pageSize || RETRIED.limit, RETRIED.limit);
-  const page = await history.search({
-    filter: { ...filter, ...only, $or },
-    sort: [{ field: 'startDate' }],
-    page: { limit, after },
-  });
-  if (isProblem<Refusal>(page)) return page;
+  const found = await pageToRetry(history, { ...filter, ...only, $or }, after, Math.min(pageSize || CHANGED.limit, CHANGED.limit));
+  if (isProblem<Refusal>(found)) return found;
+  const { page, limit, atOnce } = found;
   const retriable = states.filter((state) => RETRIABLE.includes(state));
   const done =
     (await refusalOfAll(page, context, requester)) ??
-    (await changeEach(linesOf(page.items), RETRIED.atOnce, async (run) => {
+    (await changeEach(linesOf(page.items), atOnce, async (run) => {
       if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
-      const key = await restart(run, fromStep, context, requester);
+      const key = await restart(run, fromStep, context, requester, history);
       return isProblem(key) ? key : true;
     }));
   const cursor = cursorBehind(page, limit);
   return isProblem(done) ? done : { ...done, nextPageToken: cursor && [cursor, ...lastKeys].join(' ') };
+}
+
+/** Finds as many runs as one call has the time and the memory for. */
+async function pageToRetry(
+  history: RunHistory,
+  filter: Filter<'runs'>,
+  after: string | undefined,
+  limit: number,
+): Promise<{ readonly page: Page<'runs'>; readonly limit: number; readonly atOnce: number } | Refusal> {
+  const page = await history.search({ filter, sort: [{ field: 'startDate' }], page: { limit, after } });
+  if (isProblem<Refusal>(page)) return page;
+  const hasShortLines = linesOf(page.items).every(({ length }) => length <= RETRIED_SLOWLY.limit);
+  if (hasShortLines && (await history.readAhead(page.items.filter(({ isOpen }) => !isOpen))))
+    return { page, limit, atOnce: CHANGED.atOnce };
+  if (page.items.length > RETRIED_SLOWLY.limit) return await pageToRetry(history, filter, after, RETRIED_SLOWLY.limit);
+  return { page, limit, atOnce: RETRIED_SLOWLY.atOnce };
 }
 
 /** What the engine refuses even for a look, as below the feature level, must not count as skipped runs. */

@@ -54,6 +54,7 @@ export async function restart(
   fromStep: string,
   context: ServiceContext,
   requester: Requester,
+  history: RunHistory = new RunHistory(context, operations.retryRun, requester),
 ): Promise<bigint | Refusal> {
   const { processInstanceKey: key, parentProcessInstanceKey: caller, type, tenantId } = run;
   if (caller !== null)
@@ -61,7 +62,7 @@ export async function restart(
       status.FAILED_PRECONDITION,
       `Expected to retry run ${key}, but ${caller} has called it and no longer waits for it: retry that one`,
     );
-  const request = await requestOf(run, fromStep, new RunHistory(context, operations.retryRun, requester));
+  const request = await requestOf(run, fromStep, history);
   if (isProblem(request)) return request;
   const send = (): Promise<EnqueueJobResponse | Refusal> => submitCommand(restartRun, request, context, requester);
   let started = await send();

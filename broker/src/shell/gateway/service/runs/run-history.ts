@@ -28,6 +28,13 @@ import type { Requester } from '../submit.ts';
 const WAIT_MS = 8_000;
 /** Most variables, or entries of a journal, that are read of one run. No run has so many. */
 const PARTS_MAX = 1_000_000;
+/** What is read ahead at most: items of one collection and partition, and characters in all values. */
+const READ_AHEAD_MAX = 5_000;
+const READ_AHEAD_LENGTH_MAX = 8 * 1024 * 1024;
+/** Jobs are last: see {@link RunHistory.partsOf}. */
+const PARTS = ['journalEntries', 'variables', 'jobs'] as const;
+
+type Part = (typeof PARTS)[number];
 
 /** What a run has in its variables, each as JSON text of an object. */
 export interface RunVariables {
@@ -46,6 +53,8 @@ export function runsLevelProblem({ cluster }: ServiceContext): string | undefine
 export class RunHistory {
   readonly #context: ServiceContext;
   readonly #scope: QuestionOptions;
+  /** By collection and the key of the run. */
+  readonly #readAhead = new Map<string, readonly Item<Part>[]>();
 
   constructor(context: ServiceContext, operation: Operation, { caller }: Requester) {
     this.#context = context;
@@ -105,11 +114,31 @@ export class RunHistory {
     };
   }
 
+  /** Reads the parts of many runs with few questions. Resolves with false if they are too large, and each must be read alone. */
+  async readAhead(runs: readonly Item<'runs'>[]): Promise<boolean> {
+    this.#readAhead.clear();
+    let length = 0;
+    const all = runs.map(({ processInstanceKey }) => processInstanceKey);
+    for (const partition of new Set(all.map((key) => partitionOfKey(BigInt(key))))) {
+      const keys = all.filter((key) => partitionOfKey(BigInt(key)) === partition);
+      const search = { filter: { processInstanceKey: { $in: keys } }, page: { limit: READ_AHEAD_MAX }, fullValues: true, mayShorten: true };
+      for (const collection of PARTS) {
+        const page = await this.#ask({ partitions: [partition] }, (model, options) => model.search(collection, search, options));
+        if (isProblem<Refusal>(page) || page.isShortened || page.items.length === READ_AHEAD_MAX) return false;
+        length += page.items.reduce((sum, item) => sum + ('value' in item && typeof item.value === 'string' ? item.value.length : 0), 0);
+        if (length > READ_AHEAD_LENGTH_MAX) return false;
+        const byRun = new Map<string, Item<Part>[]>(keys.map((key) => [key, []]));
+        for (const item of page.items) byRun.get(item.processInstanceKey)?.push(item);
+        for (const [key, items] of byRun) this.#readAhead.set(`${collection} ${key}`, items);
+      }
+    }
+    return true;
+  }
+
   /** They are empty once the history has deleted the run. So read its jobs last: it has at least one. */
-  partsOf<C extends 'variables' | 'journalEntries' | 'jobs'>(
-    collection: C,
-    { processInstanceKey }: Item<'runs'>,
-  ): Promise<readonly Item<C>[] | Refusal> {
+  partsOf<C extends Part>(collection: C, { processInstanceKey }: Item<'runs'>): Promise<readonly Item<C>[] | Refusal> {
+    const known = this.#readAhead.get(`${collection} ${processInstanceKey}`);
+    if (known !== undefined) return Promise.resolve(known as readonly Item<C>[]);
     const search = { filter: { processInstanceKey } as Filter<C>, fullValues: true };
     return this.#ask({ partitions: [partitionOfKey(BigInt(processInstanceKey))] }, (model, options) =>
       allItems(model, collection, search, PARTS_MAX, options),

@@ -3121,7 +3121,7 @@ pub struct RetryRunsRequest {
     /// The `next_page_token` of the last response. Default (empty): the first page.
     #[prost(string, tag="2")]
     pub page_token: ::prost::alloc::string::String,
-    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 100.
+    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
     #[prost(uint32, tag="3")]
     pub page_size: u32,
 }
