@@ -60,7 +60,7 @@ test('the tags of a run that has expired or was deleted are gone', async () => {
   expect(await count(history, 'deleted')).toBe(1);
   cluster.ask('HISTORY_DELETION', 'DELETE', processInstanceKey, { processInstanceKey });
   expect(await count(history, 'deleted')).toBe(0);
-  await history.writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + 1_000, 1);
+  await history.writer.deleteOld(KEEP_DEFAULT, cluster.nowMs + 60_000, 1);
   expect(await indexed(history.writer.database)).toEqual(['kept']);
 });
 
