@@ -11,6 +11,7 @@ import { loggedOutcomes } from './app/parts/logged-outcomes.ts';
 import { type PartitionState, type Restraints, restraintsOf } from './app/restraints.ts';
 import { isProblem } from './core/protocol/problem.ts';
 import { recordJson, recordOrigin } from './core/protocol/record-json.ts';
+import type { LogHolds } from './shell/partition/replica/log-holds.ts';
 import type { OpenedPartition, OpenPartitionOptions } from './shell/partition/replica/open-options.ts';
 import { openPartition } from './shell/partition/replica/open-partition.ts';
 import type { JobDemand, JobSubscription, RecordReader } from './shell/partition/replica/partition.ts';
@@ -81,6 +82,8 @@ export interface InProcessOptions {
 
 /** Size of a segment of the log in memory, in bytes. */
 const SEGMENT_BYTES = 1024 * 1024;
+/** The log of a partition keeps so much that `read` has not returned yet, in bytes. */
+const UNREAD_BYTES_MAX = 256 * SEGMENT_BYTES;
 /** Most records that are read at once. */
 const READ_RECORDS = 1_000;
 /** Longest wait for the events of answered commands, in milliseconds. A partition that has failed never commits them. */
@@ -120,16 +123,18 @@ async function startInMemory({ partitions = 1, timeZone = 'UTC', history }: InPr
   });
   const demands = new Demands();
   const states: (() => PartitionState)[] = [];
+  const holds = new Map<number, Pick<LogHolds, 'add'>>();
   const broker = await startBrokerWith(loggedOutcomes, config, {
     platform: { ...systemPlatform, disk: createSimDisk() },
     openPartition: async (options: OpenPartitionOptions) => {
       const inMemory = { ...options, segmentBytes: SEGMENT_BYTES };
       const opened = await openPartition(inMemory, () => Promise.resolve({ store: new MemoryStore() }));
       if (!isProblem(opened)) states.push(() => ({ id: options.id, number: options.number, state: opened.state() }));
+      if (!isProblem(opened)) holds.set(options.id, opened.holds);
       return observed(opened, demands);
     },
   });
-  return inProcess(broker, demands, () => restraintsOf(states.map((state) => state())));
+  return inProcess(broker, demands, holds, () => restraintsOf(states.map((state) => state())));
 }
 
 /** The open demands for jobs. Tells its listeners when they change. */
@@ -155,13 +160,20 @@ class Demands {
   }
 }
 
-function inProcess(broker: Broker, demands: Demands, restraints: () => Restraints): InProcessBroker {
+function inProcess(
+  broker: Broker,
+  demands: Demands,
+  holds: ReadonlyMap<number, Pick<LogHolds, 'add'>>,
+  restraints: () => Restraints,
+): InProcessBroker {
   const feeds = broker.partitions.map((partition) => ({
     partition,
     reader: partition.readRecords(0),
     origin: recordOrigin(0, partition.id, brokerVersion),
     command: 0,
   }));
+  for (const { partition, reader } of feeds)
+    holds.get(partition.id)?.add('test', { neededAfter: () => reader.nextPosition - 1, bytesMax: UNREAD_BYTES_MAX, breaksOnPurge: true });
   return {
     address: broker.gatewayAddress,
     managementAddress: broker.managementAddress,
