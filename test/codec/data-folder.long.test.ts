@@ -13,9 +13,10 @@ import { startBrokerProcess } from '../broker-process.ts';
 const PATIENT = { timeout: 60_000, interval: 200 };
 const timeout = 300_000;
 
-function filesIn(folder: string): Map<string, Buffer> {
+function filesIn(folder: string, isWanted: (path: string) => boolean = () => true): Map<string, Buffer> {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return new Map(files.map((file) => [join(file.parentPath, file.name), readFileSync(join(file.parentPath, file.name))]));
+  const paths = files.map((file) => join(file.parentPath, file.name)).filter(isWanted);
+  return new Map(paths.map((path) => [path, readFileSync(path)]));
 }
 
 async function begin() {
@@ -40,12 +41,10 @@ test('a sealed file of 100 MB adds less than 10 KB to the log, and no file has a
       return { copy: { iban: head }, isSame: file.equals(variables['iban'] as Buffer) };
     })
     .run();
+  // Other files come and go while the broker runs.
+  const isSegment = (path: string) => path.endsWith('.log') && !path.includes('state');
   // Segments are made in advance, and filled with zeros.
-  const logBytes = () =>
-    [...filesIn(data)].reduce(
-      (sum, [path, bytes]) => sum + (path.endsWith('.log') && !path.includes('state') ? bytes.findLastIndex(Boolean) + 1 : 0),
-      0,
-    );
+  const logBytes = () => [...filesIn(data, isSegment).values()].reduce((sum, bytes) => sum + bytes.findLastIndex(Boolean) + 1, 0);
   const before = logBytes();
   const variables = { customerId: 17, iban: file, note: 'this-stays-plain' };
   const done = await client.createInstance({ processId: 'p', variables, awaitResult: true, fetchVariables: ['copy', 'isSame'] });
