@@ -1117,7 +1117,8 @@ func (x *CompleteOutcome) GetResult() *gatewaypb.JobResult {
 // Reports that the attempt failed.
 type FailOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Attempts that are left; 0 or less raises an incident.
+	// Attempts that are left; 0 or less raises an incident. A run with `fail_when_exhausted` ends at 0,
+	// and gets an incident below that.
 	Retries int32 `protobuf:"varint,1,opt,name=retries,proto3" json:"retries,omitempty"`
 	// Time until the next attempt, ms. Default: 0.
 	BackoffMs int64 `protobuf:"varint,2,opt,name=backoff_ms,json=backoffMs,proto3" json:"backoff_ms,omitempty"`

@@ -105,8 +105,11 @@ type WriteJournalRequest struct {
 	// Above 0: the handler has gone on after its job was parked, so the job is offered again at once,
 	// and `park_delay_ms` of its journal is raised to this value, ms. Up to one hour.
 	ResumeWithParkDelayMs uint32 `protobuf:"varint,6,opt,name=resume_with_park_delay_ms,json=resumeWithParkDelayMs,proto3" json:"resume_with_park_delay_ms,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// With `park`: the worker can keep the waiting handler for so long, ms, up to 5,000. The broker may hold
+	// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
+	StayMs        *uint32 `protobuf:"varint,7,opt,name=stay_ms,json=stayMs,proto3,oneof" json:"stay_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteJournalRequest) Reset() {
@@ -181,6 +184,13 @@ func (x *WriteJournalRequest) GetResumeWithParkDelayMs() uint32 {
 	return 0
 }
 
+func (x *WriteJournalRequest) GetStayMs() uint32 {
+	if x != nil && x.StayMs != nil {
+		return *x.StayMs
+	}
+	return 0
+}
+
 // The state of the journal after the call.
 type WriteJournalResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -251,7 +261,12 @@ type JournalState struct {
 	// In the order in which they have settled.
 	Settled []*JournalEntry `protobuf:"bytes,1,rep,name=settled,proto3" json:"settled,omitempty"`
 	// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
-	ParkDelayMs   uint32 `protobuf:"varint,2,opt,name=park_delay_ms,json=parkDelayMs,proto3" json:"park_delay_ms,omitempty"`
+	ParkDelayMs uint32 `protobuf:"varint,2,opt,name=park_delay_ms,json=parkDelayMs,proto3" json:"park_delay_ms,omitempty"`
+	// Present when calls are open. From feature level 4, as is the following field.
+	Open *OpenEntries `protobuf:"bytes,3,opt,name=open,proto3,oneof" json:"open,omitempty"`
+	// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
+	// undoes the steps with `has_undo`.
+	Undoing       *bool `protobuf:"varint,4,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -300,6 +315,66 @@ func (x *JournalState) GetParkDelayMs() uint32 {
 	return 0
 }
 
+func (x *JournalState) GetOpen() *OpenEntries {
+	if x != nil {
+		return x.Open
+	}
+	return nil
+}
+
+func (x *JournalState) GetUndoing() bool {
+	if x != nil && x.Undoing != nil {
+		return *x.Undoing
+	}
+	return false
+}
+
+// Entries that have not settled.
+type OpenEntries struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The oldest first, without values.
+	Entries       []*JournalEntry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenEntries) Reset() {
+	*x = OpenEntries{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenEntries) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenEntries) ProtoMessage() {}
+
+func (x *OpenEntries) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenEntries.ProtoReflect.Descriptor instead.
+func (*OpenEntries) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *OpenEntries) GetEntries() []*JournalEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
 // A settled entry. Kind, name and occurrence identify it.
 type JournalEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -312,15 +387,19 @@ type JournalEntry struct {
 	// JSON text: the result of a step or a call, or the variables of a message. Empty for a step
 	// without a result, a sleep, and a wait that has timed out.
 	Value string `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
-	// Why it has failed. Absent if it has not. A wait fails only with `JournalFull`.
-	Failure       *EntryFailure `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
+	// Why it has failed. Absent if it has not. A wait fails only with `JournalFull` or `Lost`.
+	Failure *EntryFailure `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
+	// true: a step that was written with `has_undo`.
+	HasUndo *bool `protobuf:"varint,6,opt,name=has_undo,json=hasUndo,proto3,oneof" json:"has_undo,omitempty"`
+	// Of a CallAllEntry, whose value is empty: where its outcomes are.
+	FanOut        *FanOut `protobuf:"bytes,7,opt,name=fan_out,json=fanOut,proto3,oneof" json:"fan_out,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[3]
+	mi := &file_millrace_v1_journal_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -332,7 +411,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[3]
+	mi := &file_millrace_v1_journal_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -345,7 +424,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{3}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *JournalEntry) GetKind() EntryKind {
@@ -383,6 +462,84 @@ func (x *JournalEntry) GetFailure() *EntryFailure {
 	return nil
 }
 
+func (x *JournalEntry) GetHasUndo() bool {
+	if x != nil && x.HasUndo != nil {
+		return *x.HasUndo
+	}
+	return false
+}
+
+func (x *JournalEntry) GetFanOut() *FanOut {
+	if x != nil {
+		return x.FanOut
+	}
+	return nil
+}
+
+// The outcomes of a CallAllEntry.
+type FanOut struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Names it in ReadOutcomes, within its job.
+	Number uint32 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	// How many there are.
+	Total uint32 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	// The `digest` of the entry.
+	Digest        uint32 `protobuf:"varint,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FanOut) Reset() {
+	*x = FanOut{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FanOut) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FanOut) ProtoMessage() {}
+
+func (x *FanOut) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FanOut.ProtoReflect.Descriptor instead.
+func (*FanOut) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *FanOut) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *FanOut) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *FanOut) GetDigest() uint32 {
+	if x != nil {
+		return x.Digest
+	}
+	return 0
+}
+
 // A failure, as a handler in any language sees it.
 type EntryFailure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -400,7 +557,7 @@ type EntryFailure struct {
 
 func (x *EntryFailure) Reset() {
 	*x = EntryFailure{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[4]
+	mi := &file_millrace_v1_journal_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +569,7 @@ func (x *EntryFailure) String() string {
 func (*EntryFailure) ProtoMessage() {}
 
 func (x *EntryFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[4]
+	mi := &file_millrace_v1_journal_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +582,7 @@ func (x *EntryFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryFailure.ProtoReflect.Descriptor instead.
 func (*EntryFailure) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{4}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EntryFailure) GetType() string {
@@ -456,7 +613,7 @@ type NewEntry struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Counts the uses of this kind and name by the handler, from 1.
 	Occurrence uint32 `protobuf:"varint,2,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
-	// INVALID_ARGUMENT unless exactly one is set.
+	// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
 	//
 	// Types that are valid to be assigned to Kind:
 	//
@@ -464,14 +621,22 @@ type NewEntry struct {
 	//	*NewEntry_Sleep
 	//	*NewEntry_Wait
 	//	*NewEntry_Call
-	Kind          isNewEntry_Kind `protobuf_oneof:"kind"`
+	Kind isNewEntry_Kind `protobuf_oneof:"kind"`
+	// An entry of the kind WAIT. From feature level 4, as are the following fields.
+	Receive *ReceiveEntry `protobuf:"bytes,7,opt,name=receive,proto3,oneof" json:"receive,omitempty"`
+	// An entry of the kind CALL.
+	CallAll *CallAllEntry `protobuf:"bytes,8,opt,name=call_all,json=callAll,proto3,oneof" json:"call_all,omitempty"`
+	// It ends the journal.
+	Restart *RestartEntry `protobuf:"bytes,9,opt,name=restart,proto3,oneof" json:"restart,omitempty"`
+	// It announces or ends the undoing of steps.
+	Undo          *UndoEntry `protobuf:"bytes,10,opt,name=undo,proto3,oneof" json:"undo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NewEntry) Reset() {
 	*x = NewEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[5]
+	mi := &file_millrace_v1_journal_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +648,7 @@ func (x *NewEntry) String() string {
 func (*NewEntry) ProtoMessage() {}
 
 func (x *NewEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[5]
+	mi := &file_millrace_v1_journal_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +661,7 @@ func (x *NewEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewEntry.ProtoReflect.Descriptor instead.
 func (*NewEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{5}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NewEntry) GetName() string {
@@ -556,6 +721,34 @@ func (x *NewEntry) GetCall() *CallEntry {
 	return nil
 }
 
+func (x *NewEntry) GetReceive() *ReceiveEntry {
+	if x != nil {
+		return x.Receive
+	}
+	return nil
+}
+
+func (x *NewEntry) GetCallAll() *CallAllEntry {
+	if x != nil {
+		return x.CallAll
+	}
+	return nil
+}
+
+func (x *NewEntry) GetRestart() *RestartEntry {
+	if x != nil {
+		return x.Restart
+	}
+	return nil
+}
+
+func (x *NewEntry) GetUndo() *UndoEntry {
+	if x != nil {
+		return x.Undo
+	}
+	return nil
+}
+
 type isNewEntry_Kind interface {
 	isNewEntry_Kind()
 }
@@ -596,14 +789,16 @@ type StepEntry struct {
 	// Why it has failed. Default: it has not.
 	Failure *EntryFailure `protobuf:"bytes,2,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
 	// How long it ran, ms. Default: 0.
-	DurationMs    int64 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	DurationMs int64 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	// true: it has succeeded, and the handler can undo it. An UndoEntry must precede it.
+	HasUndo       *bool `protobuf:"varint,4,opt,name=has_undo,json=hasUndo,proto3,oneof" json:"has_undo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StepEntry) Reset() {
 	*x = StepEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[6]
+	mi := &file_millrace_v1_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -615,7 +810,7 @@ func (x *StepEntry) String() string {
 func (*StepEntry) ProtoMessage() {}
 
 func (x *StepEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[6]
+	mi := &file_millrace_v1_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -628,7 +823,7 @@ func (x *StepEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepEntry.ProtoReflect.Descriptor instead.
 func (*StepEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{6}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StepEntry) GetValue() string {
@@ -652,6 +847,13 @@ func (x *StepEntry) GetDurationMs() int64 {
 	return 0
 }
 
+func (x *StepEntry) GetHasUndo() bool {
+	if x != nil && x.HasUndo != nil {
+		return *x.HasUndo
+	}
+	return false
+}
+
 // A sleep, by the clock of the broker. One that is over already settles at once.
 type SleepEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -668,7 +870,7 @@ type SleepEntry struct {
 
 func (x *SleepEntry) Reset() {
 	*x = SleepEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[7]
+	mi := &file_millrace_v1_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +882,7 @@ func (x *SleepEntry) String() string {
 func (*SleepEntry) ProtoMessage() {}
 
 func (x *SleepEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[7]
+	mi := &file_millrace_v1_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +895,7 @@ func (x *SleepEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SleepEntry.ProtoReflect.Descriptor instead.
 func (*SleepEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{7}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SleepEntry) GetEnd() isSleepEntry_End {
@@ -754,7 +956,7 @@ type WaitEntry struct {
 
 func (x *WaitEntry) Reset() {
 	*x = WaitEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[8]
+	mi := &file_millrace_v1_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +968,7 @@ func (x *WaitEntry) String() string {
 func (*WaitEntry) ProtoMessage() {}
 
 func (x *WaitEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[8]
+	mi := &file_millrace_v1_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +981,7 @@ func (x *WaitEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitEntry.ProtoReflect.Descriptor instead.
 func (*WaitEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{8}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WaitEntry) GetMessageName() string {
@@ -829,14 +1031,26 @@ type CallEntry struct {
 	// that field, then finds no target and refuses the call.
 	NewerJobType *string `protobuf:"bytes,9,opt,name=newer_job_type,json=newerJobType,proto3,oneof" json:"newer_job_type,omitempty"`
 	// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
-	Queue         *string `protobuf:"bytes,10,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	Queue *string `protobuf:"bytes,10,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	// Of a job: time until workers get it, ms. From feature level 4, as are the following fields.
+	DelayMs *int64 `protobuf:"varint,11,opt,name=delay_ms,json=delayMs,proto3,oneof" json:"delay_ms,omitempty"`
+	// Of a job: when workers get it, ms since the epoch. With `delay_ms`, the later time counts.
+	AtMs *int64 `protobuf:"varint,12,opt,name=at_ms,json=atMs,proto3,oneof" json:"at_ms,omitempty"`
+	// Of a job: tags beside those of its caller.
+	Tags *CallTags `protobuf:"bytes,13,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
+	// Of a job: as in JobOptions, ms.
+	KeepCompletedMs *int64 `protobuf:"varint,14,opt,name=keep_completed_ms,json=keepCompletedMs,proto3,oneof" json:"keep_completed_ms,omitempty"`
+	// Of a job: as in JobOptions, ms.
+	KeepFailedMs *int64 `protobuf:"varint,15,opt,name=keep_failed_ms,json=keepFailedMs,proto3,oneof" json:"keep_failed_ms,omitempty"`
+	// Of a job: after so long it is canceled, and the entry fails with the type `TimeoutError`, ms.
+	TimeoutMs     *int64 `protobuf:"varint,16,opt,name=timeout_ms,json=timeoutMs,proto3,oneof" json:"timeout_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallEntry) Reset() {
 	*x = CallEntry{}
-	mi := &file_millrace_v1_journal_proto_msgTypes[9]
+	mi := &file_millrace_v1_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +1062,7 @@ func (x *CallEntry) String() string {
 func (*CallEntry) ProtoMessage() {}
 
 func (x *CallEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_journal_proto_msgTypes[9]
+	mi := &file_millrace_v1_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +1075,7 @@ func (x *CallEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEntry.ProtoReflect.Descriptor instead.
 func (*CallEntry) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{9}
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CallEntry) GetTarget() isCallEntry_Target {
@@ -945,6 +1159,48 @@ func (x *CallEntry) GetQueue() string {
 	return ""
 }
 
+func (x *CallEntry) GetDelayMs() int64 {
+	if x != nil && x.DelayMs != nil {
+		return *x.DelayMs
+	}
+	return 0
+}
+
+func (x *CallEntry) GetAtMs() int64 {
+	if x != nil && x.AtMs != nil {
+		return *x.AtMs
+	}
+	return 0
+}
+
+func (x *CallEntry) GetTags() *CallTags {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *CallEntry) GetKeepCompletedMs() int64 {
+	if x != nil && x.KeepCompletedMs != nil {
+		return *x.KeepCompletedMs
+	}
+	return 0
+}
+
+func (x *CallEntry) GetKeepFailedMs() int64 {
+	if x != nil && x.KeepFailedMs != nil {
+		return *x.KeepFailedMs
+	}
+	return 0
+}
+
+func (x *CallEntry) GetTimeoutMs() int64 {
+	if x != nil && x.TimeoutMs != nil {
+		return *x.TimeoutMs
+	}
+	return 0
+}
+
 type isCallEntry_Target interface {
 	isCallEntry_Target()
 }
@@ -963,11 +1219,419 @@ func (*CallEntry_JobType) isCallEntry_Target() {}
 
 func (*CallEntry_ProcessId) isCallEntry_Target() {}
 
+// The tags of a called run.
+type CallTags struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in RunTags.
+	Values        []string `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallTags) Reset() {
+	*x = CallTags{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallTags) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallTags) ProtoMessage() {}
+
+func (x *CallTags) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallTags.ProtoReflect.Descriptor instead.
+func (*CallTags) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *CallTags) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+// Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
+// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. If another entry settles first, and the handler
+// then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
+type ReceiveEntry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 100 names.
+	Names []string `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	// Longest wait, ms. Default: no limit.
+	TimeoutMs     *int64 `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3,oneof" json:"timeout_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReceiveEntry) Reset() {
+	*x = ReceiveEntry{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReceiveEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReceiveEntry) ProtoMessage() {}
+
+func (x *ReceiveEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReceiveEntry.ProtoReflect.Descriptor instead.
+func (*ReceiveEntry) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ReceiveEntry) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *ReceiveEntry) GetTimeoutMs() int64 {
+	if x != nil && x.TimeoutMs != nil {
+		return *x.TimeoutMs
+	}
+	return 0
+}
+
+// Calls a job for each input, and settles when all have ended. Many inputs are sent in parts, in order, as
+// entries with the same name and occurrence. The first job starts when the last part has come.
+type CallAllEntry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The job and its options. `variables` and `timeout_ms` must be absent.
+	Call *CallEntry `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	// The number of inputs in all parts.
+	Total uint32 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
+	// The number of inputs in the parts before this one.
+	Offset uint32 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Each is JSON text of an object.
+	Inputs []string `protobuf:"bytes,4,rep,name=inputs,proto3" json:"inputs,omitempty"`
+	// The most jobs that are open at a time, up to 1,000. Default (0): 100.
+	Concurrency uint32 `protobuf:"varint,5,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// A checksum of all inputs, by which a replay notices that they have changed. 0: none.
+	Digest        uint32 `protobuf:"varint,6,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallAllEntry) Reset() {
+	*x = CallAllEntry{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallAllEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallAllEntry) ProtoMessage() {}
+
+func (x *CallAllEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallAllEntry.ProtoReflect.Descriptor instead.
+func (*CallAllEntry) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *CallAllEntry) GetCall() *CallEntry {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *CallAllEntry) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *CallAllEntry) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *CallAllEntry) GetInputs() []string {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+func (x *CallAllEntry) GetConcurrency() uint32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *CallAllEntry) GetDigest() uint32 {
+	if x != nil {
+		return x.Digest
+	}
+	return 0
+}
+
+// Begins a run anew, with an empty journal and other idempotency keys. Its key, id, options and mailbox
+// stay. The answer is `parked`, also without `park`.
+type RestartEntry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The new input: JSON text of an object. Default (empty): `{}`.
+	Variables     string `protobuf:"bytes,1,opt,name=variables,proto3" json:"variables,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestartEntry) Reset() {
+	*x = RestartEntry{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestartEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestartEntry) ProtoMessage() {}
+
+func (x *RestartEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestartEntry.ProtoReflect.Descriptor instead.
+func (*RestartEntry) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *RestartEntry) GetVariables() string {
+	if x != nil {
+		return x.Variables
+	}
+	return ""
+}
+
+// Only for a run.
+type UndoEntry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// false: steps with `has_undo` follow, and the entry settles at once as a step. true: they are all
+	// undone, so the run ends, and the answer is `parked`.
+	Finished      bool `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndoEntry) Reset() {
+	*x = UndoEntry{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndoEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndoEntry) ProtoMessage() {}
+
+func (x *UndoEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndoEntry.ProtoReflect.Descriptor instead.
+func (*UndoEntry) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *UndoEntry) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+// The outcomes to read.
+type ReadOutcomesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Key of the job.
+	JobKey int64 `protobuf:"varint,1,opt,name=job_key,json=jobKey,proto3" json:"job_key,omitempty"`
+	// The `jobLeaseToken` of the job. Without it, the call needs the permission to read.
+	LeaseToken string `protobuf:"bytes,2,opt,name=lease_token,json=leaseToken,proto3" json:"lease_token,omitempty"`
+	// The `number` of the FanOut.
+	FanOut uint32 `protobuf:"varint,3,opt,name=fan_out,json=fanOut,proto3" json:"fan_out,omitempty"`
+	// How many the caller has.
+	Offset        uint32 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadOutcomesRequest) Reset() {
+	*x = ReadOutcomesRequest{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadOutcomesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadOutcomesRequest) ProtoMessage() {}
+
+func (x *ReadOutcomesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadOutcomesRequest.ProtoReflect.Descriptor instead.
+func (*ReadOutcomesRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ReadOutcomesRequest) GetJobKey() int64 {
+	if x != nil {
+		return x.JobKey
+	}
+	return 0
+}
+
+func (x *ReadOutcomesRequest) GetLeaseToken() string {
+	if x != nil {
+		return x.LeaseToken
+	}
+	return ""
+}
+
+func (x *ReadOutcomesRequest) GetFanOut() uint32 {
+	if x != nil {
+		return x.FanOut
+	}
+	return 0
+}
+
+func (x *ReadOutcomesRequest) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+// About 1 MiB of outcomes, and at least one while any is left.
+type ReadOutcomesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In the order of the inputs. Only `value` and `failure` are set, as for a call.
+	Outcomes      []*JournalEntry `protobuf:"bytes,1,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadOutcomesResponse) Reset() {
+	*x = ReadOutcomesResponse{}
+	mi := &file_millrace_v1_journal_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadOutcomesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadOutcomesResponse) ProtoMessage() {}
+
+func (x *ReadOutcomesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_journal_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadOutcomesResponse.ProtoReflect.Descriptor instead.
+func (*ReadOutcomesResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_journal_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ReadOutcomesResponse) GetOutcomes() []*JournalEntry {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
 var File_millrace_v1_journal_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\n" +
-	"\x19millrace/v1/journal.proto\x12\vmillrace.v1\"\xe4\x01\n" +
+	"\x19millrace/v1/journal.proto\x12\vmillrace.v1\"\x8e\x02\n" +
 	"\x13WriteJournalRequest\x12\x17\n" +
 	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
 	"\vlease_token\x18\x02 \x01(\tR\n" +
@@ -975,15 +1639,25 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x05known\x18\x03 \x01(\rR\x05known\x12/\n" +
 	"\aentries\x18\x04 \x03(\v2\x15.millrace.v1.NewEntryR\aentries\x12\x12\n" +
 	"\x04park\x18\x05 \x01(\bR\x04park\x128\n" +
-	"\x19resume_with_park_delay_ms\x18\x06 \x01(\rR\x15resumeWithParkDelayMs\"\xa0\x01\n" +
+	"\x19resume_with_park_delay_ms\x18\x06 \x01(\rR\x15resumeWithParkDelayMs\x12\x1c\n" +
+	"\astay_ms\x18\a \x01(\rH\x00R\x06stayMs\x88\x01\x01B\n" +
+	"\n" +
+	"\b_stay_ms\"\xa0\x01\n" +
 	"\x14WriteJournalResponse\x123\n" +
 	"\asettled\x18\x01 \x03(\v2\x19.millrace.v1.JournalEntryR\asettled\x12\x16\n" +
 	"\x06parked\x18\x02 \x01(\bR\x06parked\x12(\n" +
 	"\x0enext_due_in_ms\x18\x03 \x01(\x03H\x00R\vnextDueInMs\x88\x01\x01B\x11\n" +
-	"\x0f_next_due_in_ms\"g\n" +
+	"\x0f_next_due_in_ms\"\xce\x01\n" +
 	"\fJournalState\x123\n" +
 	"\asettled\x18\x01 \x03(\v2\x19.millrace.v1.JournalEntryR\asettled\x12\"\n" +
-	"\rpark_delay_ms\x18\x02 \x01(\rR\vparkDelayMs\"\xca\x01\n" +
+	"\rpark_delay_ms\x18\x02 \x01(\rR\vparkDelayMs\x121\n" +
+	"\x04open\x18\x03 \x01(\v2\x18.millrace.v1.OpenEntriesH\x00R\x04open\x88\x01\x01\x12\x1d\n" +
+	"\aundoing\x18\x04 \x01(\bH\x01R\aundoing\x88\x01\x01B\a\n" +
+	"\x05_openB\n" +
+	"\n" +
+	"\b_undoing\"B\n" +
+	"\vOpenEntries\x123\n" +
+	"\aentries\x18\x01 \x03(\v2\x19.millrace.v1.JournalEntryR\aentries\"\xb6\x02\n" +
 	"\fJournalEntry\x12*\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x16.millrace.v1.EntryKindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1e\n" +
@@ -991,13 +1665,22 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"occurrence\x18\x03 \x01(\rR\n" +
 	"occurrence\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x128\n" +
-	"\afailure\x18\x05 \x01(\v2\x19.millrace.v1.EntryFailureH\x00R\afailure\x88\x01\x01B\n" +
+	"\afailure\x18\x05 \x01(\v2\x19.millrace.v1.EntryFailureH\x00R\afailure\x88\x01\x01\x12\x1e\n" +
+	"\bhas_undo\x18\x06 \x01(\bH\x01R\ahasUndo\x88\x01\x01\x121\n" +
+	"\afan_out\x18\a \x01(\v2\x13.millrace.v1.FanOutH\x02R\x06fanOut\x88\x01\x01B\n" +
 	"\n" +
-	"\b_failure\"P\n" +
+	"\b_failureB\v\n" +
+	"\t_has_undoB\n" +
+	"\n" +
+	"\b_fan_out\"N\n" +
+	"\x06FanOut\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n" +
+	"\x05total\x18\x02 \x01(\rR\x05total\x12\x16\n" +
+	"\x06digest\x18\x03 \x01(\rR\x06digest\"P\n" +
 	"\fEntryFailure\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04code\x18\x03 \x01(\tR\x04code\"\x81\x02\n" +
+	"\x04code\x18\x03 \x01(\tR\x04code\"\x8f\x04\n" +
 	"\bNewEntry\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -1006,15 +1689,28 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x04step\x18\x03 \x01(\v2\x16.millrace.v1.StepEntryH\x00R\x04step\x12/\n" +
 	"\x05sleep\x18\x04 \x01(\v2\x17.millrace.v1.SleepEntryH\x00R\x05sleep\x12,\n" +
 	"\x04wait\x18\x05 \x01(\v2\x16.millrace.v1.WaitEntryH\x00R\x04wait\x12,\n" +
-	"\x04call\x18\x06 \x01(\v2\x16.millrace.v1.CallEntryH\x00R\x04callB\x06\n" +
-	"\x04kind\"\x88\x01\n" +
+	"\x04call\x18\x06 \x01(\v2\x16.millrace.v1.CallEntryH\x00R\x04call\x128\n" +
+	"\areceive\x18\a \x01(\v2\x19.millrace.v1.ReceiveEntryH\x01R\areceive\x88\x01\x01\x129\n" +
+	"\bcall_all\x18\b \x01(\v2\x19.millrace.v1.CallAllEntryH\x02R\acallAll\x88\x01\x01\x128\n" +
+	"\arestart\x18\t \x01(\v2\x19.millrace.v1.RestartEntryH\x03R\arestart\x88\x01\x01\x12/\n" +
+	"\x04undo\x18\n" +
+	" \x01(\v2\x16.millrace.v1.UndoEntryH\x04R\x04undo\x88\x01\x01B\x06\n" +
+	"\x04kindB\n" +
+	"\n" +
+	"\b_receiveB\v\n" +
+	"\t_call_allB\n" +
+	"\n" +
+	"\b_restartB\a\n" +
+	"\x05_undo\"\xb5\x01\n" +
 	"\tStepEntry\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x128\n" +
 	"\afailure\x18\x02 \x01(\v2\x19.millrace.v1.EntryFailureH\x00R\afailure\x88\x01\x01\x12\x1f\n" +
 	"\vduration_ms\x18\x03 \x01(\x03R\n" +
-	"durationMsB\n" +
+	"durationMs\x12\x1e\n" +
+	"\bhas_undo\x18\x04 \x01(\bH\x01R\ahasUndo\x88\x01\x01B\n" +
 	"\n" +
-	"\b_failure\"S\n" +
+	"\b_failureB\v\n" +
+	"\t_has_undo\"S\n" +
 	"\n" +
 	"SleepEntry\x12!\n" +
 	"\vduration_ms\x18\x01 \x01(\x03H\x00R\n" +
@@ -1026,7 +1722,7 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x0fcorrelation_key\x18\x02 \x01(\tR\x0ecorrelationKey\x12\"\n" +
 	"\n" +
 	"timeout_ms\x18\x03 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01B\r\n" +
-	"\v_timeout_ms\"\xa5\x03\n" +
+	"\v_timeout_ms\"\xe7\x05\n" +
 	"\tCallEntry\x12\x1b\n" +
 	"\bjob_type\x18\x01 \x01(\tH\x00R\ajobType\x12\x1f\n" +
 	"\n" +
@@ -1039,11 +1735,50 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x13fail_when_exhausted\x18\b \x01(\bH\x01R\x11failWhenExhausted\x88\x01\x01\x12)\n" +
 	"\x0enewer_job_type\x18\t \x01(\tH\x02R\fnewerJobType\x88\x01\x01\x12\x19\n" +
 	"\x05queue\x18\n" +
-	" \x01(\tH\x03R\x05queue\x88\x01\x01B\b\n" +
+	" \x01(\tH\x03R\x05queue\x88\x01\x01\x12\x1e\n" +
+	"\bdelay_ms\x18\v \x01(\x03H\x04R\adelayMs\x88\x01\x01\x12\x18\n" +
+	"\x05at_ms\x18\f \x01(\x03H\x05R\x04atMs\x88\x01\x01\x12.\n" +
+	"\x04tags\x18\r \x01(\v2\x15.millrace.v1.CallTagsH\x06R\x04tags\x88\x01\x01\x12/\n" +
+	"\x11keep_completed_ms\x18\x0e \x01(\x03H\aR\x0fkeepCompletedMs\x88\x01\x01\x12)\n" +
+	"\x0ekeep_failed_ms\x18\x0f \x01(\x03H\bR\fkeepFailedMs\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"timeout_ms\x18\x10 \x01(\x03H\tR\ttimeoutMs\x88\x01\x01B\b\n" +
 	"\x06targetB\x16\n" +
 	"\x14_fail_when_exhaustedB\x11\n" +
 	"\x0f_newer_job_typeB\b\n" +
-	"\x06_queue*|\n" +
+	"\x06_queueB\v\n" +
+	"\t_delay_msB\b\n" +
+	"\x06_at_msB\a\n" +
+	"\x05_tagsB\x14\n" +
+	"\x12_keep_completed_msB\x11\n" +
+	"\x0f_keep_failed_msB\r\n" +
+	"\v_timeout_ms\"\"\n" +
+	"\bCallTags\x12\x16\n" +
+	"\x06values\x18\x01 \x03(\tR\x06values\"W\n" +
+	"\fReceiveEntry\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\"\n" +
+	"\n" +
+	"timeout_ms\x18\x02 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01B\r\n" +
+	"\v_timeout_ms\"\xba\x01\n" +
+	"\fCallAllEntry\x12*\n" +
+	"\x04call\x18\x01 \x01(\v2\x16.millrace.v1.CallEntryR\x04call\x12\x14\n" +
+	"\x05total\x18\x02 \x01(\rR\x05total\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\x12\x16\n" +
+	"\x06inputs\x18\x04 \x03(\tR\x06inputs\x12 \n" +
+	"\vconcurrency\x18\x05 \x01(\rR\vconcurrency\x12\x16\n" +
+	"\x06digest\x18\x06 \x01(\rR\x06digest\",\n" +
+	"\fRestartEntry\x12\x1c\n" +
+	"\tvariables\x18\x01 \x01(\tR\tvariables\"'\n" +
+	"\tUndoEntry\x12\x1a\n" +
+	"\bfinished\x18\x01 \x01(\bR\bfinished\"\x80\x01\n" +
+	"\x13ReadOutcomesRequest\x12\x17\n" +
+	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n" +
+	"\vlease_token\x18\x02 \x01(\tR\n" +
+	"leaseToken\x12\x17\n" +
+	"\afan_out\x18\x03 \x01(\rR\x06fanOut\x12\x16\n" +
+	"\x06offset\x18\x04 \x01(\rR\x06offset\"M\n" +
+	"\x14ReadOutcomesResponse\x125\n" +
+	"\boutcomes\x18\x01 \x03(\v2\x19.millrace.v1.JournalEntryR\boutcomes*|\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fENTRY_KIND_STEP\x10\x01\x12\x14\n" +
@@ -1051,7 +1786,9 @@ const file_millrace_v1_journal_proto_rawDesc = "" +
 	"\x0fENTRY_KIND_WAIT\x10\x03\x12\x13\n" +
 	"\x0fENTRY_KIND_CALL\x10\x042^\n" +
 	"\aJournal\x12S\n" +
-	"\fWriteJournal\x12 .millrace.v1.WriteJournalRequest\x1a!.millrace.v1.WriteJournalResponseB\x90\x01\n" +
+	"\fWriteJournal\x12 .millrace.v1.WriteJournalRequest\x1a!.millrace.v1.WriteJournalResponse2^\n" +
+	"\aFanOuts\x12S\n" +
+	"\fReadOutcomes\x12 .millrace.v1.ReadOutcomesRequest\x1a!.millrace.v1.ReadOutcomesResponseB\x90\x01\n" +
 	"\x0fcom.millrace.v1B\fJournalProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"
 
 var (
@@ -1067,38 +1804,59 @@ func file_millrace_v1_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_millrace_v1_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_millrace_v1_journal_proto_goTypes = []any{
 	(EntryKind)(0),               // 0: millrace.v1.EntryKind
 	(*WriteJournalRequest)(nil),  // 1: millrace.v1.WriteJournalRequest
 	(*WriteJournalResponse)(nil), // 2: millrace.v1.WriteJournalResponse
 	(*JournalState)(nil),         // 3: millrace.v1.JournalState
-	(*JournalEntry)(nil),         // 4: millrace.v1.JournalEntry
-	(*EntryFailure)(nil),         // 5: millrace.v1.EntryFailure
-	(*NewEntry)(nil),             // 6: millrace.v1.NewEntry
-	(*StepEntry)(nil),            // 7: millrace.v1.StepEntry
-	(*SleepEntry)(nil),           // 8: millrace.v1.SleepEntry
-	(*WaitEntry)(nil),            // 9: millrace.v1.WaitEntry
-	(*CallEntry)(nil),            // 10: millrace.v1.CallEntry
+	(*OpenEntries)(nil),          // 4: millrace.v1.OpenEntries
+	(*JournalEntry)(nil),         // 5: millrace.v1.JournalEntry
+	(*FanOut)(nil),               // 6: millrace.v1.FanOut
+	(*EntryFailure)(nil),         // 7: millrace.v1.EntryFailure
+	(*NewEntry)(nil),             // 8: millrace.v1.NewEntry
+	(*StepEntry)(nil),            // 9: millrace.v1.StepEntry
+	(*SleepEntry)(nil),           // 10: millrace.v1.SleepEntry
+	(*WaitEntry)(nil),            // 11: millrace.v1.WaitEntry
+	(*CallEntry)(nil),            // 12: millrace.v1.CallEntry
+	(*CallTags)(nil),             // 13: millrace.v1.CallTags
+	(*ReceiveEntry)(nil),         // 14: millrace.v1.ReceiveEntry
+	(*CallAllEntry)(nil),         // 15: millrace.v1.CallAllEntry
+	(*RestartEntry)(nil),         // 16: millrace.v1.RestartEntry
+	(*UndoEntry)(nil),            // 17: millrace.v1.UndoEntry
+	(*ReadOutcomesRequest)(nil),  // 18: millrace.v1.ReadOutcomesRequest
+	(*ReadOutcomesResponse)(nil), // 19: millrace.v1.ReadOutcomesResponse
 }
 var file_millrace_v1_journal_proto_depIdxs = []int32{
-	6,  // 0: millrace.v1.WriteJournalRequest.entries:type_name -> millrace.v1.NewEntry
-	4,  // 1: millrace.v1.WriteJournalResponse.settled:type_name -> millrace.v1.JournalEntry
-	4,  // 2: millrace.v1.JournalState.settled:type_name -> millrace.v1.JournalEntry
-	0,  // 3: millrace.v1.JournalEntry.kind:type_name -> millrace.v1.EntryKind
-	5,  // 4: millrace.v1.JournalEntry.failure:type_name -> millrace.v1.EntryFailure
-	7,  // 5: millrace.v1.NewEntry.step:type_name -> millrace.v1.StepEntry
-	8,  // 6: millrace.v1.NewEntry.sleep:type_name -> millrace.v1.SleepEntry
-	9,  // 7: millrace.v1.NewEntry.wait:type_name -> millrace.v1.WaitEntry
-	10, // 8: millrace.v1.NewEntry.call:type_name -> millrace.v1.CallEntry
-	5,  // 9: millrace.v1.StepEntry.failure:type_name -> millrace.v1.EntryFailure
-	1,  // 10: millrace.v1.Journal.WriteJournal:input_type -> millrace.v1.WriteJournalRequest
-	2,  // 11: millrace.v1.Journal.WriteJournal:output_type -> millrace.v1.WriteJournalResponse
-	11, // [11:12] is the sub-list for method output_type
-	10, // [10:11] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	8,  // 0: millrace.v1.WriteJournalRequest.entries:type_name -> millrace.v1.NewEntry
+	5,  // 1: millrace.v1.WriteJournalResponse.settled:type_name -> millrace.v1.JournalEntry
+	5,  // 2: millrace.v1.JournalState.settled:type_name -> millrace.v1.JournalEntry
+	4,  // 3: millrace.v1.JournalState.open:type_name -> millrace.v1.OpenEntries
+	5,  // 4: millrace.v1.OpenEntries.entries:type_name -> millrace.v1.JournalEntry
+	0,  // 5: millrace.v1.JournalEntry.kind:type_name -> millrace.v1.EntryKind
+	7,  // 6: millrace.v1.JournalEntry.failure:type_name -> millrace.v1.EntryFailure
+	6,  // 7: millrace.v1.JournalEntry.fan_out:type_name -> millrace.v1.FanOut
+	9,  // 8: millrace.v1.NewEntry.step:type_name -> millrace.v1.StepEntry
+	10, // 9: millrace.v1.NewEntry.sleep:type_name -> millrace.v1.SleepEntry
+	11, // 10: millrace.v1.NewEntry.wait:type_name -> millrace.v1.WaitEntry
+	12, // 11: millrace.v1.NewEntry.call:type_name -> millrace.v1.CallEntry
+	14, // 12: millrace.v1.NewEntry.receive:type_name -> millrace.v1.ReceiveEntry
+	15, // 13: millrace.v1.NewEntry.call_all:type_name -> millrace.v1.CallAllEntry
+	16, // 14: millrace.v1.NewEntry.restart:type_name -> millrace.v1.RestartEntry
+	17, // 15: millrace.v1.NewEntry.undo:type_name -> millrace.v1.UndoEntry
+	7,  // 16: millrace.v1.StepEntry.failure:type_name -> millrace.v1.EntryFailure
+	13, // 17: millrace.v1.CallEntry.tags:type_name -> millrace.v1.CallTags
+	12, // 18: millrace.v1.CallAllEntry.call:type_name -> millrace.v1.CallEntry
+	5,  // 19: millrace.v1.ReadOutcomesResponse.outcomes:type_name -> millrace.v1.JournalEntry
+	1,  // 20: millrace.v1.Journal.WriteJournal:input_type -> millrace.v1.WriteJournalRequest
+	18, // 21: millrace.v1.FanOuts.ReadOutcomes:input_type -> millrace.v1.ReadOutcomesRequest
+	2,  // 22: millrace.v1.Journal.WriteJournal:output_type -> millrace.v1.WriteJournalResponse
+	19, // 23: millrace.v1.FanOuts.ReadOutcomes:output_type -> millrace.v1.ReadOutcomesResponse
+	22, // [22:24] is the sub-list for method output_type
+	20, // [20:22] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_journal_proto_init() }
@@ -1106,24 +1864,27 @@ func file_millrace_v1_journal_proto_init() {
 	if File_millrace_v1_journal_proto != nil {
 		return
 	}
+	file_millrace_v1_journal_proto_msgTypes[0].OneofWrappers = []any{}
 	file_millrace_v1_journal_proto_msgTypes[1].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[3].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[5].OneofWrappers = []any{
+	file_millrace_v1_journal_proto_msgTypes[2].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[4].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[7].OneofWrappers = []any{
 		(*NewEntry_Step)(nil),
 		(*NewEntry_Sleep)(nil),
 		(*NewEntry_Wait)(nil),
 		(*NewEntry_Call)(nil),
 	}
-	file_millrace_v1_journal_proto_msgTypes[6].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[7].OneofWrappers = []any{
+	file_millrace_v1_journal_proto_msgTypes[8].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[9].OneofWrappers = []any{
 		(*SleepEntry_DurationMs)(nil),
 		(*SleepEntry_UntilMs)(nil),
 	}
-	file_millrace_v1_journal_proto_msgTypes[8].OneofWrappers = []any{}
-	file_millrace_v1_journal_proto_msgTypes[9].OneofWrappers = []any{
+	file_millrace_v1_journal_proto_msgTypes[10].OneofWrappers = []any{}
+	file_millrace_v1_journal_proto_msgTypes[11].OneofWrappers = []any{
 		(*CallEntry_JobType)(nil),
 		(*CallEntry_ProcessId)(nil),
 	}
+	file_millrace_v1_journal_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1132,9 +1893,9 @@ func file_millrace_v1_journal_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_journal_proto_rawDesc), len(file_millrace_v1_journal_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   10,
+			NumMessages:   19,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_millrace_v1_journal_proto_goTypes,
 		DependencyIndexes: file_millrace_v1_journal_proto_depIdxs,

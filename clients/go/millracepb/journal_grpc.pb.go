@@ -142,3 +142,115 @@ var Journal_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "millrace/v1/journal.proto",
 }
+
+const (
+	FanOuts_ReadOutcomes_FullMethodName = "/millrace.v1.FanOuts/ReadOutcomes"
+)
+
+// FanOutsClient is the client API for FanOuts service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Gives workers the outcomes of the jobs that a handler has called at once.
+type FanOutsClient interface {
+	// Reads one page of the outcomes of a CallAllEntry that has settled. From feature level 4.
+	//
+	// Errors: NOT_FOUND when the job or the fan-out does not exist, or another attempt has begun.
+	ReadOutcomes(ctx context.Context, in *ReadOutcomesRequest, opts ...grpc.CallOption) (*ReadOutcomesResponse, error)
+}
+
+type fanOutsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewFanOutsClient(cc grpc.ClientConnInterface) FanOutsClient {
+	return &fanOutsClient{cc}
+}
+
+func (c *fanOutsClient) ReadOutcomes(ctx context.Context, in *ReadOutcomesRequest, opts ...grpc.CallOption) (*ReadOutcomesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReadOutcomesResponse)
+	err := c.cc.Invoke(ctx, FanOuts_ReadOutcomes_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// FanOutsServer is the server API for FanOuts service.
+// All implementations must embed UnimplementedFanOutsServer
+// for forward compatibility.
+//
+// Gives workers the outcomes of the jobs that a handler has called at once.
+type FanOutsServer interface {
+	// Reads one page of the outcomes of a CallAllEntry that has settled. From feature level 4.
+	//
+	// Errors: NOT_FOUND when the job or the fan-out does not exist, or another attempt has begun.
+	ReadOutcomes(context.Context, *ReadOutcomesRequest) (*ReadOutcomesResponse, error)
+	mustEmbedUnimplementedFanOutsServer()
+}
+
+// UnimplementedFanOutsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedFanOutsServer struct{}
+
+func (UnimplementedFanOutsServer) ReadOutcomes(context.Context, *ReadOutcomesRequest) (*ReadOutcomesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReadOutcomes not implemented")
+}
+func (UnimplementedFanOutsServer) mustEmbedUnimplementedFanOutsServer() {}
+func (UnimplementedFanOutsServer) testEmbeddedByValue()                 {}
+
+// UnsafeFanOutsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to FanOutsServer will
+// result in compilation errors.
+type UnsafeFanOutsServer interface {
+	mustEmbedUnimplementedFanOutsServer()
+}
+
+func RegisterFanOutsServer(s grpc.ServiceRegistrar, srv FanOutsServer) {
+	// If the following call panics, it indicates UnimplementedFanOutsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&FanOuts_ServiceDesc, srv)
+}
+
+func _FanOuts_ReadOutcomes_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReadOutcomesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FanOutsServer).ReadOutcomes(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: FanOuts_ReadOutcomes_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FanOutsServer).ReadOutcomes(ctx, req.(*ReadOutcomesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// FanOuts_ServiceDesc is the grpc.ServiceDesc for FanOuts service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var FanOuts_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "millrace.v1.FanOuts",
+	HandlerType: (*FanOutsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ReadOutcomes",
+			Handler:    _FanOuts_ReadOutcomes_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "millrace/v1/journal.proto",
+}

@@ -214,9 +214,13 @@ type Run struct {
 	// The run or process instance that has called it.
 	CallerKey *int64 `protobuf:"varint,18,opt,name=caller_key,json=callerKey,proto3,oneof" json:"caller_key,omitempty"`
 	// Absent if it is in none.
-	Queue         *string `protobuf:"bytes,19,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Queue *string `protobuf:"bytes,19,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	// true: it was canceled or has failed for good, and ends when its steps are undone. Not in lists.
+	Undoing *bool `protobuf:"varint,20,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
+	// The messages in its mailbox, if it has any. Not in lists.
+	UnreadMessages *int32 `protobuf:"varint,21,opt,name=unread_messages,json=unreadMessages,proto3,oneof" json:"unread_messages,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Run) Reset() {
@@ -380,6 +384,20 @@ func (x *Run) GetQueue() string {
 		return *x.Queue
 	}
 	return ""
+}
+
+func (x *Run) GetUndoing() bool {
+	if x != nil && x.Undoing != nil {
+		return *x.Undoing
+	}
+	return false
+}
+
+func (x *Run) GetUnreadMessages() int32 {
+	if x != nil && x.UnreadMessages != nil {
+		return *x.UnreadMessages
+	}
+	return 0
 }
 
 // How far a handler has come.
@@ -1361,16 +1379,264 @@ func (x *RetryRunsResponse) GetNextPageToken() string {
 	return ""
 }
 
+// A message for a run.
+type SendToRunRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Ref *RunRef `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	// 1 to 100 characters. Required.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// JSON text of an object. Default (empty): `{}`.
+	Data string `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	// Makes the call safe to repeat. Default (empty): it is not.
+	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
+	// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
+	OrEnqueue     *EnqueueJobRequest `protobuf:"bytes,5,opt,name=or_enqueue,json=orEnqueue,proto3,oneof" json:"or_enqueue,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SendToRunRequest) Reset() {
+	*x = SendToRunRequest{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendToRunRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendToRunRequest) ProtoMessage() {}
+
+func (x *SendToRunRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendToRunRequest.ProtoReflect.Descriptor instead.
+func (*SendToRunRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *SendToRunRequest) GetRef() *RunRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+func (x *SendToRunRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SendToRunRequest) GetData() string {
+	if x != nil {
+		return x.Data
+	}
+	return ""
+}
+
+func (x *SendToRunRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *SendToRunRequest) GetOrEnqueue() *EnqueueJobRequest {
+	if x != nil {
+		return x.OrEnqueue
+	}
+	return nil
+}
+
+// The run that has got the message.
+type SendToRunResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its key.
+	Key int64 `protobuf:"varint,1,opt,name=key,proto3" json:"key,omitempty"`
+	// true: this call has started it.
+	Enqueued      bool `protobuf:"varint,2,opt,name=enqueued,proto3" json:"enqueued,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SendToRunResponse) Reset() {
+	*x = SendToRunResponse{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SendToRunResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SendToRunResponse) ProtoMessage() {}
+
+func (x *SendToRunResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SendToRunResponse.ProtoReflect.Descriptor instead.
+func (*SendToRunResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *SendToRunResponse) GetKey() int64 {
+	if x != nil {
+		return x.Key
+	}
+	return 0
+}
+
+func (x *SendToRunResponse) GetEnqueued() bool {
+	if x != nil {
+		return x.Enqueued
+	}
+	return false
+}
+
+// The run whose journal is wanted.
+type GetRunJournalRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required.
+	Ref           *RunRef `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRunJournalRequest) Reset() {
+	*x = GetRunJournalRequest{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRunJournalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRunJournalRequest) ProtoMessage() {}
+
+func (x *GetRunJournalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRunJournalRequest.ProtoReflect.Descriptor instead.
+func (*GetRunJournalRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *GetRunJournalRequest) GetRef() *RunRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+// What a worker would get.
+type GetRunJournalResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Key of the run's job.
+	JobKey int64 `protobuf:"varint,1,opt,name=job_key,json=jobKey,proto3" json:"job_key,omitempty"`
+	// JSON text of an object: the input with the checkpoints.
+	Variables string `protobuf:"bytes,2,opt,name=variables,proto3" json:"variables,omitempty"`
+	// Its `open` has all open entries, not only the calls.
+	Journal       *JournalState `protobuf:"bytes,3,opt,name=journal,proto3" json:"journal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRunJournalResponse) Reset() {
+	*x = GetRunJournalResponse{}
+	mi := &file_millrace_v1_runs_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRunJournalResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRunJournalResponse) ProtoMessage() {}
+
+func (x *GetRunJournalResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_runs_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRunJournalResponse.ProtoReflect.Descriptor instead.
+func (*GetRunJournalResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_runs_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *GetRunJournalResponse) GetJobKey() int64 {
+	if x != nil {
+		return x.JobKey
+	}
+	return 0
+}
+
+func (x *GetRunJournalResponse) GetVariables() string {
+	if x != nil {
+		return x.Variables
+	}
+	return ""
+}
+
+func (x *GetRunJournalResponse) GetJournal() *JournalState {
+	if x != nil {
+		return x.Journal
+	}
+	return nil
+}
+
 var File_millrace_v1_runs_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\n" +
-	"\x16millrace/v1/runs.proto\x12\vmillrace.v1\"[\n" +
+	"\x16millrace/v1/runs.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\x1a\x19millrace/v1/journal.proto\"[\n" +
 	"\x06RunRef\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
-	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xe1\x05\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xce\x06\n" +
 	"\x03Run\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
@@ -1392,7 +1658,10 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\rchanged_at_ms\x18\x11 \x01(\x03H\aR\vchangedAtMs\x88\x01\x01\x12\"\n" +
 	"\n" +
 	"caller_key\x18\x12 \x01(\x03H\bR\tcallerKey\x88\x01\x01\x12\x19\n" +
-	"\x05queue\x18\x13 \x01(\tH\tR\x05queue\x88\x01\x01B\b\n" +
+	"\x05queue\x18\x13 \x01(\tH\tR\x05queue\x88\x01\x01\x12\x1d\n" +
+	"\aundoing\x18\x14 \x01(\bH\n" +
+	"R\aundoing\x88\x01\x01\x12,\n" +
+	"\x0funread_messages\x18\x15 \x01(\x05H\vR\x0eunreadMessages\x88\x01\x01B\b\n" +
 	"\x06_inputB\t\n" +
 	"\a_resultB\b\n" +
 	"\x06_errorB\v\n" +
@@ -1403,7 +1672,10 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\f_ended_at_msB\x10\n" +
 	"\x0e_changed_at_msB\r\n" +
 	"\v_caller_keyB\b\n" +
-	"\x06_queue\"v\n" +
+	"\x06_queueB\n" +
+	"\n" +
+	"\b_undoingB\x12\n" +
+	"\x10_unread_messages\"v\n" +
 	"\vRunProgress\x12\x17\n" +
 	"\x04done\x18\x01 \x01(\x03H\x00R\x04done\x88\x01\x01\x12\x13\n" +
 	"\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n" +
@@ -1475,7 +1747,25 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x11RetryRunsResponse\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x05R\askipped\x12&\n" +
-	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken*\xe1\x01\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\"\xd3\x01\n" +
+	"\x10SendToRunRequest\x12%\n" +
+	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\tR\x04data\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x04 \x01(\tR\trequestId\x12B\n" +
+	"\n" +
+	"or_enqueue\x18\x05 \x01(\v2\x1e.millrace.v1.EnqueueJobRequestH\x00R\torEnqueue\x88\x01\x01B\r\n" +
+	"\v_or_enqueue\"A\n" +
+	"\x11SendToRunResponse\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x1a\n" +
+	"\benqueued\x18\x02 \x01(\bR\benqueued\"=\n" +
+	"\x14GetRunJournalRequest\x12%\n" +
+	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\"\x83\x01\n" +
+	"\x15GetRunJournalResponse\x12\x17\n" +
+	"\ajob_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1c\n" +
+	"\tvariables\x18\x02 \x01(\tR\tvariables\x123\n" +
+	"\ajournal\x18\x03 \x01(\v2\x19.millrace.v1.JournalStateR\ajournal*\xe1\x01\n" +
 	"\bRunState\x12\x19\n" +
 	"\x15RUN_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RUN_STATE_DELAYED\x10\x01\x12\x15\n" +
@@ -1485,7 +1775,7 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x12RUN_STATE_RETRYING\x10\x05\x12\x17\n" +
 	"\x13RUN_STATE_COMPLETED\x10\x06\x12\x14\n" +
 	"\x10RUN_STATE_FAILED\x10\a\x12\x16\n" +
-	"\x12RUN_STATE_CANCELED\x10\b2\x8e\x04\n" +
+	"\x12RUN_STATE_CANCELED\x10\b2\xb2\x05\n" +
 	"\x04Runs\x12A\n" +
 	"\x06GetRun\x12\x1a.millrace.v1.GetRunRequest\x1a\x1b.millrace.v1.GetRunResponse\x12J\n" +
 	"\tCancelRun\x12\x1d.millrace.v1.CancelRunRequest\x1a\x1e.millrace.v1.CancelRunResponse\x12G\n" +
@@ -1494,7 +1784,9 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\tCountRuns\x12\x1d.millrace.v1.CountRunsRequest\x1a\x1e.millrace.v1.CountRunsResponse\x12M\n" +
 	"\n" +
 	"CancelRuns\x12\x1e.millrace.v1.CancelRunsRequest\x1a\x1f.millrace.v1.CancelRunsResponse\x12J\n" +
-	"\tRetryRuns\x12\x1d.millrace.v1.RetryRunsRequest\x1a\x1e.millrace.v1.RetryRunsResponseB\x8d\x01\n" +
+	"\tRetryRuns\x12\x1d.millrace.v1.RetryRunsRequest\x1a\x1e.millrace.v1.RetryRunsResponse\x12J\n" +
+	"\tSendToRun\x12\x1d.millrace.v1.SendToRunRequest\x1a\x1e.millrace.v1.SendToRunResponse\x12V\n" +
+	"\rGetRunJournal\x12!.millrace.v1.GetRunJournalRequest\x1a\".millrace.v1.GetRunJournalResponseB\x8d\x01\n" +
 	"\x0fcom.millrace.v1B\tRunsProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"
 
 var (
@@ -1510,27 +1802,33 @@ func file_millrace_v1_runs_proto_rawDescGZIP() []byte {
 }
 
 var file_millrace_v1_runs_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_millrace_v1_runs_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_millrace_v1_runs_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_millrace_v1_runs_proto_goTypes = []any{
-	(RunState)(0),              // 0: millrace.v1.RunState
-	(*RunRef)(nil),             // 1: millrace.v1.RunRef
-	(*Run)(nil),                // 2: millrace.v1.Run
-	(*RunProgress)(nil),        // 3: millrace.v1.RunProgress
-	(*RunFilter)(nil),          // 4: millrace.v1.RunFilter
-	(*GetRunRequest)(nil),      // 5: millrace.v1.GetRunRequest
-	(*GetRunResponse)(nil),     // 6: millrace.v1.GetRunResponse
-	(*CancelRunRequest)(nil),   // 7: millrace.v1.CancelRunRequest
-	(*CancelRunResponse)(nil),  // 8: millrace.v1.CancelRunResponse
-	(*RetryRunRequest)(nil),    // 9: millrace.v1.RetryRunRequest
-	(*RetryRunResponse)(nil),   // 10: millrace.v1.RetryRunResponse
-	(*ListRunsRequest)(nil),    // 11: millrace.v1.ListRunsRequest
-	(*ListRunsResponse)(nil),   // 12: millrace.v1.ListRunsResponse
-	(*CountRunsRequest)(nil),   // 13: millrace.v1.CountRunsRequest
-	(*CountRunsResponse)(nil),  // 14: millrace.v1.CountRunsResponse
-	(*CancelRunsRequest)(nil),  // 15: millrace.v1.CancelRunsRequest
-	(*CancelRunsResponse)(nil), // 16: millrace.v1.CancelRunsResponse
-	(*RetryRunsRequest)(nil),   // 17: millrace.v1.RetryRunsRequest
-	(*RetryRunsResponse)(nil),  // 18: millrace.v1.RetryRunsResponse
+	(RunState)(0),                 // 0: millrace.v1.RunState
+	(*RunRef)(nil),                // 1: millrace.v1.RunRef
+	(*Run)(nil),                   // 2: millrace.v1.Run
+	(*RunProgress)(nil),           // 3: millrace.v1.RunProgress
+	(*RunFilter)(nil),             // 4: millrace.v1.RunFilter
+	(*GetRunRequest)(nil),         // 5: millrace.v1.GetRunRequest
+	(*GetRunResponse)(nil),        // 6: millrace.v1.GetRunResponse
+	(*CancelRunRequest)(nil),      // 7: millrace.v1.CancelRunRequest
+	(*CancelRunResponse)(nil),     // 8: millrace.v1.CancelRunResponse
+	(*RetryRunRequest)(nil),       // 9: millrace.v1.RetryRunRequest
+	(*RetryRunResponse)(nil),      // 10: millrace.v1.RetryRunResponse
+	(*ListRunsRequest)(nil),       // 11: millrace.v1.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 12: millrace.v1.ListRunsResponse
+	(*CountRunsRequest)(nil),      // 13: millrace.v1.CountRunsRequest
+	(*CountRunsResponse)(nil),     // 14: millrace.v1.CountRunsResponse
+	(*CancelRunsRequest)(nil),     // 15: millrace.v1.CancelRunsRequest
+	(*CancelRunsResponse)(nil),    // 16: millrace.v1.CancelRunsResponse
+	(*RetryRunsRequest)(nil),      // 17: millrace.v1.RetryRunsRequest
+	(*RetryRunsResponse)(nil),     // 18: millrace.v1.RetryRunsResponse
+	(*SendToRunRequest)(nil),      // 19: millrace.v1.SendToRunRequest
+	(*SendToRunResponse)(nil),     // 20: millrace.v1.SendToRunResponse
+	(*GetRunJournalRequest)(nil),  // 21: millrace.v1.GetRunJournalRequest
+	(*GetRunJournalResponse)(nil), // 22: millrace.v1.GetRunJournalResponse
+	(*EnqueueJobRequest)(nil),     // 23: millrace.v1.EnqueueJobRequest
+	(*JournalState)(nil),          // 24: millrace.v1.JournalState
 }
 var file_millrace_v1_runs_proto_depIdxs = []int32{
 	0,  // 0: millrace.v1.Run.state:type_name -> millrace.v1.RunState
@@ -1547,25 +1845,33 @@ var file_millrace_v1_runs_proto_depIdxs = []int32{
 	4,  // 11: millrace.v1.CountRunsRequest.filter:type_name -> millrace.v1.RunFilter
 	4,  // 12: millrace.v1.CancelRunsRequest.filter:type_name -> millrace.v1.RunFilter
 	4,  // 13: millrace.v1.RetryRunsRequest.filter:type_name -> millrace.v1.RunFilter
-	5,  // 14: millrace.v1.Runs.GetRun:input_type -> millrace.v1.GetRunRequest
-	7,  // 15: millrace.v1.Runs.CancelRun:input_type -> millrace.v1.CancelRunRequest
-	9,  // 16: millrace.v1.Runs.RetryRun:input_type -> millrace.v1.RetryRunRequest
-	11, // 17: millrace.v1.Runs.ListRuns:input_type -> millrace.v1.ListRunsRequest
-	13, // 18: millrace.v1.Runs.CountRuns:input_type -> millrace.v1.CountRunsRequest
-	15, // 19: millrace.v1.Runs.CancelRuns:input_type -> millrace.v1.CancelRunsRequest
-	17, // 20: millrace.v1.Runs.RetryRuns:input_type -> millrace.v1.RetryRunsRequest
-	6,  // 21: millrace.v1.Runs.GetRun:output_type -> millrace.v1.GetRunResponse
-	8,  // 22: millrace.v1.Runs.CancelRun:output_type -> millrace.v1.CancelRunResponse
-	10, // 23: millrace.v1.Runs.RetryRun:output_type -> millrace.v1.RetryRunResponse
-	12, // 24: millrace.v1.Runs.ListRuns:output_type -> millrace.v1.ListRunsResponse
-	14, // 25: millrace.v1.Runs.CountRuns:output_type -> millrace.v1.CountRunsResponse
-	16, // 26: millrace.v1.Runs.CancelRuns:output_type -> millrace.v1.CancelRunsResponse
-	18, // 27: millrace.v1.Runs.RetryRuns:output_type -> millrace.v1.RetryRunsResponse
-	21, // [21:28] is the sub-list for method output_type
-	14, // [14:21] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	1,  // 14: millrace.v1.SendToRunRequest.ref:type_name -> millrace.v1.RunRef
+	23, // 15: millrace.v1.SendToRunRequest.or_enqueue:type_name -> millrace.v1.EnqueueJobRequest
+	1,  // 16: millrace.v1.GetRunJournalRequest.ref:type_name -> millrace.v1.RunRef
+	24, // 17: millrace.v1.GetRunJournalResponse.journal:type_name -> millrace.v1.JournalState
+	5,  // 18: millrace.v1.Runs.GetRun:input_type -> millrace.v1.GetRunRequest
+	7,  // 19: millrace.v1.Runs.CancelRun:input_type -> millrace.v1.CancelRunRequest
+	9,  // 20: millrace.v1.Runs.RetryRun:input_type -> millrace.v1.RetryRunRequest
+	11, // 21: millrace.v1.Runs.ListRuns:input_type -> millrace.v1.ListRunsRequest
+	13, // 22: millrace.v1.Runs.CountRuns:input_type -> millrace.v1.CountRunsRequest
+	15, // 23: millrace.v1.Runs.CancelRuns:input_type -> millrace.v1.CancelRunsRequest
+	17, // 24: millrace.v1.Runs.RetryRuns:input_type -> millrace.v1.RetryRunsRequest
+	19, // 25: millrace.v1.Runs.SendToRun:input_type -> millrace.v1.SendToRunRequest
+	21, // 26: millrace.v1.Runs.GetRunJournal:input_type -> millrace.v1.GetRunJournalRequest
+	6,  // 27: millrace.v1.Runs.GetRun:output_type -> millrace.v1.GetRunResponse
+	8,  // 28: millrace.v1.Runs.CancelRun:output_type -> millrace.v1.CancelRunResponse
+	10, // 29: millrace.v1.Runs.RetryRun:output_type -> millrace.v1.RetryRunResponse
+	12, // 30: millrace.v1.Runs.ListRuns:output_type -> millrace.v1.ListRunsResponse
+	14, // 31: millrace.v1.Runs.CountRuns:output_type -> millrace.v1.CountRunsResponse
+	16, // 32: millrace.v1.Runs.CancelRuns:output_type -> millrace.v1.CancelRunsResponse
+	18, // 33: millrace.v1.Runs.RetryRuns:output_type -> millrace.v1.RetryRunsResponse
+	20, // 34: millrace.v1.Runs.SendToRun:output_type -> millrace.v1.SendToRunResponse
+	22, // 35: millrace.v1.Runs.GetRunJournal:output_type -> millrace.v1.GetRunJournalResponse
+	27, // [27:36] is the sub-list for method output_type
+	18, // [18:27] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_runs_proto_init() }
@@ -1573,12 +1879,15 @@ func file_millrace_v1_runs_proto_init() {
 	if File_millrace_v1_runs_proto != nil {
 		return
 	}
+	file_millrace_v1_jobs_proto_init()
+	file_millrace_v1_journal_proto_init()
 	file_millrace_v1_runs_proto_msgTypes[1].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[2].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[3].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[5].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[7].OneofWrappers = []any{}
 	file_millrace_v1_runs_proto_msgTypes[10].OneofWrappers = []any{}
+	file_millrace_v1_runs_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -1587,7 +1896,7 @@ func file_millrace_v1_runs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_runs_proto_rawDesc), len(file_millrace_v1_runs_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,13 +21,15 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Runs_GetRun_FullMethodName     = "/millrace.v1.Runs/GetRun"
-	Runs_CancelRun_FullMethodName  = "/millrace.v1.Runs/CancelRun"
-	Runs_RetryRun_FullMethodName   = "/millrace.v1.Runs/RetryRun"
-	Runs_ListRuns_FullMethodName   = "/millrace.v1.Runs/ListRuns"
-	Runs_CountRuns_FullMethodName  = "/millrace.v1.Runs/CountRuns"
-	Runs_CancelRuns_FullMethodName = "/millrace.v1.Runs/CancelRuns"
-	Runs_RetryRuns_FullMethodName  = "/millrace.v1.Runs/RetryRuns"
+	Runs_GetRun_FullMethodName        = "/millrace.v1.Runs/GetRun"
+	Runs_CancelRun_FullMethodName     = "/millrace.v1.Runs/CancelRun"
+	Runs_RetryRun_FullMethodName      = "/millrace.v1.Runs/RetryRun"
+	Runs_ListRuns_FullMethodName      = "/millrace.v1.Runs/ListRuns"
+	Runs_CountRuns_FullMethodName     = "/millrace.v1.Runs/CountRuns"
+	Runs_CancelRuns_FullMethodName    = "/millrace.v1.Runs/CancelRuns"
+	Runs_RetryRuns_FullMethodName     = "/millrace.v1.Runs/RetryRuns"
+	Runs_SendToRun_FullMethodName     = "/millrace.v1.Runs/SendToRun"
+	Runs_GetRunJournal_FullMethodName = "/millrace.v1.Runs/GetRunJournal"
 )
 
 // RunsClient is the client API for Runs service.
@@ -59,6 +61,16 @@ type RunsClient interface {
 	CancelRuns(ctx context.Context, in *CancelRunsRequest, opts ...grpc.CallOption) (*CancelRunsResponse, error)
 	// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
 	RetryRuns(ctx context.Context, in *RetryRunsRequest, opts ...grpc.CallOption) (*RetryRunsResponse, error)
+	// Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the
+	// permission to operate.
+	//
+	// Errors: NOT_FOUND without `or_enqueue` when there is no such run, or it has ended; FAILED_PRECONDITION
+	// when the mailbox is full.
+	SendToRun(ctx context.Context, in *SendToRunRequest, opts ...grpc.CallOption) (*SendToRunResponse, error)
+	// Gets what the handler of a run would be replayed with. It needs the permission to read.
+	//
+	// Errors: NOT_FOUND when there is no such run, or it has ended.
+	GetRunJournal(ctx context.Context, in *GetRunJournalRequest, opts ...grpc.CallOption) (*GetRunJournalResponse, error)
 }
 
 type runsClient struct {
@@ -139,6 +151,26 @@ func (c *runsClient) RetryRuns(ctx context.Context, in *RetryRunsRequest, opts .
 	return out, nil
 }
 
+func (c *runsClient) SendToRun(ctx context.Context, in *SendToRunRequest, opts ...grpc.CallOption) (*SendToRunResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SendToRunResponse)
+	err := c.cc.Invoke(ctx, Runs_SendToRun_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *runsClient) GetRunJournal(ctx context.Context, in *GetRunJournalRequest, opts ...grpc.CallOption) (*GetRunJournalResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetRunJournalResponse)
+	err := c.cc.Invoke(ctx, Runs_GetRunJournal_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // RunsServer is the server API for Runs service.
 // All implementations must embed UnimplementedRunsServer
 // for forward compatibility.
@@ -168,6 +200,16 @@ type RunsServer interface {
 	CancelRuns(context.Context, *CancelRunsRequest) (*CancelRunsResponse, error)
 	// Retries one page of the runs that match, the oldest first. Repeat it until there is no next page.
 	RetryRuns(context.Context, *RetryRunsRequest) (*RetryRunsResponse, error)
+	// Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the
+	// permission to operate.
+	//
+	// Errors: NOT_FOUND without `or_enqueue` when there is no such run, or it has ended; FAILED_PRECONDITION
+	// when the mailbox is full.
+	SendToRun(context.Context, *SendToRunRequest) (*SendToRunResponse, error)
+	// Gets what the handler of a run would be replayed with. It needs the permission to read.
+	//
+	// Errors: NOT_FOUND when there is no such run, or it has ended.
+	GetRunJournal(context.Context, *GetRunJournalRequest) (*GetRunJournalResponse, error)
 	mustEmbedUnimplementedRunsServer()
 }
 
@@ -198,6 +240,12 @@ func (UnimplementedRunsServer) CancelRuns(context.Context, *CancelRunsRequest) (
 }
 func (UnimplementedRunsServer) RetryRuns(context.Context, *RetryRunsRequest) (*RetryRunsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RetryRuns not implemented")
+}
+func (UnimplementedRunsServer) SendToRun(context.Context, *SendToRunRequest) (*SendToRunResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SendToRun not implemented")
+}
+func (UnimplementedRunsServer) GetRunJournal(context.Context, *GetRunJournalRequest) (*GetRunJournalResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetRunJournal not implemented")
 }
 func (UnimplementedRunsServer) mustEmbedUnimplementedRunsServer() {}
 func (UnimplementedRunsServer) testEmbeddedByValue()              {}
@@ -346,6 +394,42 @@ func _Runs_RetryRuns_Handler(srv interface{}, ctx context.Context, dec func(inte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Runs_SendToRun_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SendToRunRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunsServer).SendToRun(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Runs_SendToRun_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunsServer).SendToRun(ctx, req.(*SendToRunRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Runs_GetRunJournal_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetRunJournalRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunsServer).GetRunJournal(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Runs_GetRunJournal_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunsServer).GetRunJournal(ctx, req.(*GetRunJournalRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Runs_ServiceDesc is the grpc.ServiceDesc for Runs service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -380,6 +464,14 @@ var Runs_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RetryRuns",
 			Handler:    _Runs_RetryRuns_Handler,
+		},
+		{
+			MethodName: "SendToRun",
+			Handler:    _Runs_SendToRun_Handler,
+		},
+		{
+			MethodName: "GetRunJournal",
+			Handler:    _Runs_GetRunJournal_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -24,35 +24,55 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19millrace/v1/journal.proto\x12\x0bmillrace.v1\"\xe4\x01\n\x13WriteJournalRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x14\n\x05known\x18\x03 \x01(\rR\x05known\x12/\n\x07\x65ntries\x18\x04 \x03(\x0b\x32\x15.millrace.v1.NewEntryR\x07\x65ntries\x12\x12\n\x04park\x18\x05 \x01(\x08R\x04park\x12\x38\n\x19resume_with_park_delay_ms\x18\x06 \x01(\rR\x15resumeWithParkDelayMs\"\xa0\x01\n\x14WriteJournalResponse\x12\x33\n\x07settled\x18\x01 \x03(\x0b\x32\x19.millrace.v1.JournalEntryR\x07settled\x12\x16\n\x06parked\x18\x02 \x01(\x08R\x06parked\x12(\n\x0enext_due_in_ms\x18\x03 \x01(\x03H\x00R\x0bnextDueInMs\x88\x01\x01\x42\x11\n\x0f_next_due_in_ms\"g\n\x0cJournalState\x12\x33\n\x07settled\x18\x01 \x03(\x0b\x32\x19.millrace.v1.JournalEntryR\x07settled\x12\"\n\rpark_delay_ms\x18\x02 \x01(\rR\x0bparkDelayMs\"\xca\x01\n\x0cJournalEntry\x12*\n\x04kind\x18\x01 \x01(\x0e\x32\x16.millrace.v1.EntryKindR\x04kind\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x1e\n\noccurrence\x18\x03 \x01(\rR\noccurrence\x12\x14\n\x05value\x18\x04 \x01(\tR\x05value\x12\x38\n\x07\x66\x61ilure\x18\x05 \x01(\x0b\x32\x19.millrace.v1.EntryFailureH\x00R\x07\x66\x61ilure\x88\x01\x01\x42\n\n\x08_failure\"P\n\x0c\x45ntryFailure\x12\x12\n\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\x12\x12\n\x04\x63ode\x18\x03 \x01(\tR\x04\x63ode\"\x81\x02\n\x08NewEntry\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n\noccurrence\x18\x02 \x01(\rR\noccurrence\x12,\n\x04step\x18\x03 \x01(\x0b\x32\x16.millrace.v1.StepEntryH\x00R\x04step\x12/\n\x05sleep\x18\x04 \x01(\x0b\x32\x17.millrace.v1.SleepEntryH\x00R\x05sleep\x12,\n\x04wait\x18\x05 \x01(\x0b\x32\x16.millrace.v1.WaitEntryH\x00R\x04wait\x12,\n\x04\x63\x61ll\x18\x06 \x01(\x0b\x32\x16.millrace.v1.CallEntryH\x00R\x04\x63\x61llB\x06\n\x04kind\"\x88\x01\n\tStepEntry\x12\x14\n\x05value\x18\x01 \x01(\tR\x05value\x12\x38\n\x07\x66\x61ilure\x18\x02 \x01(\x0b\x32\x19.millrace.v1.EntryFailureH\x00R\x07\x66\x61ilure\x88\x01\x01\x12\x1f\n\x0b\x64uration_ms\x18\x03 \x01(\x03R\ndurationMsB\n\n\x08_failure\"S\n\nSleepEntry\x12!\n\x0b\x64uration_ms\x18\x01 \x01(\x03H\x00R\ndurationMs\x12\x1b\n\x08until_ms\x18\x02 \x01(\x03H\x00R\x07untilMsB\x05\n\x03\x65nd\"\x8a\x01\n\tWaitEntry\x12!\n\x0cmessage_name\x18\x01 \x01(\tR\x0bmessageName\x12\'\n\x0f\x63orrelation_key\x18\x02 \x01(\tR\x0e\x63orrelationKey\x12\"\n\ntimeout_ms\x18\x03 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01\x42\r\n\x0b_timeout_ms\"\xa5\x03\n\tCallEntry\x12\x1b\n\x08job_type\x18\x01 \x01(\tH\x00R\x07jobType\x12\x1f\n\nprocess_id\x18\x02 \x01(\tH\x00R\tprocessId\x12\x1c\n\tvariables\x18\x03 \x01(\tR\tvariables\x12\x1a\n\x08\x61ttempts\x18\x04 \x01(\x05R\x08\x61ttempts\x12&\n\x0f\x62\x61\x63koff_from_ms\x18\x05 \x01(\x03R\rbackoffFromMs\x12\"\n\rbackoff_to_ms\x18\x06 \x01(\x03R\x0b\x62\x61\x63koffToMs\x12\x1a\n\x08priority\x18\x07 \x01(\x05R\x08priority\x12\x33\n\x13\x66\x61il_when_exhausted\x18\x08 \x01(\x08H\x01R\x11\x66\x61ilWhenExhausted\x88\x01\x01\x12)\n\x0enewer_job_type\x18\t \x01(\tH\x02R\x0cnewerJobType\x88\x01\x01\x12\x19\n\x05queue\x18\n \x01(\tH\x03R\x05queue\x88\x01\x01\x42\x08\n\x06targetB\x16\n\x14_fail_when_exhaustedB\x11\n\x0f_newer_job_typeB\x08\n\x06_queue*|\n\tEntryKind\x12\x1a\n\x16\x45NTRY_KIND_UNSPECIFIED\x10\x00\x12\x13\n\x0f\x45NTRY_KIND_STEP\x10\x01\x12\x14\n\x10\x45NTRY_KIND_SLEEP\x10\x02\x12\x13\n\x0f\x45NTRY_KIND_WAIT\x10\x03\x12\x13\n\x0f\x45NTRY_KIND_CALL\x10\x04\x32^\n\x07Journal\x12S\n\x0cWriteJournal\x12 .millrace.v1.WriteJournalRequest\x1a!.millrace.v1.WriteJournalResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19millrace/v1/journal.proto\x12\x0bmillrace.v1\"\x8e\x02\n\x13WriteJournalRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x14\n\x05known\x18\x03 \x01(\rR\x05known\x12/\n\x07\x65ntries\x18\x04 \x03(\x0b\x32\x15.millrace.v1.NewEntryR\x07\x65ntries\x12\x12\n\x04park\x18\x05 \x01(\x08R\x04park\x12\x38\n\x19resume_with_park_delay_ms\x18\x06 \x01(\rR\x15resumeWithParkDelayMs\x12\x1c\n\x07stay_ms\x18\x07 \x01(\rH\x00R\x06stayMs\x88\x01\x01\x42\n\n\x08_stay_ms\"\xa0\x01\n\x14WriteJournalResponse\x12\x33\n\x07settled\x18\x01 \x03(\x0b\x32\x19.millrace.v1.JournalEntryR\x07settled\x12\x16\n\x06parked\x18\x02 \x01(\x08R\x06parked\x12(\n\x0enext_due_in_ms\x18\x03 \x01(\x03H\x00R\x0bnextDueInMs\x88\x01\x01\x42\x11\n\x0f_next_due_in_ms\"\xce\x01\n\x0cJournalState\x12\x33\n\x07settled\x18\x01 \x03(\x0b\x32\x19.millrace.v1.JournalEntryR\x07settled\x12\"\n\rpark_delay_ms\x18\x02 \x01(\rR\x0bparkDelayMs\x12\x31\n\x04open\x18\x03 \x01(\x0b\x32\x18.millrace.v1.OpenEntriesH\x00R\x04open\x88\x01\x01\x12\x1d\n\x07undoing\x18\x04 \x01(\x08H\x01R\x07undoing\x88\x01\x01\x42\x07\n\x05_openB\n\n\x08_undoing\"B\n\x0bOpenEntries\x12\x33\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\x19.millrace.v1.JournalEntryR\x07\x65ntries\"\xb6\x02\n\x0cJournalEntry\x12*\n\x04kind\x18\x01 \x01(\x0e\x32\x16.millrace.v1.EntryKindR\x04kind\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x1e\n\noccurrence\x18\x03 \x01(\rR\noccurrence\x12\x14\n\x05value\x18\x04 \x01(\tR\x05value\x12\x38\n\x07\x66\x61ilure\x18\x05 \x01(\x0b\x32\x19.millrace.v1.EntryFailureH\x00R\x07\x66\x61ilure\x88\x01\x01\x12\x1e\n\x08has_undo\x18\x06 \x01(\x08H\x01R\x07hasUndo\x88\x01\x01\x12\x31\n\x07\x66\x61n_out\x18\x07 \x01(\x0b\x32\x13.millrace.v1.FanOutH\x02R\x06\x66\x61nOut\x88\x01\x01\x42\n\n\x08_failureB\x0b\n\t_has_undoB\n\n\x08_fan_out\"N\n\x06\x46\x61nOut\x12\x16\n\x06number\x18\x01 \x01(\rR\x06number\x12\x14\n\x05total\x18\x02 \x01(\rR\x05total\x12\x16\n\x06\x64igest\x18\x03 \x01(\rR\x06\x64igest\"P\n\x0c\x45ntryFailure\x12\x12\n\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n\x07message\x18\x02 \x01(\tR\x07message\x12\x12\n\x04\x63ode\x18\x03 \x01(\tR\x04\x63ode\"\x8f\x04\n\x08NewEntry\x12\x12\n\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n\noccurrence\x18\x02 \x01(\rR\noccurrence\x12,\n\x04step\x18\x03 \x01(\x0b\x32\x16.millrace.v1.StepEntryH\x00R\x04step\x12/\n\x05sleep\x18\x04 \x01(\x0b\x32\x17.millrace.v1.SleepEntryH\x00R\x05sleep\x12,\n\x04wait\x18\x05 \x01(\x0b\x32\x16.millrace.v1.WaitEntryH\x00R\x04wait\x12,\n\x04\x63\x61ll\x18\x06 \x01(\x0b\x32\x16.millrace.v1.CallEntryH\x00R\x04\x63\x61ll\x12\x38\n\x07receive\x18\x07 \x01(\x0b\x32\x19.millrace.v1.ReceiveEntryH\x01R\x07receive\x88\x01\x01\x12\x39\n\x08\x63\x61ll_all\x18\x08 \x01(\x0b\x32\x19.millrace.v1.CallAllEntryH\x02R\x07\x63\x61llAll\x88\x01\x01\x12\x38\n\x07restart\x18\t \x01(\x0b\x32\x19.millrace.v1.RestartEntryH\x03R\x07restart\x88\x01\x01\x12/\n\x04undo\x18\n \x01(\x0b\x32\x16.millrace.v1.UndoEntryH\x04R\x04undo\x88\x01\x01\x42\x06\n\x04kindB\n\n\x08_receiveB\x0b\n\t_call_allB\n\n\x08_restartB\x07\n\x05_undo\"\xb5\x01\n\tStepEntry\x12\x14\n\x05value\x18\x01 \x01(\tR\x05value\x12\x38\n\x07\x66\x61ilure\x18\x02 \x01(\x0b\x32\x19.millrace.v1.EntryFailureH\x00R\x07\x66\x61ilure\x88\x01\x01\x12\x1f\n\x0b\x64uration_ms\x18\x03 \x01(\x03R\ndurationMs\x12\x1e\n\x08has_undo\x18\x04 \x01(\x08H\x01R\x07hasUndo\x88\x01\x01\x42\n\n\x08_failureB\x0b\n\t_has_undo\"S\n\nSleepEntry\x12!\n\x0b\x64uration_ms\x18\x01 \x01(\x03H\x00R\ndurationMs\x12\x1b\n\x08until_ms\x18\x02 \x01(\x03H\x00R\x07untilMsB\x05\n\x03\x65nd\"\x8a\x01\n\tWaitEntry\x12!\n\x0cmessage_name\x18\x01 \x01(\tR\x0bmessageName\x12\'\n\x0f\x63orrelation_key\x18\x02 \x01(\tR\x0e\x63orrelationKey\x12\"\n\ntimeout_ms\x18\x03 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01\x42\r\n\x0b_timeout_ms\"\xe7\x05\n\tCallEntry\x12\x1b\n\x08job_type\x18\x01 \x01(\tH\x00R\x07jobType\x12\x1f\n\nprocess_id\x18\x02 \x01(\tH\x00R\tprocessId\x12\x1c\n\tvariables\x18\x03 \x01(\tR\tvariables\x12\x1a\n\x08\x61ttempts\x18\x04 \x01(\x05R\x08\x61ttempts\x12&\n\x0f\x62\x61\x63koff_from_ms\x18\x05 \x01(\x03R\rbackoffFromMs\x12\"\n\rbackoff_to_ms\x18\x06 \x01(\x03R\x0b\x62\x61\x63koffToMs\x12\x1a\n\x08priority\x18\x07 \x01(\x05R\x08priority\x12\x33\n\x13\x66\x61il_when_exhausted\x18\x08 \x01(\x08H\x01R\x11\x66\x61ilWhenExhausted\x88\x01\x01\x12)\n\x0enewer_job_type\x18\t \x01(\tH\x02R\x0cnewerJobType\x88\x01\x01\x12\x19\n\x05queue\x18\n \x01(\tH\x03R\x05queue\x88\x01\x01\x12\x1e\n\x08\x64\x65lay_ms\x18\x0b \x01(\x03H\x04R\x07\x64\x65layMs\x88\x01\x01\x12\x18\n\x05\x61t_ms\x18\x0c \x01(\x03H\x05R\x04\x61tMs\x88\x01\x01\x12.\n\x04tags\x18\r \x01(\x0b\x32\x15.millrace.v1.CallTagsH\x06R\x04tags\x88\x01\x01\x12/\n\x11keep_completed_ms\x18\x0e \x01(\x03H\x07R\x0fkeepCompletedMs\x88\x01\x01\x12)\n\x0ekeep_failed_ms\x18\x0f \x01(\x03H\x08R\x0ckeepFailedMs\x88\x01\x01\x12\"\n\ntimeout_ms\x18\x10 \x01(\x03H\tR\ttimeoutMs\x88\x01\x01\x42\x08\n\x06targetB\x16\n\x14_fail_when_exhaustedB\x11\n\x0f_newer_job_typeB\x08\n\x06_queueB\x0b\n\t_delay_msB\x08\n\x06_at_msB\x07\n\x05_tagsB\x14\n\x12_keep_completed_msB\x11\n\x0f_keep_failed_msB\r\n\x0b_timeout_ms\"\"\n\x08\x43\x61llTags\x12\x16\n\x06values\x18\x01 \x03(\tR\x06values\"W\n\x0cReceiveEntry\x12\x14\n\x05names\x18\x01 \x03(\tR\x05names\x12\"\n\ntimeout_ms\x18\x02 \x01(\x03H\x00R\ttimeoutMs\x88\x01\x01\x42\r\n\x0b_timeout_ms\"\xba\x01\n\x0c\x43\x61llAllEntry\x12*\n\x04\x63\x61ll\x18\x01 \x01(\x0b\x32\x16.millrace.v1.CallEntryR\x04\x63\x61ll\x12\x14\n\x05total\x18\x02 \x01(\rR\x05total\x12\x16\n\x06offset\x18\x03 \x01(\rR\x06offset\x12\x16\n\x06inputs\x18\x04 \x03(\tR\x06inputs\x12 \n\x0b\x63oncurrency\x18\x05 \x01(\rR\x0b\x63oncurrency\x12\x16\n\x06\x64igest\x18\x06 \x01(\rR\x06\x64igest\",\n\x0cRestartEntry\x12\x1c\n\tvariables\x18\x01 \x01(\tR\tvariables\"\'\n\tUndoEntry\x12\x1a\n\x08\x66inished\x18\x01 \x01(\x08R\x08\x66inished\"\x80\x01\n\x13ReadOutcomesRequest\x12\x17\n\x07job_key\x18\x01 \x01(\x03R\x06jobKey\x12\x1f\n\x0blease_token\x18\x02 \x01(\tR\nleaseToken\x12\x17\n\x07\x66\x61n_out\x18\x03 \x01(\rR\x06\x66\x61nOut\x12\x16\n\x06offset\x18\x04 \x01(\rR\x06offset\"M\n\x14ReadOutcomesResponse\x12\x35\n\x08outcomes\x18\x01 \x03(\x0b\x32\x19.millrace.v1.JournalEntryR\x08outcomes*|\n\tEntryKind\x12\x1a\n\x16\x45NTRY_KIND_UNSPECIFIED\x10\x00\x12\x13\n\x0f\x45NTRY_KIND_STEP\x10\x01\x12\x14\n\x10\x45NTRY_KIND_SLEEP\x10\x02\x12\x13\n\x0f\x45NTRY_KIND_WAIT\x10\x03\x12\x13\n\x0f\x45NTRY_KIND_CALL\x10\x04\x32^\n\x07Journal\x12S\n\x0cWriteJournal\x12 .millrace.v1.WriteJournalRequest\x1a!.millrace.v1.WriteJournalResponse2^\n\x07\x46\x61nOuts\x12S\n\x0cReadOutcomes\x12 .millrace.v1.ReadOutcomesRequest\x1a!.millrace.v1.ReadOutcomesResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'millrace.v1.journal_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_ENTRYKIND']._serialized_start=1877
-  _globals['_ENTRYKIND']._serialized_end=2001
+  _globals['_ENTRYKIND']._serialized_start=3527
+  _globals['_ENTRYKIND']._serialized_end=3651
   _globals['_WRITEJOURNALREQUEST']._serialized_start=43
-  _globals['_WRITEJOURNALREQUEST']._serialized_end=271
-  _globals['_WRITEJOURNALRESPONSE']._serialized_start=274
-  _globals['_WRITEJOURNALRESPONSE']._serialized_end=434
-  _globals['_JOURNALSTATE']._serialized_start=436
-  _globals['_JOURNALSTATE']._serialized_end=539
-  _globals['_JOURNALENTRY']._serialized_start=542
-  _globals['_JOURNALENTRY']._serialized_end=744
-  _globals['_ENTRYFAILURE']._serialized_start=746
-  _globals['_ENTRYFAILURE']._serialized_end=826
-  _globals['_NEWENTRY']._serialized_start=829
-  _globals['_NEWENTRY']._serialized_end=1086
-  _globals['_STEPENTRY']._serialized_start=1089
-  _globals['_STEPENTRY']._serialized_end=1225
-  _globals['_SLEEPENTRY']._serialized_start=1227
-  _globals['_SLEEPENTRY']._serialized_end=1310
-  _globals['_WAITENTRY']._serialized_start=1313
-  _globals['_WAITENTRY']._serialized_end=1451
-  _globals['_CALLENTRY']._serialized_start=1454
-  _globals['_CALLENTRY']._serialized_end=1875
-  _globals['_JOURNAL']._serialized_start=2003
-  _globals['_JOURNAL']._serialized_end=2097
+  _globals['_WRITEJOURNALREQUEST']._serialized_end=313
+  _globals['_WRITEJOURNALRESPONSE']._serialized_start=316
+  _globals['_WRITEJOURNALRESPONSE']._serialized_end=476
+  _globals['_JOURNALSTATE']._serialized_start=479
+  _globals['_JOURNALSTATE']._serialized_end=685
+  _globals['_OPENENTRIES']._serialized_start=687
+  _globals['_OPENENTRIES']._serialized_end=753
+  _globals['_JOURNALENTRY']._serialized_start=756
+  _globals['_JOURNALENTRY']._serialized_end=1066
+  _globals['_FANOUT']._serialized_start=1068
+  _globals['_FANOUT']._serialized_end=1146
+  _globals['_ENTRYFAILURE']._serialized_start=1148
+  _globals['_ENTRYFAILURE']._serialized_end=1228
+  _globals['_NEWENTRY']._serialized_start=1231
+  _globals['_NEWENTRY']._serialized_end=1758
+  _globals['_STEPENTRY']._serialized_start=1761
+  _globals['_STEPENTRY']._serialized_end=1942
+  _globals['_SLEEPENTRY']._serialized_start=1944
+  _globals['_SLEEPENTRY']._serialized_end=2027
+  _globals['_WAITENTRY']._serialized_start=2030
+  _globals['_WAITENTRY']._serialized_end=2168
+  _globals['_CALLENTRY']._serialized_start=2171
+  _globals['_CALLENTRY']._serialized_end=2914
+  _globals['_CALLTAGS']._serialized_start=2916
+  _globals['_CALLTAGS']._serialized_end=2950
+  _globals['_RECEIVEENTRY']._serialized_start=2952
+  _globals['_RECEIVEENTRY']._serialized_end=3039
+  _globals['_CALLALLENTRY']._serialized_start=3042
+  _globals['_CALLALLENTRY']._serialized_end=3228
+  _globals['_RESTARTENTRY']._serialized_start=3230
+  _globals['_RESTARTENTRY']._serialized_end=3274
+  _globals['_UNDOENTRY']._serialized_start=3276
+  _globals['_UNDOENTRY']._serialized_end=3315
+  _globals['_READOUTCOMESREQUEST']._serialized_start=3318
+  _globals['_READOUTCOMESREQUEST']._serialized_end=3446
+  _globals['_READOUTCOMESRESPONSE']._serialized_start=3448
+  _globals['_READOUTCOMESRESPONSE']._serialized_end=3525
+  _globals['_JOURNAL']._serialized_start=3653
+  _globals['_JOURNAL']._serialized_end=3747
+  _globals['_FANOUTS']._serialized_start=3749
+  _globals['_FANOUTS']._serialized_end=3843
 # @@protoc_insertion_point(module_scope)

@@ -1,3 +1,5 @@
+from millrace._contract.millrace.v1 import jobs_pb2 as _jobs_pb2
+from millrace._contract.millrace.v1 import journal_pb2 as _journal_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -40,7 +42,7 @@ class RunRef(_message.Message):
     def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
 
 class Run(_message.Message):
-    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue")
+    __slots__ = ("key", "type", "id", "tenant_id", "state", "attempt", "tags", "sequence", "input", "result", "error", "has_incident", "progress", "enqueued_at_ms", "due_at_ms", "ended_at_ms", "changed_at_ms", "caller_key", "queue", "undoing", "unread_messages")
     KEY_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
@@ -60,6 +62,8 @@ class Run(_message.Message):
     CHANGED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     CALLER_KEY_FIELD_NUMBER: _ClassVar[int]
     QUEUE_FIELD_NUMBER: _ClassVar[int]
+    UNDOING_FIELD_NUMBER: _ClassVar[int]
+    UNREAD_MESSAGES_FIELD_NUMBER: _ClassVar[int]
     key: int
     type: str
     id: str
@@ -79,7 +83,9 @@ class Run(_message.Message):
     changed_at_ms: int
     caller_key: int
     queue: str
-    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ...) -> None: ...
+    undoing: bool
+    unread_messages: int
+    def __init__(self, key: _Optional[int] = ..., type: _Optional[str] = ..., id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., state: _Optional[_Union[RunState, str]] = ..., attempt: _Optional[int] = ..., tags: _Optional[_Iterable[str]] = ..., sequence: _Optional[str] = ..., input: _Optional[str] = ..., result: _Optional[str] = ..., error: _Optional[str] = ..., has_incident: bool = ..., progress: _Optional[_Union[RunProgress, _Mapping]] = ..., enqueued_at_ms: _Optional[int] = ..., due_at_ms: _Optional[int] = ..., ended_at_ms: _Optional[int] = ..., changed_at_ms: _Optional[int] = ..., caller_key: _Optional[int] = ..., queue: _Optional[str] = ..., undoing: bool = ..., unread_messages: _Optional[int] = ...) -> None: ...
 
 class RunProgress(_message.Message):
     __slots__ = ("done", "of", "message")
@@ -230,3 +236,41 @@ class RetryRunsResponse(_message.Message):
     skipped: int
     next_page_token: str
     def __init__(self, count: _Optional[int] = ..., skipped: _Optional[int] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class SendToRunRequest(_message.Message):
+    __slots__ = ("ref", "name", "data", "request_id", "or_enqueue")
+    REF_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    OR_ENQUEUE_FIELD_NUMBER: _ClassVar[int]
+    ref: RunRef
+    name: str
+    data: str
+    request_id: str
+    or_enqueue: _jobs_pb2.EnqueueJobRequest
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ..., name: _Optional[str] = ..., data: _Optional[str] = ..., request_id: _Optional[str] = ..., or_enqueue: _Optional[_Union[_jobs_pb2.EnqueueJobRequest, _Mapping]] = ...) -> None: ...
+
+class SendToRunResponse(_message.Message):
+    __slots__ = ("key", "enqueued")
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    ENQUEUED_FIELD_NUMBER: _ClassVar[int]
+    key: int
+    enqueued: bool
+    def __init__(self, key: _Optional[int] = ..., enqueued: bool = ...) -> None: ...
+
+class GetRunJournalRequest(_message.Message):
+    __slots__ = ("ref",)
+    REF_FIELD_NUMBER: _ClassVar[int]
+    ref: RunRef
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ...) -> None: ...
+
+class GetRunJournalResponse(_message.Message):
+    __slots__ = ("job_key", "variables", "journal")
+    JOB_KEY_FIELD_NUMBER: _ClassVar[int]
+    VARIABLES_FIELD_NUMBER: _ClassVar[int]
+    JOURNAL_FIELD_NUMBER: _ClassVar[int]
+    job_key: int
+    variables: str
+    journal: _journal_pb2.JournalState
+    def __init__(self, job_key: _Optional[int] = ..., variables: _Optional[str] = ..., journal: _Optional[_Union[_journal_pb2.JournalState, _Mapping]] = ...) -> None: ...

@@ -54,6 +54,10 @@ pub struct WriteJournalRequest {
     /// and `park_delay_ms` of its journal is raised to this value, ms. Up to one hour.
     #[prost(uint32, tag="6")]
     pub resume_with_park_delay_ms: u32,
+    /// With `park`: the worker can keep the waiting handler for so long, ms, up to 5,000. The broker may hold
+    /// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
+    #[prost(uint32, optional, tag="7")]
+    pub stay_ms: ::core::option::Option<u32>,
 }
 /// The state of the journal after the call.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -77,6 +81,20 @@ pub struct JournalState {
     /// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
     #[prost(uint32, tag="2")]
     pub park_delay_ms: u32,
+    /// Present when calls are open. From feature level 4, as is the following field.
+    #[prost(message, optional, tag="3")]
+    pub open: ::core::option::Option<OpenEntries>,
+    /// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
+    /// undoes the steps with `has_undo`.
+    #[prost(bool, optional, tag="4")]
+    pub undoing: ::core::option::Option<bool>,
+}
+/// Entries that have not settled.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OpenEntries {
+    /// The oldest first, without values.
+    #[prost(message, repeated, tag="1")]
+    pub entries: ::prost::alloc::vec::Vec<JournalEntry>,
 }
 /// A settled entry. Kind, name and occurrence identify it.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -94,9 +112,28 @@ pub struct JournalEntry {
     /// without a result, a sleep, and a wait that has timed out.
     #[prost(string, tag="4")]
     pub value: ::prost::alloc::string::String,
-    /// Why it has failed. Absent if it has not. A wait fails only with `JournalFull`.
+    /// Why it has failed. Absent if it has not. A wait fails only with `JournalFull` or `Lost`.
     #[prost(message, optional, tag="5")]
     pub failure: ::core::option::Option<EntryFailure>,
+    /// true: a step that was written with `has_undo`.
+    #[prost(bool, optional, tag="6")]
+    pub has_undo: ::core::option::Option<bool>,
+    /// Of a CallAllEntry, whose value is empty: where its outcomes are.
+    #[prost(message, optional, tag="7")]
+    pub fan_out: ::core::option::Option<FanOut>,
+}
+/// The outcomes of a CallAllEntry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FanOut {
+    /// Names it in ReadOutcomes, within its job.
+    #[prost(uint32, tag="1")]
+    pub number: u32,
+    /// How many there are.
+    #[prost(uint32, tag="2")]
+    pub total: u32,
+    /// The `digest` of the entry.
+    #[prost(uint32, tag="3")]
+    pub digest: u32,
 }
 /// A failure, as a handler in any language sees it.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -122,13 +159,25 @@ pub struct NewEntry {
     /// Counts the uses of this kind and name by the handler, from 1.
     #[prost(uint32, tag="2")]
     pub occurrence: u32,
-    /// INVALID_ARGUMENT unless exactly one is set.
+    /// An entry of the kind WAIT. From feature level 4, as are the following fields.
+    #[prost(message, optional, tag="7")]
+    pub receive: ::core::option::Option<ReceiveEntry>,
+    /// An entry of the kind CALL.
+    #[prost(message, optional, tag="8")]
+    pub call_all: ::core::option::Option<CallAllEntry>,
+    /// It ends the journal.
+    #[prost(message, optional, tag="9")]
+    pub restart: ::core::option::Option<RestartEntry>,
+    /// It announces or ends the undoing of steps.
+    #[prost(message, optional, tag="10")]
+    pub undo: ::core::option::Option<UndoEntry>,
+    /// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
     #[prost(oneof="new_entry::Kind", tags="3, 4, 5, 6")]
     pub kind: ::core::option::Option<new_entry::Kind>,
 }
 /// Nested message and enum types in `NewEntry`.
 pub mod new_entry {
-    /// INVALID_ARGUMENT unless exactly one is set.
+    /// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Kind {
         /// It is settled at once.
@@ -157,6 +206,9 @@ pub struct StepEntry {
     /// How long it ran, ms. Default: 0.
     #[prost(int64, tag="3")]
     pub duration_ms: i64,
+    /// true: it has succeeded, and the handler can undo it. An UndoEntry must precede it.
+    #[prost(bool, optional, tag="4")]
+    pub has_undo: ::core::option::Option<bool>,
 }
 /// A sleep, by the clock of the broker. One that is over already settles at once.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -219,6 +271,24 @@ pub struct CallEntry {
     /// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
     #[prost(string, optional, tag="10")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of a job: time until workers get it, ms. From feature level 4, as are the following fields.
+    #[prost(int64, optional, tag="11")]
+    pub delay_ms: ::core::option::Option<i64>,
+    /// Of a job: when workers get it, ms since the epoch. With `delay_ms`, the later time counts.
+    #[prost(int64, optional, tag="12")]
+    pub at_ms: ::core::option::Option<i64>,
+    /// Of a job: tags beside those of its caller.
+    #[prost(message, optional, tag="13")]
+    pub tags: ::core::option::Option<CallTags>,
+    /// Of a job: as in JobOptions, ms.
+    #[prost(int64, optional, tag="14")]
+    pub keep_completed_ms: ::core::option::Option<i64>,
+    /// Of a job: as in JobOptions, ms.
+    #[prost(int64, optional, tag="15")]
+    pub keep_failed_ms: ::core::option::Option<i64>,
+    /// Of a job: after so long it is canceled, and the entry fails with the type `TimeoutError`, ms.
+    #[prost(int64, optional, tag="16")]
+    pub timeout_ms: ::core::option::Option<i64>,
     /// INVALID_ARGUMENT unless exactly one is set.
     #[prost(oneof="call_entry::Target", tags="1, 2")]
     pub target: ::core::option::Option<call_entry::Target>,
@@ -235,6 +305,87 @@ pub mod call_entry {
         #[prost(string, tag="2")]
         ProcessId(::prost::alloc::string::String),
     }
+}
+/// The tags of a called run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallTags {
+    /// As in RunTags.
+    #[prost(string, repeated, tag="1")]
+    pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
+/// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. If another entry settles first, and the handler
+/// then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReceiveEntry {
+    /// 1 to 100 names.
+    #[prost(string, repeated, tag="1")]
+    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Longest wait, ms. Default: no limit.
+    #[prost(int64, optional, tag="2")]
+    pub timeout_ms: ::core::option::Option<i64>,
+}
+/// Calls a job for each input, and settles when all have ended. Many inputs are sent in parts, in order, as
+/// entries with the same name and occurrence. The first job starts when the last part has come.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallAllEntry {
+    /// The job and its options. `variables` and `timeout_ms` must be absent.
+    #[prost(message, optional, tag="1")]
+    pub call: ::core::option::Option<CallEntry>,
+    /// The number of inputs in all parts.
+    #[prost(uint32, tag="2")]
+    pub total: u32,
+    /// The number of inputs in the parts before this one.
+    #[prost(uint32, tag="3")]
+    pub offset: u32,
+    /// Each is JSON text of an object.
+    #[prost(string, repeated, tag="4")]
+    pub inputs: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The most jobs that are open at a time, up to 1,000. Default (0): 100.
+    #[prost(uint32, tag="5")]
+    pub concurrency: u32,
+    /// A checksum of all inputs, by which a replay notices that they have changed. 0: none.
+    #[prost(uint32, tag="6")]
+    pub digest: u32,
+}
+/// Begins a run anew, with an empty journal and other idempotency keys. Its key, id, options and mailbox
+/// stay. The answer is `parked`, also without `park`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RestartEntry {
+    /// The new input: JSON text of an object. Default (empty): `{}`.
+    #[prost(string, tag="1")]
+    pub variables: ::prost::alloc::string::String,
+}
+/// Only for a run.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UndoEntry {
+    /// false: steps with `has_undo` follow, and the entry settles at once as a step. true: they are all
+    /// undone, so the run ends, and the answer is `parked`.
+    #[prost(bool, tag="1")]
+    pub finished: bool,
+}
+/// The outcomes to read.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadOutcomesRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job. Without it, the call needs the permission to read.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The `number` of the FanOut.
+    #[prost(uint32, tag="3")]
+    pub fan_out: u32,
+    /// How many the caller has.
+    #[prost(uint32, tag="4")]
+    pub offset: u32,
+}
+/// About 1 MiB of outcomes, and at least one while any is left.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReadOutcomesResponse {
+    /// In the order of the inputs. Only `value` and `failure` are set, as for a call.
+    #[prost(message, repeated, tag="1")]
+    pub outcomes: ::prost::alloc::vec::Vec<JournalEntry>,
 }
 /// What has made an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -533,7 +684,8 @@ pub struct CompleteOutcome {
 /// Reports that the attempt failed.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FailOutcome {
-    /// Attempts that are left; 0 or less raises an incident.
+    /// Attempts that are left; 0 or less raises an incident. A run with `fail_when_exhausted` ends at 0,
+    /// and gets an incident below that.
     #[prost(int32, tag="1")]
     pub retries: i32,
     /// Time until the next attempt, ms. Default: 0.
