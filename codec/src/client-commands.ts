@@ -8,6 +8,7 @@ import {
   type JobOutcome,
   MillraceError,
   parseJson,
+  type Runs,
   type Schedule,
   type Schema,
   stringifyJson,
@@ -55,7 +56,7 @@ export function wrapCommands<C extends Commands>(client: C, open: Open): C {
     ...enqueueCommands(client, open),
     createInstance: creating(sending(client.createInstance.bind(client) as Send), open) as Commands['createInstance'],
     schedules: schedulesOf(client, open),
-    ...(client.runs && { runs: runsOf(client.runs, open) }),
+    ...(client.runs && { runs: { ...runsOf(client.runs, open), send: sendingToRun(client.runs, open) } }),
     batchOperations: {
       ...client.batchOperations,
       start: async (request) => client.batchOperations.start(await encodeRequest(request, open)),
@@ -162,6 +163,19 @@ function enqueueCommands(client: Commands, open: Open): Pick<Commands, 'enqueue'
       return encoded.map((item) => (MillraceError.is(item) ? item : runs.next().value)) as never;
     },
     result: async (key, options) => (await open().open((await client.result(key, options)) as object)) as never,
+  };
+}
+
+function sendingToRun(runs: Runs, open: Open): Runs['send'] {
+  return async (ref, name, data, given) => {
+    const options = { ...given };
+    const named = typeof ref === 'object' && ref !== null && !('key' in ref) ? ref : undefined;
+    const input = options.orEnqueue as object | undefined;
+    const message = prepareRequest({ ...named, name, requestId: options.requestId, variables: data }, open);
+    const start = named && input && (await prepareItem({ ...named, variables: input }, input, open)());
+    const { variables } = await message();
+    if (!start) return runs.send(ref, name, variables, options);
+    return runs.send({ ...named, job: start.job }, name, variables, { ...options, orEnqueue: start.variables as never });
   };
 }
 

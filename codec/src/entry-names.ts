@@ -99,6 +99,7 @@ export class EntryNames {
 }
 
 function keysOf(entry: NewJournalEntry): readonly string[] {
-  if (entry.kind === 'wait') return [entry.messageName, entry.correlationKey];
+  if (entry.kind === 'wait') return entry.names ?? [entry.messageName, entry.correlationKey];
+  if (entry.kind === 'call') return entry.tags ?? [];
   return entry.kind === 'step' && entry.failure ? [entry.failure.code] : [];
 }

@@ -208,7 +208,7 @@ export function checkInput(job: string | JobDefinition<unknown, unknown, unknown
   return 'then' in checked ? checked.then(judge) : judge(checked);
 }
 
-function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions, tenantId: string): EnqueueJobRequest {
+export function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions, tenantId: string): EnqueueJobRequest {
   const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
   const { id = '' } = own;

@@ -67,6 +67,7 @@ export type {
   SubscribeRequest,
 } from './job-stream-types.ts';
 export {
+  type JobJournal,
   type JournalEntry,
   type JournalFailure,
   type NewJournalEntry,
@@ -148,7 +149,7 @@ export type {
   EvaluatedDecision,
   ResourceCommands,
 } from './resource-commands.ts';
-export type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
+export type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs, SendOptions } from './runs.ts';
 export type {
   ListSchedulesRequest,
   Schedule,

@@ -146,11 +146,14 @@ function charactersOf({ complete, fail, throwError, writeJournal }: Outcome): nu
   return activated + (complete?.variables.length ?? 0) + (failure?.variables.length ?? 0) + (failure?.message.length ?? 0);
 }
 
-function addEntry(sum: number, { name, step, wait, call }: NewEntry): number {
+function addEntry(sum: number, { name, step, wait, call, receive, callAll, restart }: NewEntry): number {
   const failure = step?.failure;
   const texts = failure ? failure.type + failure.message + failure.code : wait ? wait.messageName + wait.correlationKey : '';
   const ofCall = call ? call.variables.length + (call.jobType ?? call.processId ?? '').length : 0;
-  return sum + ENTRY_CHARACTERS + name.length + (step?.value.length ?? 0) + texts.length + ofCall;
+  const listed = (callAll?.inputs ?? receive?.names)?.reduce((length, text) => length + text.length, 0) ?? 0;
+  return (
+    sum + ENTRY_CHARACTERS + listed + (restart?.variables.length ?? 0) + name.length + (step?.value.length ?? 0) + texts.length + ofCall
+  );
 }
 
 export function canShareBatch(outcome: Outcome): boolean {

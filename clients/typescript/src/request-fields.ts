@@ -149,6 +149,7 @@ const REQUEST_FIELDS: RequestFields = {
     entries: OPTIONAL,
     park: OPTIONAL,
     resumeWithParkDelayMs: OPTIONAL,
+    stayMs: OPTIONAL,
   },
   activateJobs: { ...OF_JOBS, max: REQUIRED, requestTimeout: OPTIONAL },
   streamActivatedJobs: OF_JOBS,

@@ -1,17 +1,22 @@
 /** Sends the calls of `client.runs`. */
 
+import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
+import { FanOutsService, JournalState } from '@millrace/proto/v1/journal';
 import * as wire from '@millrace/proto/v1/runs';
+import { checkInput, requestOf } from './enqueue-calls.ts';
 import { invalidArgument } from './errors.ts';
-import { keyFromWire, keyToWire } from './keys.ts';
+import type { EnqueueItem } from './job-definition.ts';
+import { stateFromWire } from './journal.ts';
+import { keyFromWire, keyToWire, type ProcessInstanceKey } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
 import { checkedQueue } from './queue-names.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
 import { watchRuns } from './run-watch.ts';
-import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs } from './runs.ts';
+import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs, SendOptions } from './runs.ts';
 import type { Method, Transport } from './transport.ts';
-import { decodeVariables } from './variables.ts';
+import { decodeVariables, encodeVariables } from './variables.ts';
 import { numberOf, textsOf, timeToWire } from './wire-values.ts';
 
 const { RunsService: service } = wire;
@@ -61,6 +66,15 @@ export function runCalls(transport: Transport): Runs {
         throw invalidArgument("Expected the name of a step in 'fromStep'");
       return runOf(await call(service.retryRun, { ref: refToWire(ref, transport), fromStep: fromStep ?? '' }, options)) as never;
     },
+    send: (ref, name, data, options) => send(transport, ref, name, data, options),
+    async journal(ref, options) {
+      const { jobKey, variables, journal } = await call(service.getRunJournal, { ref: refToWire(ref, transport) }, options, true);
+      return { ...stateFromWire(journal ?? JournalState.create()), jobKey: keyFromWire<'job'>(jobKey), variablesJson: variables };
+    },
+    async outcomes({ jobKey, leaseToken = '', fanOut, offset }, options) {
+      const page = await call(FanOutsService.readOutcomes, { jobKey: keyToWire(jobKey), leaseToken, fanOut, offset }, options, true);
+      return page.outcomes.map(({ value, failure }) => ({ value, failure }));
+    },
     async *list(filter = {}, options) {
       for await (const run of pages({ filter: filterToWire(filter, transport) }, options)) yield summaryOf(run);
     },
@@ -75,6 +89,31 @@ export function runCalls(transport: Transport): Runs {
     cancelAll: changeAll(service.cancelRuns),
     retryAll: changeAll(service.retryRuns),
   };
+}
+
+async function send(
+  transport: Transport,
+  ref: RunRef<unknown, unknown>,
+  name: string,
+  data: object | undefined,
+  given: SendOptions<unknown> = {},
+): Promise<{ readonly key: ProcessInstanceKey; readonly enqueued: boolean }> {
+  checkNames('options of send', given, { ...CALL_OPTION_NAMES, orEnqueue: true, requestId: true });
+  const { orEnqueue, requestId = randomUUID(), ...options } = given;
+  if (typeof name !== 'string') throw invalidArgument(`Expected the name of the message before its data, but got ${typeof name}`);
+  const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), name, data: encodeVariables(data), requestId };
+  if (orEnqueue !== undefined) {
+    if (typeof ref !== 'object' || 'key' in ref) throw invalidArgument("Expected { job, id } with 'orEnqueue', but got the key of a run");
+    request.orEnqueue = requestOf(
+      ref.job as EnqueueItem['job'],
+      orEnqueue as object,
+      { id: ref.id, tenantId: ref.tenantId },
+      transport.tenantId,
+    );
+    await checkInput(ref.job, request.orEnqueue.variables);
+  }
+  const { key, enqueued } = await transport.unary(service.sendToRun, request, { idempotent: requestId !== '' }, options);
+  return { key: keyFromWire<'processInstance'>(key), enqueued };
 }
 
 function refToWire(ref: RunRef<unknown, unknown>, transport: Transport): wire.RunRef {
@@ -138,5 +177,5 @@ function summaryOf(run: wire.Run): RunSummary {
 
 function runOf({ run }: wire.GetRunResponse): Run | undefined {
   const [input, result] = [run?.input, run?.result].map((json) => (json === undefined ? undefined : decodeVariables(json)));
-  return run && { ...summaryOf(run), input, result };
+  return run && { ...summaryOf(run), input, result, isUndoing: run.undoing, unreadMessages: run.unreadMessages };
 }

@@ -1,7 +1,8 @@
 /** The types of `client.runs`. Millrace only, from feature level 4. */
 import type { JobDefinition, RunKey } from './job-definition.ts';
+import type { JobJournal, JournalEntry } from './journal.ts';
 import type { Jsonified } from './json.ts';
-import type { ProcessInstanceKey } from './keys.ts';
+import type { JobKey, ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { Variables } from './variables.ts';
 
@@ -50,6 +51,18 @@ export interface Run<Out = Variables, Given = Variables> extends RunSummary<Out>
   readonly input: Jsonified<Given> | undefined;
   /** Only of a completed run. */
   readonly result: Jsonified<Out> | undefined;
+  /** true: it was canceled or has failed for good, and ends when a worker has undone its steps. */
+  readonly isUndoing?: boolean | undefined;
+  /** The messages in its mailbox, if it has any. */
+  readonly unreadMessages?: number | undefined;
+}
+
+/** The options of `runs.send`. */
+export interface SendOptions<Given = Variables> extends CallOptions {
+  /** Unless a run with the id is open, starts one with this input and the options of the job's definition. Needs `{ job, id }`. */
+  readonly orEnqueue?: Given | undefined;
+  /** A second call with this text, such as the `id` of a step, sends nothing while the broker remembers it. Default: one for each call. */
+  readonly requestId?: string | undefined;
 }
 
 /** Selects runs. All conditions must hold. */
@@ -113,6 +126,29 @@ export interface Runs {
     ref: RunRef<Out, Given>,
     options?: CallOptions & { readonly fromStep?: string | undefined },
   ): Promise<Run<Out, Given>>;
+  /**
+   * Adds a message to the mailbox of a run, where it stays until `ctx.receive` takes it. `enqueued` says whether `orEnqueue` has started
+   * the run. Errors: NOT_FOUND when no such run is open; FAILED_PRECONDITION when the mailbox is full.
+   *
+   * @example
+   * await client.runs.send({ job: 'subscription', id: 'ada' }, 'upgrade', { plan: 'pro' });
+   */
+  send<Out = Variables, Given = object>(
+    ref: RunRef<Out, Given>,
+    name: string,
+    data?: object,
+    options?: SendOptions<NoInfer<Given>>,
+  ): Promise<{ readonly key: RunKey<Out>; readonly enqueued: boolean }>;
+  /** What the handler of a run would be replayed with, as the broker stores it. NOT_FOUND when the run has ended. */
+  journal(
+    ref: RunRef<unknown, unknown>,
+    options?: CallOptions,
+  ): Promise<JobJournal & { readonly jobKey: JobKey; readonly variablesJson: string }>;
+  /** One page of the outcomes of a `ctx.callAll`, from `offset`, as the broker stores them. Without a token it needs the permission to read. */
+  outcomes(
+    request: { readonly jobKey: JobKey; readonly leaseToken?: string | undefined; readonly fanOut: number; readonly offset: number },
+    options?: CallOptions,
+  ): Promise<readonly Pick<JournalEntry, 'value' | 'failure'>[]>;
   /**
    * The newest first. It fetches page after page.
    *
