@@ -1,13 +1,45 @@
 /** How the client program for @millrace/worker follows a plan of durable steps. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BpmnError, StepFailed } from '@millrace/worker';
+import { BpmnError, NonRetryable, StepFailed } from '@millrace/worker';
 
 function failAtFirst(job) {
   if (job.retries === 3) throw new Error('asked to');
 }
 
-async function runStep({ name, gate, fail }, job, { id, signal }) {
+const hex = (text) => Buffer.from(text).toString('hex');
+const isOfStep = (error) => StepFailed.is(error) || BpmnError.is(error);
+
+export const planOf = ({ variables: { plan, planFile } }) => (planFile ? JSON.parse(readFileSync(planFile, 'utf8')) : plan);
+
+async function get(url, signal) {
+  const response = await fetch(url, { signal });
+  const text = await response.text();
+  if (response.status === 200) return text;
+  throw response.status === 410 ? new NonRetryable(text) : new Error(text);
+}
+
+function stepOptionsOf({ key, attempts = 1, timeoutMs, backoffMs, undoUrl }) {
+  const undo = undoUrl && ((value, { id, signal }) => get(`${undoUrl}${hex(id)}/${hex(value)}`, signal));
+  return { key, attempts, timeout: timeoutMs, backoff: { from: backoffMs, to: backoffMs }, undo };
+}
+
+async function loop({ name, branches }, job, ctx) {
+  const values = [];
+  for (let round = job.variables[name] ?? 0; round < branches.length; round++) {
+    values.push(await follow(branches[round], job, ctx));
+    ctx.progress({ [name]: round + 1 });
+  }
+  return values;
+}
+
+async function callAll({ name, job, inputs, concurrency, key }, ctx) {
+  const outcomes = await ctx.callAll(name, job, inputs, { concurrency, key });
+  return outcomes.map(({ value, reason }) => (reason ? { error: reason.type ?? reason.name } : { result: value }));
+}
+
+async function runStep({ name, gate, fail, url }, job, { id, signal }) {
+  if (url) return get(url + hex(id), signal);
   process.stdout.write(`${name}\n`);
   if (gate) while (!existsSync(gate)) await sleep(10, undefined, { signal });
   if (fail) failAtFirst(job);
@@ -15,13 +47,22 @@ async function runStep({ name, gate, fail }, job, { id, signal }) {
 }
 
 function act(action, job, ctx) {
-  const { op, name, ms, attempts = 1, branches } = action;
-  if (op === 'step') return ctx.step(name, (step) => runStep(action, job, step), { attempts });
-  if (op === 'sleep') return ctx.sleep(name, ms);
-  if (op === 'wait') return ctx.waitFor(name, { correlationKey: 'key', timeout: ms });
-  if (op === 'call') return ctx.call(name, { job: 'other' }, { n: 1 });
-  if (op === 'all') return Promise.all(branches.map((branch) => follow(branch, job, ctx)));
-  if (op === 'race') return Promise.race(branches.map((branch, index) => follow(branch, job, ctx).then(() => index)));
+  const { op, name, ms, key, branches } = action;
+  const branch = (index) => follow(branches[index], job, ctx);
+  if (op === 'step') return ctx.step(name, (step) => runStep(action, job, step), stepOptionsOf(action));
+  if (op === 'sleep') return ctx.sleep(name, ms, { key });
+  if (op === 'wait') return ctx.waitFor(name, { correlationKey: 'key', timeout: ms, key });
+  if (op === 'call') return ctx.call(name, { job: action.job ?? 'other' }, action.variables ?? { n: 1 }, { key });
+  if (op === 'callAll') return callAll(action, ctx);
+  if (op === 'receive') return ctx.receive(action.names, { timeout: ms });
+  if (op === 'restart') return ctx.restart(action.variables);
+  if (op === 'probe') return get(action.url).then(() => null);
+  if (op === 'patched') return ctx.patched(name).then((isPatched) => branch(isPatched ? 0 : 1));
+  if (op === 'catch') return branch(0).catch((error) => (isOfStep(error) ? branch(1) : Promise.reject(error)));
+  if (op === 'finally') return branch(0).finally(() => branch(1));
+  if (op === 'loop') return loop(action, job, ctx);
+  if (op === 'all') return Promise.all(branches.map((_, index) => branch(index)));
+  if (op === 'race') return Promise.race(branches.map((_, index) => branch(index).then(() => index)));
   if (op === 'attempt') return job.attempt;
   if (op === 'log') return ctx.log.info(name);
   if (op === 'report') return ctx.report({ done: 1, of: 2, message: name });
@@ -35,7 +76,7 @@ export async function follow(plan, job, ctx) {
     try {
       values.push((await act(action, job, ctx)) ?? null);
     } catch (error) {
-      if (!action.caught || !(StepFailed.is(error) || BpmnError.is(error))) throw error;
+      if (!action.caught || !isOfStep(error)) throw error;
       values.push(BpmnError.is(error) ? error.code : error.message);
     }
   }

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BpmnError, Retryable, worker } from '@millrace/worker';
-import { follow } from './millrace-plan.mjs';
+import { follow, planOf } from './millrace-plan.mjs';
 
 const env = (name) => process.env[`MILLRACE_CONFORMANCE_${name}`];
 const source = process.argv[2] ?? 'auto';
@@ -44,7 +44,7 @@ function handle(job, ctx) {
   if (wish === 'wait-for-abort') return waitForAbort(job, ctx);
   if (wish === 'obey') return obey(fail, ctx);
   if (wish === 'checkpoint') return checkpoint(job.variables, ctx);
-  if (wish === 'plan') return follow(job.variables.plan, job, ctx).then((values) => ({ value: values }));
+  if (wish === 'plan') return follow(planOf(job), job, ctx).then((values) => ({ value: values }));
   if (wish === 'compute') for (const endMs = Date.now() + ms; Date.now() < endMs; );
   return { done: true };
 }
@@ -55,6 +55,7 @@ const builder = worker({
   lease: Number(env('LEASE_MS')),
   longPoll: Number(env('POLL_MS')),
   source,
+  ...(env('STEPS') === 'strict' && { steps: 'strict' }),
 });
 const types = [...(env('IDLE_TYPES') ?? '').split(',').filter(Boolean), env('TYPE')];
 const options = env('TIMEOUT_MS') ? { timeout: Number(env('TIMEOUT_MS')) } : {};

@@ -14,7 +14,7 @@ import type { Job, Variables } from './job.ts';
 import { codecs, redacted } from './job-codec.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from './outcome.ts';
 import { SignalWatch } from './signal-watch.ts';
-import { refusingSteps } from './steps/handler-run.ts';
+import { noSteps } from './steps/handler-run.ts';
 import { type TaskOptions, taskOptionNames } from './task.ts';
 import type { Cancel, Timing } from './timing.ts';
 
@@ -55,8 +55,6 @@ export type BatchResult<O> = ReadonlyMap<string, O | Outcome<O> | undefined> | v
 
 /** Default size and wait of a batch. */
 export const batchDefaults = { size: 100, lingerMs: 200, max: 1 } as const;
-
-const noSteps = refusingSteps('a batch handler');
 
 interface Waiting {
   readonly job: Job<never>;

@@ -7,22 +7,22 @@ import { isUnread, type Job } from './job.ts';
 import { codecs } from './job-codec.ts';
 import { copyOfJob } from './job-copy.ts';
 import { isOutcome, type Outcome, outcome, outcomeOfError } from './outcome.ts';
-import { HandlerRun, type StepMembers } from './steps/handler-run.ts';
+import { HandlerRun } from './steps/handler-run.ts';
 
 /** The work on a job, ending in an outcome; it never throws or rejects. A bare handler that does not wait costs no promise. */
 export type Work = (job: Job, ctx: JobContext, scope: AttemptScope) => Outcome | Promise<Outcome>;
 
 /**
  * Makes one function of interceptors, by their layers and then outermost first, and what they wrap.
- * Whatever one of them throws becomes the outcome of those outside it. `noSteps` takes the place of durable steps.
+ * Whatever one of them throws becomes the outcome of those outside it.
  */
 export function compose(
   interceptors: readonly AnyInterceptor[],
   innermost: (job: Job, ctx: JobContext) => unknown,
-  noSteps?: StepMembers,
+  isPipeline = false,
 ): Work {
   const handle: Work = (job, ctx, scope) => {
-    const run = new HandlerRun(job, ctx, scope, noSteps);
+    const run = new HandlerRun(job, ctx, scope, isPipeline);
     try {
       const result = innermost(job, run.context());
       return isThenable(result) || run.hasSteps ? outcomeAfter(result, run, ctx, scope) : decided(run.returned(result), ctx, scope);

@@ -95,6 +95,7 @@ function callsOf(client: Client): JobGateway {
     handOver: (jobKey, leaseToken, limits) => client.handOverJob({ jobKey, leaseToken }, once(limits)).then(nothing, rethrow),
     reportProgress: (request, limits) => client.reportProgress(request, once(limits)).catch(rethrow),
     writeJournal: (request, limits) => client.writeJournal(request, once(limits)).catch(rethrow),
+    readOutcomes: (request, limits) => client.runs.outcomes(request, once(limits)).catch(rethrow),
     close: () => client.close(),
   };
 }

@@ -70,6 +70,8 @@ export interface SourceCredits {
    * True when there are fewer credits than sources: a poll should not keep an idle credit for long.
    */
   readonly isScarce: boolean;
+  /** True when the jobs in hand leave room for one more of its type, and for one of the heaviest. */
+  readonly hasRoom: boolean;
   /** True when other sources use the same pool. */
   readonly isShared: boolean;
   /**
@@ -149,6 +151,8 @@ interface PoolParts {
   readonly distributor: CreditDistributor;
   readonly sources: Set<SourceDemand>;
   readonly timing: Timing;
+  /** Of the heaviest job type. */
+  weightMax: number;
   /** A source has to wait because no credit is free. */
   onWait(): void;
 }
@@ -188,6 +192,12 @@ class PooledSource implements SourceCredits, SourceDemand {
 
   get isScarce(): boolean {
     return this.#pool.distributor.creditsNeeded > this.#pool.counts.max;
+  }
+
+  get hasRoom(): boolean {
+    const { jobType } = this;
+    const { counts, weightMax } = this.#pool;
+    return !jobType.paused && jobType.held < jobType.max && counts.held + weightMax <= counts.max;
   }
 
   get isShared(): boolean {
@@ -298,7 +308,7 @@ export class CreditPool {
     const onWait = () => {
       this.#waits += 1;
     };
-    this.#parts = { counts, sources, timing, distributor: new CreditDistributor(counts, sources, timing), onWait };
+    this.#parts = { counts, sources, timing, distributor: new CreditDistributor(counts, sources, timing), weightMax: 1, onWait };
   }
 
   get held(): number {
@@ -317,6 +327,7 @@ export class CreditPool {
   /** Throws a RangeError when one job costs more credits than there are. */
   addJobType(options: JobTypeOptions): JobTypeCredits {
     const jobType = new PooledJobType(options, this.max, this.#parts.distributor);
+    this.#parts.weightMax = Math.max(this.#parts.weightMax, jobType.weight);
     if (jobType.weight <= this.max) return jobType;
     throw new RangeError(
       `A job of type ${jobType.name} weighs ${jobType.weight} credits, but max is ${this.max}. Raise max or lower the weight`,

@@ -58,7 +58,7 @@ export function createFailureLog(log: Logger, timing: Timing): FailureLog {
         processId: raw.processId,
         elementId: raw.elementId,
         cluster: cluster.id,
-        retriesLeft: retries,
+        retriesLeft: Math.max(0, retries),
         ...(retries > 0 && !raw.hasStoredBackoff ? { nextTryInMs: backoffMs } : {}),
         ...(suppressed > 0 ? { failuresNotShown: suppressed } : {}),
         error: cause ?? message,

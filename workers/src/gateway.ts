@@ -4,6 +4,7 @@ import type {
   JobResult,
   PoolMembership,
   ReportProgressRequest,
+  Runs,
   WriteJournalRequest,
   WrittenJournal,
 } from '@millrace/client';
@@ -205,6 +206,8 @@ export interface JobGateway {
   handOver?(jobKey: RawJob['key'], leaseToken: string, limits: CallLimits): Promise<void>;
   /** Writes the journal of a job with a lease token. Without it, handlers have no durable steps. */
   writeJournal?(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal>;
+  /** Reads one page of the outcomes of a `ctx.callAll`. */
+  readOutcomes?(request: Parameters<Runs['outcomes']>[0], limits: CallLimits): ReturnType<Runs['outcomes']>;
   /** Sends the progress and the log lines of a job with a lease token. */
   reportProgress?(request: ReportProgressRequest, limits: CallLimits): Promise<void>;
   /** Closes what the gateway opened. The worker waits for it for a limited time only. */

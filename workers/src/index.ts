@@ -85,10 +85,15 @@ export type { SourceMode } from './sources/source.ts';
 export type { ClusterStatus, SourceStatus, WorkerState, WorkerStatus } from './status.ts';
 export { StepFailed } from './steps/step-failed.ts';
 export type {
+  CallAllOptions,
   CallTarget,
+  ChildOptions,
+  ChildOutcome,
   DurableCalls,
   DurableContext,
   KeyOption,
+  Mail,
+  ReceiveOptions,
   RunningStep,
   StepContext,
   StepOptions,

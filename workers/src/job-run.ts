@@ -3,20 +3,24 @@ import { checkVariables, encodeVariablesLeniently, type JobCodec, parseJson } fr
 import { type AttemptScope, logResultDropped } from './attempt.ts';
 import type { Cluster } from './cluster.ts';
 import type { ProgressReport } from './context.ts';
+import type { SourceCredits } from './credit-pool.ts';
 import { type LeaseLost, messageOf } from './errors.ts';
 import type { RawJob } from './gateway.ts';
-import { type Job, readJob } from './job.ts';
+import { hasStoredBackoff, type Job, readJob } from './job.ts';
 import { clients } from './job-codec.ts';
 import { copyOfJob } from './job-copy.ts';
 import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
 import type { Lease } from './lease.ts';
 import type { LogFields, Logger } from './log.ts';
-import { type Outcome, outcome, outcomeOfError } from './outcome.ts';
+import { type Outcome, outcome } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import type { HandlerRun } from './steps/handler-run.ts';
 import { hasJournal, Journal } from './steps/journal.ts';
 import type { StepRules } from './steps/step-rules.ts';
 import type { Cancel, Timing } from './timing.ts';
+
+/** How long a waiting handler stays in the worker at most, in milliseconds. */
+const STAY_MS_MAX = 2_000;
 
 interface Subject {
   readonly task: {
@@ -24,7 +28,9 @@ interface Subject {
     readonly sendsLogs: boolean;
     readonly warnsOfLogFields: boolean;
     readonly stepRules: StepRules;
+    readonly stayAgeMsMax: number;
   };
+  readonly credits: Pick<SourceCredits, 'hasRoom'>;
   readonly cluster: Pick<Cluster, 'id' | 'gateway' | 'channel'>;
   readonly lease: Lease;
   readonly headersJson: string;
@@ -104,17 +110,25 @@ export class JobRun implements AttemptScope {
     const { timing, log, stop } = this.#worker;
     const { cluster, lease, headersJson } = this.#held;
     const flush = () => this.#flush();
+    const stayMs = () => this.#stayMs();
     const { gateway, channel } = cluster;
-    this.journal ??= new Journal({ job: this.#raw, gateway, channel, lease, timing, log, stop, flush, codec: this.codec }, headersJson);
+    this.journal ??= new Journal(
+      { job: this.#raw, gateway, channel, lease, timing, log, stop, flush, stayMs, codec: this.codec },
+      headersJson,
+    );
     if (this.#hasEnded) this.journal.close();
     return this.journal;
   }
 
+  /** A handler stays only in a slot that no other job needs. That of a task in a process may rely on fresh variables in each replay. */
+  #stayMs(): number {
+    const { task, credits } = this.#held;
+    if (this.isDraining || !credits.hasRoom || !(task.stepRules.isStrict || hasStoredBackoff(this.#raw))) return 0;
+    return Math.min(STAY_MS_MAX, Math.floor(this.beganAtMs + task.stayAgeMsMax - this.timing.now()));
+  }
+
   async readJournal(): Promise<Outcome | undefined> {
-    if (!hasJournal(this.#held.headersJson)) return undefined;
-    const journal = this.openJournal();
-    await journal.reading;
-    return journal.refusal && outcomeOfError(journal.refusal);
+    return hasJournal(this.#held.headersJson) ? this.openJournal().whenRead() : undefined;
   }
 
   get lifetimeMsMax(): number {

@@ -132,6 +132,17 @@ export function parkedOutcome(): GiveBackOutcome {
   return { ...outcome.giveBack(), parked: true };
 }
 
+const departureMark: unique symbol = Symbol.for('millrace.departure');
+
+/** Marks the failure of a handler that does not fit its journal. Its run waits for other code, whatever its `onExhausted` says. */
+export function asDeparture(failure: Outcome): Outcome {
+  return Object.assign(failure, { [departureMark]: true });
+}
+
+export function isDeparture(end: Outcome): boolean {
+  return departureMark in end;
+}
+
 /** True for what `outcome.*` made. */
 export function isOutcome(value: unknown): value is Outcome {
   return typeof value === 'object' && value !== null && outcomeMark in value;

@@ -12,7 +12,7 @@ import { classifyError } from './error-class.ts';
 import { messageOf, shortened } from './errors.ts';
 import { asGatewayError, isUnreached, type JobCommand, statusOf } from './gateway.ts';
 import type { Job } from './job.ts';
-import type { Outcome } from './outcome.ts';
+import { isDeparture, type Outcome } from './outcome.ts';
 import type { Waiter } from './result-wait.ts';
 import { stackTraceOf } from './stack-trace.ts';
 import { pause, type Timing } from './timing.ts';
@@ -206,7 +206,7 @@ function commandOf(job: ReportedJob, outcome: Exclude<Outcome, { kind: 'later' }
       const retries = Math.max(0, outcome.retries ?? job.retries - 1);
       return {
         kind: 'fail',
-        retries,
+        retries: retries === 0 && isDeparture(outcome) ? -1 : retries,
         message: shortened(outcome.message),
         stackTrace: stackTraceOf(outcome.cause),
         backoffMs: failBackoffMs(job, outcome.backoff, retries, failure),

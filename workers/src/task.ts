@@ -15,7 +15,7 @@ import { validation } from './interceptors/validation.ts';
 import type { Job } from './job.ts';
 import type { FailurePolicy } from './report.ts';
 import { dropsOtherVariables, fieldsOf } from './schema-fields.ts';
-import { noStepsKey, type StepMembers } from './steps/handler-run.ts';
+import { pipelineKey } from './steps/handler-run.ts';
 import { StepRules } from './steps/step-rules.ts';
 import type { Timing } from './timing.ts';
 import { createTokenBucket, type Rate, readRate } from './token-bucket.ts';
@@ -135,6 +135,8 @@ export interface Task {
   /** The program has a logger of its own, which may hide fields, and has not set `sendLogs`. */
   readonly warnsOfLogFields: boolean;
   readonly stepRules: StepRules;
+  /** A waiting handler stays in the worker only while its delivery is younger, so its time limits hardly shrink. Milliseconds. */
+  readonly stayAgeMsMax: number;
   readonly hasCodec: boolean;
   readonly onDuplicate: 'join' | 'restart';
   readonly work: Work;
@@ -169,11 +171,15 @@ export function createTask(
   if (codec) interceptors.unshift(codecInterceptor(codec, declared));
   // The types were checked where the task was declared; from here on a handler is a function of a
   // job and a context.
-  const run = handler as unknown as { (job: Job, ctx: JobContext): unknown; readonly [noStepsKey]?: StepMembers };
+  const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
+  const terms = leaseTermsOf(options, defaults, interceptors);
+  const isBare = defaults.use.length + (options.use?.length ?? 0) === 0 && options.timeout === undefined && !(pipelineKey in run);
+  const mayStay = terms.renew && !rate && demandLimits.length === 0 && (isBare || defaults.hasStrictSteps);
   return {
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
-    ...leaseTermsOf(options, defaults, interceptors),
+    ...terms,
+    stayAgeMsMax: mayStay ? Math.min(terms.lifetimeMsMax, ...interceptors.flatMap((one) => builtInOf(one)?.timeoutMs ?? [])) / 10 : 0,
     fetch: fetchOf(declared ?? [], codec, interceptors),
     isFetchInferred,
     weight: options.weight ?? 1,
@@ -189,7 +195,7 @@ export function createTask(
     stepRules: new StepRules(defaults.hasStrictSteps),
     hasCodec: codec !== undefined,
     onDuplicate: options.onDuplicate ?? 'join',
-    work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), run[noStepsKey]),
+    work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), pipelineKey in run),
     waiting,
   };
 }

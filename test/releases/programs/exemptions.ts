@@ -29,6 +29,11 @@ export const exemptions: readonly Exemption[] = [
   },
   {
     until: '323d9dbb',
+    reason: 'It expects the refusal of a call that works now.',
+    tests: ['workers/src/steps/steps.test.ts > a call of a job with a delay is an incident that says why'],
+  },
+  {
+    until: '323d9dbb',
     reason: 'It expects the refusal of a join that may wait for ever. Programs of 4f4a237c define such processes, so they get a warning.',
     tests: [
       'test/builder/events.test.ts > refuses a mistake: wait for ever',

@@ -9,7 +9,7 @@ import { messageOf } from '../errors.ts';
 import { builtIn, type Interceptor } from '../interceptor.ts';
 import type { Job } from '../job.ts';
 import { concealed } from '../job-codec.ts';
-import { type Outcome, outcome } from '../outcome.ts';
+import { isDeparture, type Outcome, outcome } from '../outcome.ts';
 import { passedOn } from '../unopened.ts';
 
 /** A job that has used up its retries. */
@@ -48,7 +48,7 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
   checkNames('options of deadLetter', options, optionNames);
   return builtIn('dead-letter', async (job, ctx, next, scope) => {
     const result = await next(ctx);
-    if (result.kind !== 'fail' || (result.retries ?? job.retries - 1) > 0) return result;
+    if (result.kind !== 'fail' || (result.retries ?? job.retries - 1) > 0 || isDeparture(result)) return result;
     const message = scope?.codec ? concealed(result.message, scope.codec) : result.message;
     const letter: DeadLetter = { job: asSent(job, scope), message, cause: result.cause, attempts: ctx.attempt };
     if (scope?.sealedVariables) await scope.codec?.markDeadLetter?.(scope.sealedVariables);

@@ -11,7 +11,7 @@ import type { Variables } from '../job.ts';
 import { type ClusterOptions, type SourceChoice, type WorkerOptions, workerDefaults } from '../options.ts';
 import { type Outcome, outcome } from '../outcome.ts';
 import { type DrainPipeline, pipelines } from '../pipelines.ts';
-import { noStepsKey, refusingSteps } from '../steps/handler-run.ts';
+import { pipelineKey } from '../steps/handler-run.ts';
 import type { TaskOptions } from '../task.ts';
 import { realTiming } from '../timing.ts';
 import { worker } from '../worker.ts';
@@ -21,7 +21,7 @@ import { OpenJobs } from './open-jobs.ts';
 /** How jobs are asked for. `timeout` limits the time from when an operator takes a job up to its `settle`. */
 export interface FromOptions
   extends Omit<TaskOptions, 'input' | 'output' | 'use'>,
-    Pick<WorkerOptions, 'name' | 'log' | 'sendLogs' | 'longPoll' | 'timing' | 'leakDetection'> {
+    Pick<WorkerOptions, 'name' | 'log' | 'sendLogs' | 'longPoll' | 'timing' | 'leakDetection' | 'steps'> {
   /** How long jobs in hand may take when the last subscriber has left; default '10s'. */
   readonly drainDeadline?: Duration;
 }
@@ -71,8 +71,8 @@ function from<V, C extends object, O>(
   source: SourceChoice,
   options: PipelineOptions<V, O, readonly AnyInterceptor[]> = {},
 ): Observable<LeasedJob<V, C, O>> {
-  const { name, log, sendLogs, longPoll, timing, leakDetection, drainDeadline, ...task } = options;
-  const given = { name, log, sendLogs, longPoll, timing, leakDetection, drainDeadline, max: task.max };
+  const { name, log, sendLogs, longPoll, timing, leakDetection, drainDeadline, steps, ...task } = options;
+  const given = { name, log, sendLogs, longPoll, timing, leakDetection, drainDeadline, steps, max: task.max };
   // Absent options must stay absent, or they would hide the defaults.
   const present = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) as WorkerOptions;
   return new Observable((subscriber) => {
@@ -86,8 +86,7 @@ function from<V, C extends object, O>(
         subscriber.next(jobs.lease(job, ctx, (end) => resolve(end as Outcome<object>)) as LeasedJob<V, C, O>);
       });
     };
-    // The handler of a parked job never returns, so it would block operators such as `concatMap`.
-    Object.assign(emit, { [noStepsKey]: refusingSteps('an RxJS pipeline') });
+    Object.assign(emit, { [pipelineKey]: true });
     const running = worker({ ...present, clusters, source })
       .task<V>(type, task as TaskOptions<V, object>, emit)
       .run();

@@ -11,6 +11,8 @@ import { peekSignal } from '../handler-context.ts';
 import type { Job, Variables } from '../job.ts';
 import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
 import type { SettledJob } from '../runner.ts';
+import { pipelineRunOf } from '../steps/handler-run.ts';
+import type { WithDurableCalls } from '../steps/steps.ts';
 import { type Cancel, realTiming, type Timing } from '../timing.ts';
 import { KeyTurns, type Turn } from './key-turns.ts';
 import { type LeasedJob, noticingReads, type Watch, watchKey, watchOf } from './leased-job.ts';
@@ -21,17 +23,23 @@ export type JobHandler<V, C extends object, O> = Handler<V, [O][O extends unknow
 /** `onReturn` is called when the handler has ended, before the broker has confirmed its outcome. */
 async function work<V, C extends object, O>(
   leased: LeasedJob<V, C, O>,
-  handler: JobHandler<V, C, O>,
+  handler: JobHandler<V, WithDurableCalls<C>, O>,
   onReturn?: () => void,
 ): Promise<SettledJob> {
   const { job, ctx, settle: end } = leased;
   watchOf(leased)?.begin();
   let ending: Outcome = outcome.giveBack();
+  const run = pipelineRunOf(ctx);
+  const result = (): Promise<unknown> =>
+    new Promise((resolve, reject) => {
+      if (run) run.onStepsEnd = () => resolve(outcome.giveBack());
+      Promise.resolve(settle(handler(job, ctx as WithDurableCalls<C> & JobContext), ctx)).then(resolve, reject);
+    });
   try {
     // A job that was lost while it waited for its turn may be with another worker.
-    if (!peekSignal(ctx).aborted) ending = outcomeOfValue(await settle(handler(job, ctx), ctx), job);
+    if (!peekSignal(ctx).aborted) ending = outcomeOfValue(await result(), job);
   } catch (error) {
-    ending = outcomeOfError(error);
+    ending = run?.outcomeOfThrow(error) ?? outcomeOfError(error);
   }
   const settled = end(ending as Outcome<O>);
   onReturn?.();
@@ -84,7 +92,7 @@ function lifted<V, C extends object, O>(
  * handler's error ends its job, never the stream.
  */
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
-  handler: JobHandler<V, C, O>,
+  handler: JobHandler<V, WithDurableCalls<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return lifted<V, C, O>((leased) => work(leased, handler));
 }
@@ -139,11 +147,11 @@ export function filterJobs<V = Variables, C extends object = JobContext, O = unk
 /**
  * Works on jobs of one key one after another in the order of their arrival, and on different keys side by side. Those that
  * wait count as held, and their time-out stands still. A job keeps its turn through the attempts of `retry()`, and until its
- * handler has returned, also after a time-out. One that goes back to the broker, as after a failure, loses its place.
+ * handler has returned, also after a time-out. One that goes back to the broker, as when it fails or is parked, loses its place.
  */
 export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
   keyOf: (job: Job<V>) => string,
-  handler: JobHandler<V, C, O>,
+  handler: JobHandler<V, WithDurableCalls<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return (source) => {
     const turns = new KeyTurns();

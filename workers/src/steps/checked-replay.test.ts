@@ -108,7 +108,7 @@ describe('tries that an earlier worker has not marked', () => {
   test.each([
     ['keep their meaning', [failed, pause, paid], 2, { variables: { all: ['old', '1001:pay:3'] } }],
     ['keep it with more attempts', [failed, paid], 3, { variables: { all: ['unpaid', 'old'] } }],
-    ['are refused with fewer', [failed, pause, paid], 1, incident(/more tries than its attempts/)],
+    ['are refused with fewer', [failed, pause, paid], 1, { ...incident(/more tries than its attempts/), retries: -1 }],
   ])('%s', async (_name, entries, attempts, command) => {
     const { timing, gateway, declare } = setUpWorker({ steps: {}, jobStream: true }, { log: silentLogger });
     const journal = new MemoryJournal({}, () => 0);
@@ -138,13 +138,13 @@ describe('a checkpoint', () => {
     }
   };
 
-  test('that may shift the count is logged', async () => {
-    expect((await run(pages(true, false))).warnings).toContain('worker-checkpoint-shift');
+  test('that shifts the count stops the run', async () => {
+    expect(await run(pages(true, false))).toMatchObject({ end: incident(/checkpoint 'next'/), effects: ['page:1'] });
     expect((await run(pages(false, false))).warnings).not.toContain('worker-checkpoint-shift');
   });
 
-  test('that differs in each replay stops no run', async () => {
-    let time = 0;
+  test('with a time, which differs in each replay, stops no run', async () => {
+    let time = Date.now();
     const seen = await run(async (ctx, { variables, effect }) => {
       for (let page = 0; page < 3; page++) {
         await ctx.step('page', effect);
@@ -155,7 +155,7 @@ describe('a checkpoint', () => {
     expect(seen).toMatchObject({ end: COMPLETED, effects: { length: 3 } });
   });
 
-  test('is logged in a loop whose rounds begin with a sleep, too', async () => {
+  test('stops a loop whose rounds begin with a sleep, too', async () => {
     const seen = await run(async (ctx, { variables, effect }) => {
       for (let page = Number(variables['next'] ?? 0); page < 3; page++) {
         await ctx.sleep('rest', '1s');
@@ -163,7 +163,7 @@ describe('a checkpoint', () => {
         ctx.progress({ next: page + 1 });
       }
     });
-    expect(seen.warnings).toContain('worker-checkpoint-shift');
+    expect(seen.end).toMatchObject(incident(/checkpoint 'next'/));
   });
 
   test('does no harm if the loop begins at its top, or is strict', async () => {

@@ -23,7 +23,22 @@ function variablesOf(job: Job): unknown {
   }
 }
 
+/** Each timestamp since 2001 is larger, also in seconds. */
+const POSITION_MAX = 1e9;
+
+/** Whether a value moves like the position of a loop. A saved time also differs in each replay, and does no harm. */
+function advances(from: unknown, to: unknown): boolean {
+  if (typeof from === 'number' && typeof to === 'number')
+    return Number.isInteger(to) && to < POSITION_MAX && (to > from || to === from - 1);
+  if (typeof from === 'string' && typeof to === 'string')
+    return to.localeCompare(from, 'en', { numeric: true }) > 0 && !/\d:\d\d|\d{10}|[\da-f]{8}/.test(to);
+  if (typeof from !== 'object' || typeof to !== 'object' || from === null || to === null) return false;
+  return Object.entries(to).some(([name, member]) => advances(Reflect.get(from, name), member));
+}
+
 export class CheckpointWatch {
+  /** The last saved value of each variable, while each has advanced from the one before. */
+  readonly #positions = new Map<string, unknown>();
   /** The variables that the handler has read, as it got them. */
   readonly #read = new Map<string, unknown>();
   /** Those of them that it has saved after a replayed use. True: its loop has begun at the top, or has no steps. */
@@ -74,13 +89,18 @@ export class CheckpointWatch {
       if (!this.#read.has(name) || this.#replayed.size === 0) continue;
       const movesAlone = this.#latest.has(name) && !isDeepStrictEqual(value, this.#latest.get(name));
       this.#latest.set(name, value);
+      const before = (this.#positions.has(name) ? this.#positions : this.#read).get(name);
+      this.#positions.set(name, advances(before, value) ? value : undefined);
       this.#saved.set(name, this.#saved.get(name) === true || movesAlone || isDeepStrictEqual(value, this.#read.get(name)));
       for (const { hasNext, saved } of this.#replayed.values()) (hasNext ? this.#inLoop : saved).add(name);
     }
   }
 
-  /** The name of a variable that seems to have shifted the count. */
-  shiftedBy(): string | undefined {
-    return [...this.#inLoop].find((name) => this.#saved.get(name) === false);
+  /** A variable that seems to have shifted the count. */
+  shift(): { readonly variable: string; readonly isSure: boolean } | undefined {
+    const suspects = [...this.#inLoop].filter((name) => this.#saved.get(name) === false);
+    const sure = suspects.find((name) => this.#positions.get(name) !== undefined);
+    const variable = sure ?? suspects[0];
+    return variable === undefined ? undefined : { variable, isSure: sure !== undefined };
   }
 }

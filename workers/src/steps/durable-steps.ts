@@ -5,43 +5,22 @@ import { BpmnError, failureOf, isError, NonRetryable } from '../errors.ts';
 import type { Logger } from '../log.ts';
 import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
 import { withoutEnvelopes } from '../unopened.ts';
+import type { Call } from './call-entries.ts';
 import type { CheckpointWatch } from './checkpoint-watch.ts';
-import { askedPauseMs, type Opening, resultText, type Tries, triesOf } from './entries.ts';
+import { askedPauseMs, type Opening, receiveOf, resultText, type Tries, triesOf } from './entries.ts';
 import { isInsideStep, runAsStep } from './inside-step.ts';
 import { idOf } from './journal.ts';
 import { entryName, type Identity, PATCH_PREFIX } from './names.ts';
+import { Departure, refusalOf } from './refusal.ts';
 import type { Replay, StepEntry } from './replay.ts';
-import { ReplayChecks, refusalOf } from './replay-checks.ts';
+import { ReplayChecks } from './replay-checks.ts';
 import { endsTries, errorOf, journalFailureOf, retryMark, StepFailed } from './step-failed.ts';
 import { type StepCode, withTimeout } from './step-timeout.ts';
-import type { KeyOption, RunningStep, StepOptions } from './steps.ts';
+import type { ChildOutcome, KeyOption, ReceiveOptions, RunningStep, StepOptions } from './steps.ts';
+import { Use } from './use.ts';
 
 type Kind = JournalEntry['kind'];
 type HandOver = (entry: JournalEntry) => void;
-
-/** One call of `ctx.step`, `ctx.sleep`, `ctx.waitFor` or `ctx.call`. It notices whether the handler awaits it. */
-class Use extends Promise<unknown> {
-  isAwaited = false;
-  label = '';
-
-  static override get [Symbol.species](): PromiseConstructor {
-    return Promise;
-  }
-
-  // biome-ignore lint/suspicious/noThenProperty: it is a promise
-  override then<A = unknown, B = never>(
-    onValue?: ((value: unknown) => A | PromiseLike<A>) | null,
-    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
-  ): Promise<A | B> {
-    this.isAwaited = true;
-    return super.then(onValue, onError);
-  }
-
-  /** The handler may await it later, so a failure must not end the process. */
-  markHandled(): void {
-    void super.then(undefined, () => {});
-  }
-}
 
 /** The signal is made when it is read, which most steps never do. */
 class StepArgument implements RunningStep {
@@ -69,6 +48,11 @@ interface Counter {
 }
 
 const nextOf = ({ kind, name, count }: Counter): Identity => ({ kind, name, occurrence: count + 1 });
+
+function hasSameInputs({ all }: Call, { fanOut, failure }: JournalEntry): boolean {
+  if (!all || !fanOut) return !fanOut && (!all || failure !== undefined);
+  return all.total === fanOut.total && (all.digest === fanOut.digest || all.digest === 0 || fanOut.digest === 0);
+}
 
 function freeing(counter: Counter, handOver: HandOver): HandOver {
   return (entry) => {
@@ -106,15 +90,30 @@ export class DurableSteps {
       const counter = this.#begin('step', name, options);
       const tries = triesOf(code, options);
       if (this.#replay.past.isUnmarkedTry(nextOf(counter), this.#nextPause(counter)))
-        throw new Error('Its last round had more tries than its attempts allow now. Restore them until this run has ended');
-      const limited = tries.timeoutMs === undefined ? code : withTimeout(code, tries.timeoutMs, this.#scope.timing);
-      void this.#tryAll(counter, limited, tries).then(freeing(counter, onEntry));
+        throw new Departure('Its last round had more tries than its attempts allow now. Restore them until this run has ended');
+      void this.#tryAll(counter, code, tries).then(freeing(counter, onEntry));
     });
   }
 
   /** `describe` throws for bad arguments. */
   open(kind: Kind, name: string, options: KeyOption | undefined, describe: () => Opening): Promise<unknown> {
-    return this.#use(kind, name, (onEntry) => this.#open(this.#begin(kind, name, options), describe(), onEntry));
+    return this.#use(kind, name, (onEntry) => {
+      const counter = this.#begin(kind, name, options);
+      const opening = describe();
+      this.#open(counter, opening, (entry) => {
+        if (opening.kind !== 'call' || hasSameInputs(opening, entry)) return onEntry(entry);
+        const cure = 'Make them in a step, or of the input of the run, in a fixed order';
+        this.#refuse(`the call '${name}'`, new Departure(`Its inputs differ from those with which its jobs have run. ${cure}`));
+      });
+    });
+  }
+
+  /** Messages come in their order, so it needs no key. One that has lost a race may still be open. */
+  receive(names: string | readonly string[], options: ReceiveOptions | undefined): Promise<unknown> {
+    return this.#use('wait', 'receive', (onEntry) => {
+      const [name, opening] = receiveOf(names, options);
+      this.#open(this.#counterOf('wait', entryName('receive', name)), opening, onEntry);
+    });
   }
 
   /** Only a true answer is written. A false one stays false, because the entries that show it stay. */
@@ -139,7 +138,7 @@ export class DurableSteps {
 
   /** The outcome of a handler that has returned. */
   outcomeOfReturn(end: Outcome): Outcome {
-    this.#checks.warnOfShift();
+    this.#checks.stopIfShifted();
     if (end.kind !== 'complete' && end.kind !== 'later') return end;
     // What was made since the handler was last idle has lost no race. It belongs to a function that nobody awaits.
     const forgotten =
@@ -151,18 +150,23 @@ export class DurableSteps {
 
   /** The outcome of a handler that has thrown. */
   outcomeOfThrow(error: unknown): Outcome {
-    this.#checks.warnOfShift();
+    if (this.#replay.isDry) return outcomeOfError(error);
+    this.#checks.stopIfShifted();
     // Pools such as p-map go on after a failure, and throw all of them at their end.
     if (isError(error) && error.name === 'AggregateError' && 'errors' in error && Array.isArray(error.errors))
       for (const one of error.errors) this.#runsAgain(one);
     if (!StepFailed.is(error)) return outcomeOfError(error);
     const entry = this.#entriesByError.get(error);
     const message = `'${error.step}' failed: ${failureOf(error)}`;
-    if (entry && this.#runsAgain(error)) {
+    const runsAgain = this.#runsAgain(error);
+    // A handler without strict steps may have taken back its earlier steps, and rely on the incident.
+    if (entry && runsAgain && (this.#scope.stepRules.isStrict || this.#replay.isUnwritten(entry))) {
       const end = outcomeOfError(this.#originals.has(entry) ? this.#originals.get(entry) : error);
       return end.kind === 'fail' ? { ...end, message: `Step ${message}` } : end;
     }
-    const cure = 'The failure is in the journal, so each attempt gets it again. Catch it, or repeat it with fromStep of runs.retry';
+    const cure = runsAgain
+      ? "The failure is in the journal, because another step followed it. A retry runs it again, as each attempt does with steps: 'strict'"
+      : 'The failure is in the journal, so each attempt gets it again. Catch it, or repeat it with fromStep of runs.retry';
     return outcome.fail(`The step or call ${message.replace(/\.$/, '')}. ${cure}`, { retries: 0, cause: error });
   }
 
@@ -182,7 +186,7 @@ export class DurableSteps {
     this.#last = use;
     this.#lastTurn = this.#replay.turn;
     try {
-      if (this.#replay.running > 0 && isInsideStep()) {
+      if (this.#replay.running > 0 && isInsideStep(this.#replay)) {
         // The outer step would never end.
         this.#replay.dropRunningSteps();
         throw new Error('It is inside a step, whose code a replay skips. Move it out, or make the outer step a plain function');
@@ -191,7 +195,7 @@ export class DurableSteps {
         if (kind !== 'step' && entry.failure?.type === 'JournalFull') return this.#refuse(use.label, entry.failure.message);
         let value: unknown;
         try {
-          value = this.#valueOf(entry);
+          value = this.#replay.outcomesOf(entry)?.map((one) => this.#outcomeOfChild(name, one)) ?? this.#valueOf(entry);
         } catch (error) {
           return this.#refuse(`the result of ${use.label}`, error);
         }
@@ -236,7 +240,7 @@ export class DurableSteps {
 
   /** Throws for an entry that has failed. */
   #resultOf(name: string, entry: JournalEntry, value: unknown): unknown {
-    if (!entry.failure) return entry.value === '' && entry.kind === 'call' ? {} : value;
+    if (!entry.failure) return value === undefined && entry.kind === 'call' ? {} : value;
     const variables = value as object | undefined;
     // A replay has no original, so a handler that decides by it would go another way.
     const hasCause = this.#originals.has(entry) && !this.#scope.stepRules.isStrict;
@@ -245,7 +249,14 @@ export class DurableSteps {
     throw error;
   }
 
-  #valueOf({ name, value }: JournalEntry): unknown {
+  #outcomeOfChild(name: string, child: JournalEntry): ChildOutcome<object> {
+    const value = this.#valueOf(child) as object | undefined;
+    return child.failure
+      ? { status: 'rejected', reason: errorOf(name, child.failure, value, {}) }
+      : { status: 'fulfilled', value: value ?? {} };
+  }
+
+  #valueOf({ name, value }: Pick<JournalEntry, 'name' | 'value'>): unknown {
     if (value === '') return undefined;
     const { codec } = this.#scope;
     return codec ? codec.unpack(parseJson(value)) : withoutEnvelopes(parseJson(value), value, name);
@@ -263,17 +274,20 @@ export class DurableSteps {
     this.#request(entry, isChecked, freeing(counter, onEntry), () => this.#replay.send(entry));
   }
 
-  /** Calls `begin` unless the entry has settled or is refused. What only continues a step of the journal is not checked. */
+  /** Calls `begin` unless the broker has the entry, or it is refused. What only continues a step of the journal is not checked. */
   #request(entry: Identity, isChecked: boolean, handOver: HandOver, begin: () => void): void {
     this.#whenAdmitted(() => {
-      if (this.#replay.request({ id: idOf(entry), isOpen: entry.kind !== 'step', handOver })) return;
-      this.#checks.warnOfShift();
+      const replay = this.#replay;
+      const isOpenAlready = replay.past.takeOpen(entry);
+      if (replay.request({ id: idOf(entry), isOpen: entry.kind !== 'step', handOver }) || isOpenAlready || replay.undoing) return;
+      if (this.#checks.stopIfShifted()) return;
       if (isChecked) this.#checks.whenItFits(entry, begin);
       else begin();
     });
   }
 
-  async #tryAll(counter: Counter, code: StepCode, { attempts, pauseMs }: Tries): Promise<JournalEntry> {
+  async #tryAll(counter: Counter, code: StepCode, tries: Tries): Promise<JournalEntry> {
+    const { attempts, pauseMs, undo } = tries;
     const { past } = this.#replay;
     const argument = new StepArgument(`${this.#jobId}:${counter.name}:${counter.count + 1}`, this.#replay);
     for (let count = 1; ; count += 1) {
@@ -281,12 +295,19 @@ export class DurableSteps {
       counter.count += 1;
       const step = past.latestOf(own);
       const isLast = count >= attempts || step !== own;
-      const run = (): void => this.#try(counter, step, code, argument, isLast);
-      const begin = (): unknown => this.#replay.waitsOpened()?.then(run) ?? run();
+      const run = (): void => this.#try(counter, step, () => this.#run(counter.name, code, argument, tries), isLast, undo !== undefined);
+      const begin = (): unknown => {
+        if (undo) this.#replay.announceUndo();
+        return this.#replay.waitsOpened()?.then(run) ?? run();
+      };
+      if (undo)
+        this.#replay.undoing?.note(step, (value) => {
+          const undoing: StepCode = (running) => undo(this.#valueOf({ name: counter.name, value }), running);
+          return this.#run(`${counter.name} (undo)`, undoing, new StepArgument(`${argument.id}:undo`, this.#replay), tries);
+        });
       const entry = await new Promise<JournalEntry>((resolve) => this.#request(step, count === 1 && step === own, resolve, begin));
       if (!entry.failure) return entry;
-      // Other handlers may undo their earlier steps and rethrow, and rely on the incident.
-      if (this.#scope.stepRules.isStrict && attempts === 1 && !endsTries(entry.failure)) this.#repeatable.add(entry);
+      if (attempts === 1 && !endsTries(entry.failure)) this.#repeatable.add(entry);
       if (!past.isTriedAgain(entry, this.#nextPause(counter), !isLast)) return entry;
       await new Promise((resolve) => this.#pause(entry, Math.max(pauseMs(count), counter.askedPauseMs), resolve));
     }
@@ -304,8 +325,14 @@ export class DurableSteps {
     }
   }
 
-  #try(counter: Counter, step: Identity, code: StepCode, argument: RunningStep, isLast: boolean): void {
-    const { timing, codec, aroundStep } = this.#scope;
+  #run(name: string, code: StepCode, argument: RunningStep, { timeoutMs }: Tries): Promise<unknown> {
+    const { timing, aroundStep } = this.#scope;
+    const limited = timeoutMs === undefined ? code : withTimeout(code, timeoutMs, timing);
+    return runAsStep(this.#replay, aroundStep ? () => aroundStep(name, () => limited(argument)) : limited, argument);
+  }
+
+  #try(counter: Counter, step: Identity, run: () => Promise<unknown>, isLast: boolean, hasUndo: boolean): void {
+    const { timing, codec } = this.#scope;
     const replay = this.#replay;
     if (!replay.stepBegins(idOf(step))) return;
     const beganAtMs = timing.now();
@@ -317,7 +344,15 @@ export class DurableSteps {
         const packed = codec ? codec.pack(given) : given;
         const text = hasFailed ? encodeVariables(packed as object | undefined) : resultText(packed);
         const value = failure && !endsTries(failure) ? retryMark(!isLast) : text;
-        const entry: StepEntry = { kind: 'step', name: step.name, occurrence: step.occurrence, value, failure, durationMs };
+        const entry: StepEntry = {
+          kind: 'step',
+          name: step.name,
+          occurrence: step.occurrence,
+          value,
+          failure,
+          durationMs,
+          hasUndo: (hasUndo && !failure) || undefined,
+        };
         if (failure) this.#originals.set(entry, result);
         counter.askedPauseMs = failure && !isLast ? askedPauseMs(result) : 0;
         replay.stepEnded(entry, failure && (isLast || endsTries(failure)));
@@ -326,6 +361,6 @@ export class DurableSteps {
         this.#refuse(`the result of the step '${counter.name}'`, error);
       }
     };
-    runAsStep(aroundStep ? () => aroundStep(counter.name, () => code(argument)) : code, argument).then(onEnd(false), onEnd(true));
+    run().then(onEnd(false), onEnd(true));
   }
 }

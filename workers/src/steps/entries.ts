@@ -3,7 +3,6 @@ import {
   checkNames,
   encodeVariables,
   exponentialBackoffMs,
-  type JobDefinition,
   type NamesOf,
   type NewJournalEntry,
   parseDuration,
@@ -12,20 +11,21 @@ import {
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import { Retryable } from '../errors.ts';
-import { shown } from './names.ts';
-import type { KeyOption, StepOptions, WaitOptions } from './steps.ts';
+import { byCodePoint, shown } from './names.ts';
+import type { KeyOption, ReceiveOptions, StepOptions, WaitOptions } from './steps.ts';
 
 type Without<Entry, Name extends string> = Entry extends unknown ? Omit<Entry, Name> : never;
 /** A sleep, wait or call before it has its name. */
 export type Opening = Without<Exclude<NewJournalEntry, { readonly kind: 'step' }>, 'name' | 'occurrence'>;
 
-const stepOptionNames: NamesOf<StepOptions> = { attempts: true, backoff: true, key: true, timeout: true };
+const stepOptionNames: NamesOf<StepOptions> = { attempts: true, backoff: true, key: true, timeout: true, undo: true };
 const waitOptionNames: NamesOf<WaitOptions> = { correlationKey: true, timeout: true, message: true, key: true };
 
-/** How a step is repeated. */
+/** How a step is repeated and undone. */
 export interface Tries {
   readonly attempts: number;
   readonly timeoutMs?: number | undefined;
+  readonly undo?: StepOptions['undo'];
   /** The sleep after so many failures, in milliseconds. */
   pauseMs(failures: number): number;
 }
@@ -38,6 +38,8 @@ export function triesOf(code: unknown, options: StepOptions | undefined): Tries 
   const { attempts = 1, backoff = {} } = options;
   checkNames('options of a step', options, stepOptionNames);
   checkNumber('attempts', attempts, 1);
+  if (options.undo !== undefined && typeof options.undo !== 'function')
+    throw new TypeError(`Expected a function as undo, such as (hold) => release(hold), but got ${shown(options.undo)}`);
   if (typeof backoff !== 'object') throw new TypeError(`Expected a backoff such as { from: '1s', to: '1m' }, but got ${shown(backoff)}`);
   checkNames('options of a backoff', backoff, { from: true, to: true });
   const givenToMs = backoff.to === undefined ? undefined : durationMs(backoff.to);
@@ -49,6 +51,7 @@ export function triesOf(code: unknown, options: StepOptions | undefined): Tries 
   return {
     attempts: Math.floor(attempts),
     timeoutMs,
+    undo: options.undo,
     pauseMs: (failures) => exponentialBackoffMs({ firstMs: fromMs, maxMs: toMs }, failures - 1),
   };
 }
@@ -84,70 +87,23 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
   return { kind: 'wait', messageName: message, correlationKey, timeoutMs: timeout === undefined ? undefined : remainingMs(timeout) };
 }
 
-/** `tenantId` is that of the calling job. */
-export function callOf(
-  target: object,
-  variables: object | undefined,
-  tenantId: string,
-  keyed?: JobDefinition['defaults'] & KeyOption,
-): Opening {
-  const { key: _, ...rest } = keyed ?? {};
-  const options = Object.keys(rest).length === 0 ? undefined : rest;
-  if (isDefinition(target)) return callOfDefinition(target, variables, tenantId, options);
-  const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
-  const given = job ?? process;
-  if (!((typeof given === 'string' && given !== '') || isDefinition(job)) || (job !== undefined && process !== undefined))
-    throw new TypeError(`Expected a job's definition, { job: TYPE } or { process: ID }, but got ${shown(target)}`);
-  checkNames('members of the target', target, { job: true, process: true });
-  if (typeof given !== 'string') return callOf(given as object, variables, tenantId, options);
-  if (options !== undefined && job === undefined) throw new TypeError(`Expected options only for a job, but '${given}' is a process`);
-  if (options !== undefined) return callOfDefinition({ type: given, defaults: {} }, variables, tenantId, options);
-  return { kind: 'call', ...(job === undefined ? { processId: given } : { jobType: given }), variables: encodeVariables(variables) };
-}
-
-function isDefinition(target: unknown): target is JobDefinition<unknown, unknown, unknown> {
-  return typeof target === 'object' && target !== null && 'defaults' in target;
-}
-
-function callOfDefinition(
-  { type, defaults }: JobDefinition<unknown, unknown, unknown>,
-  variables: object | undefined,
-  tenantId: string,
-  options: JobDefinition['defaults'] = {},
-): Opening {
-  checkNames('options of call', options, { attempts: true, backoff: true, priority: true, onExhausted: true, queue: true });
-  const { attempts = defaults.attempts, priority = defaults.priority, onExhausted = defaults.onExhausted ?? 'incident' } = options;
-  const { delay, debounce } = defaults;
-  const backoff = { ...defaults.backoff, ...options.backoff };
-  if (onExhausted !== 'fail' && onExhausted !== 'incident')
-    throw new TypeError(`Expected 'fail' or 'incident' as onExhausted, but got ${shown(onExhausted)}`);
-  if (delay !== undefined || debounce !== undefined)
-    throw new TypeError(
-      `Expected a job that begins at once, but '${type}' has a delay or a debounce. Use ctx.sleep and { job: '${type}' }`,
-    );
-  if (defaults.tenantId && defaults.tenantId !== tenantId)
-    throw new TypeError(`Expected a job of the caller's tenant '${tenantId}', but '${type}' is defined for '${defaults.tenantId}'`);
-  checkNumber(`attempts of '${type}'`, attempts, 1);
-  const [backoffFromMs, backoffToMs] = [backoff.from, backoff.to].map((time) => (time === undefined ? time : safe(durationMs(time))));
-  return {
-    kind: 'call',
-    jobType: type,
-    variables: encodeVariables(variables),
-    attempts,
-    priority,
-    backoffFromMs,
-    backoffToMs,
-    failWhenExhausted: onExhausted === 'fail' || undefined,
-    queue: options.queue ?? defaults.queue,
-  };
+/** The name of its entry does not depend on the order of the names. */
+export function receiveOf(given: string | readonly string[], options: ReceiveOptions = {}): readonly [name: string, opening: Opening] {
+  checkNames('options of receive', options, { timeout: true });
+  const names = [...new Set([given].flat())];
+  if (names.length === 0 || names.some((name) => typeof name !== 'string' || name === ''))
+    throw new TypeError("Expected the name of a message or a list of names, such as ['cancel', 'upgrade']");
+  names.sort(byCodePoint);
+  const timeoutMs = options.timeout === undefined ? undefined : remainingMs(options.timeout);
+  return [`receive:${names.join(',')}`, { kind: 'wait', messageName: '', correlationKey: '', names, timeoutMs }];
 }
 
 /** `dueAt - Date.now()` is negative in the replay that follows its sleep or wait. */
-function remainingMs(time: Duration): number {
+export function remainingMs(time: Duration): number {
   return safe(Math.max(0, parseDuration(time)));
 }
 
-function safe(milliseconds: number): number {
+export function safe(milliseconds: number): number {
   if (Number.isSafeInteger(milliseconds)) return milliseconds;
   throw new RangeError(`Expected a duration of at most ${Number.MAX_SAFE_INTEGER} ms, but got ${milliseconds}`);
 }

@@ -5,27 +5,45 @@ import { NonRetryable } from '../errors.ts';
 import type { Job } from '../job.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
 import { passedOn } from '../unopened.ts';
+import { callAllOf, callOf, restartOf } from './call-entries.ts';
 import { CheckpointWatch } from './checkpoint-watch.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { enqueueStep } from './enqueue-step.ts';
-import { callOf, sleepOf, waitOf } from './entries.ts';
+import { sleepOf, waitOf } from './entries.ts';
+import { RESTART_NAME } from './names.ts';
 import { Replay } from './replay.ts';
 import type { DurableCalls } from './steps.ts';
 
-export type StepMembers = { readonly [Name in keyof DurableCalls]: (...given: Parameters<DurableCalls[Name]>) => Promise<unknown> };
+type StepMembers = { readonly [Name in keyof DurableCalls]: (...given: Parameters<DurableCalls[Name]>) => Promise<unknown> };
 
-const NAMES = ['step', 'sleep', 'waitFor', 'call', 'patched', 'enqueue', 'report'] as const;
+const NAMES = ['step', 'sleep', 'waitFor', 'call', 'patched', 'enqueue', 'receive', 'restart', 'callAll', 'report'] as const;
 
-/** The members of a context that has no steps. Each throws. */
-export function refusingSteps(place: string): StepMembers {
-  const refuse = (): never => {
-    throw new NonRetryable(`Durable steps do not work in ${place}. Use worker().task(type, handler) for this job type`);
-  };
-  return { step: refuse, sleep: refuse, waitFor: refuse, call: refuse, patched: refuse, enqueue: refuse };
+function refuse(): never {
+  throw new NonRetryable('Durable steps do not work in a batch handler. Use worker().task(type, handler) for this job type');
 }
 
-/** The member of a handler that has what its context gets in place of steps. */
-export const noStepsKey: unique symbol = Symbol.for('millrace.noSteps');
+/** What the context of a batch has in place of steps. */
+export const noSteps: StepMembers = {
+  step: refuse,
+  sleep: refuse,
+  waitFor: refuse,
+  call: refuse,
+  patched: refuse,
+  enqueue: refuse,
+  receive: refuse,
+  restart: refuse,
+  callAll: refuse,
+};
+
+/** Marks the handler that emits the jobs of an RxJS pipeline. */
+export const pipelineKey: unique symbol = Symbol.for('millrace.pipeline');
+
+/** By a member of the context, which survives `{ ...ctx }`. */
+const pipelineRuns = new WeakMap<object, HandlerRun>();
+
+export function pipelineRunOf(ctx: object): HandlerRun | undefined {
+  return pipelineRuns.get((ctx as StepMembers).sleep);
+}
 
 /** 31 years. Each timestamp since 2001 is larger. */
 const PLAUSIBLE_SLEEP_MS_MAX = 1e12;
@@ -44,27 +62,31 @@ export class HandlerRun {
   #handlerEnd: Outcome['kind'] | undefined;
   /** Gets the outcome of a handler that waits or has used steps. Only the first call counts. */
   onEnd: (end: Outcome) => void = ignore;
+  /** The handler of a parked job never returns. So in a pipeline, only an operator that listens here can offer steps. */
+  onStepsEnd: (() => void) | undefined;
 
-  constructor(job: Job, ctx: JobContext, scope: AttemptScope, members?: StepMembers) {
+  constructor(job: Job, ctx: JobContext, scope: AttemptScope, isPipeline: boolean) {
     this.#job = job;
     this.#ctx = ctx;
     this.#scope = scope;
-    const report: Reports['report'] = (progress) => (scope.latestRun === this ? scope.report?.(progress) : undefined);
-    this.#members = members
-      ? { ...members, report }
-      : {
-          report,
-          step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
-          sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(this.#checked(time), options)) ?? never(),
-          waitFor: (name, options) => this.#use()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
-          call: (name, target, variables, options) =>
-            this.#use()?.open('call', name, options, () =>
-              callOf(target, (scope.codec?.pack(variables) ?? passedOn(variables)) as object, job.tenantId, options),
-            ) ?? never(),
-          enqueue: (name, target, variables, options) =>
-            this.#members.step(name, enqueueStep(scope, job.tenantId, target, variables as object, options), { key: options?.key }),
-          patched: (name) => this.#use()?.patched(name) ?? never(),
-        };
+    this.#members = {
+      report: (progress) => (scope.latestRun === this ? scope.report?.(progress) : undefined),
+      step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
+      sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(this.#checked(time), options)) ?? never(),
+      waitFor: (name, options) => this.#use()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
+      receive: (names, options) => this.#use()?.receive(names, options) ?? never(),
+      call: (name, target, variables, options) =>
+        this.#use()?.open('call', name, options, () => callOf(target, this.#packed(variables), job.tenantId, options)) ?? never(),
+      callAll: (name, target, inputs, options) =>
+        this.#use()?.open('call', name, options, () => callAllOf(target, this.#packed(inputs), job.tenantId, !!scope.codec, options)) ??
+        never(),
+      restart: (input) => this.#use()?.open('call', RESTART_NAME, undefined, () => restartOf(this.#packed(input))) ?? never(),
+      enqueue: (name, target, variables, options) =>
+        this.#members.step(name, enqueueStep(scope, job.tenantId, target, variables as object, options), { key: options?.key }),
+      patched: (name) => this.#use()?.patched(name) ?? never(),
+    };
+    if (isPipeline) pipelineRuns.set(this.#members.sleep, this);
+    else this.onStepsEnd = ignore;
     if (scope.isReplay) this.#watch = new CheckpointWatch(job);
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
@@ -105,6 +127,9 @@ export class HandlerRun {
       if (!('call' in given)) given.call = members.call;
       if (!('patched' in given)) given.patched = members.patched;
       if (!('enqueue' in given)) given.enqueue = members.enqueue;
+      if (!('receive' in given)) given.receive = members.receive;
+      if (!('restart' in given)) given.restart = members.restart;
+      if (!('callAll' in given)) given.callAll = members.callAll;
       if (!('report' in given)) given.report = members.report;
       return given;
     }
@@ -129,7 +154,15 @@ export class HandlerRun {
 
   /** Like {@link returned}. */
   threw(error: unknown): Outcome {
-    return this.#ended(this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error));
+    return this.#ended(this.outcomeOfThrow(error));
+  }
+
+  outcomeOfThrow(error: unknown): Outcome {
+    return this.#steps?.outcomeOfThrow(error) ?? outcomeOfError(error);
+  }
+
+  #packed(value: unknown): object {
+    return (this.#scope.codec?.pack(value) ?? passedOn(value)) as object;
   }
 
   /** A step cannot return a Date, so a timestamp in place of a duration is a likely slip. */
@@ -155,14 +188,19 @@ export class HandlerRun {
   /** Undefined: this run may begin nothing any more. */
   #use(): DurableSteps | undefined {
     const scope = this.#scope;
+    if (!this.onStepsEnd) throw new NonRetryable('In an RxJS pipeline, only the handlers of mergeJobs and groupByKey have durable steps');
+    const end = (last: Outcome): void => {
+      this.onEnd(last);
+      this.onStepsEnd?.();
+    };
     if (this.#handlerEnd === 'complete')
       this.#ctx.log.warn('step not run: the handler has returned without awaiting it', { code: 'worker-step-dropped' });
     if (this.#steps || this.#handlerEnd) return this.#steps;
     if (scope.latestRun !== this) {
-      this.onEnd(outcome.giveBack());
+      end(outcome.giveBack());
       return undefined;
     }
-    this.#replay = new Replay(scope.openJournal(), scope, this.#ctx, (end) => this.onEnd(end));
+    this.#replay = new Replay(scope.openJournal(), scope, this.#ctx, end);
     return (this.#steps = new DurableSteps(this.#replay, this.#job.id ?? this.#job.key, scope, () => this.#ctx.log, this.#watch));
   }
 }

@@ -11,18 +11,21 @@ import {
 import { backoffMs } from '../backoff.ts';
 import { classifyError } from '../error-class.ts';
 import { codecFailure, messageOf, NonRetryable } from '../errors.ts';
-import { asGatewayError, type JobGateway, type RawJob } from '../gateway.ts';
+import { asGatewayError, GatewayError, type JobGateway, type RawJob } from '../gateway.ts';
 import type { JobStreamChannel } from '../job-stream-channel.ts';
 import type { Lease } from '../lease.ts';
 import type { Logger } from '../log.ts';
+import { type Outcome, outcomeOfError } from '../outcome.ts';
 import { pause, type Timing } from '../timing.ts';
+import { UNDO_WANTED } from './names.ts';
+import { encodeEntries, requestsOf } from './write-parts.ts';
 
 export const JOURNAL_HEADER = 'millrace:journal';
 
 /** Longest that one try of a write may take, in milliseconds. */
 const WRITE_MS_MAX = 10_000;
-/** Most characters of the values in one request, unless it has only one entry. Each has up to 3 bytes, and a gateway takes 4 MiB. */
-const PART_LENGTH_MAX = 1_000_000;
+/** The replay of a shorter journal costs too little to keep its handler in the worker. */
+const STAY_ENTRIES_MIN = 16;
 /** How long the worker tries to wake a job that it has parked too early, in milliseconds. */
 const RESUME_MS_MAX = 600_000;
 /** The broker accepts no longer park delay, in milliseconds. */
@@ -45,7 +48,7 @@ export function idOf({ kind, name, occurrence }: Pick<JournalEntry, 'kind' | 'na
 
 export interface JournalParts {
   readonly job: Pick<RawJob, 'key' | 'type'>;
-  readonly gateway: Pick<JobGateway, 'writeJournal'>;
+  readonly gateway: Pick<JobGateway, 'writeJournal' | 'readOutcomes'>;
   readonly channel?: Pick<JobStreamChannel, 'writeJournal'>;
   readonly lease: Pick<Lease, 'token' | 'lost' | 'deadline' | 'refused' | 'expire' | 'stop'>;
   readonly timing: Timing;
@@ -55,6 +58,8 @@ export interface JournalParts {
   readonly stop: AbortSignal;
   /** Returns a promise while checkpoints, progress or log lines are being written. */
   flush(): Promise<unknown> | undefined;
+  /** How long a handler that waits now may stay in the worker, in milliseconds. */
+  stayMs?(): number;
 }
 
 /** Whether a job has come with a journal. */
@@ -69,14 +74,21 @@ export class Journal {
   #parkedWith: string | undefined;
   /** In the order in which they have settled. */
   readonly settled: JournalEntry[] = [];
+  /** The open entries that the job came with. */
+  open: readonly JournalEntry[] = [];
+  /** The job has come to have its steps undone. */
+  isUndoing = false;
+  /** The run was canceled or has failed for good, perhaps while the worker had its job. */
+  isRunOver = false;
+  /** Those of the fan-outs that were read. */
+  readonly outcomes = new Map<JournalEntry, readonly JournalEntry[]>();
   /** How long the handler must have been idle before the job is parked, in milliseconds. */
   parkDelayMs = 0;
   /** When the next open sleep or time-out is due, by the last answer. */
   nextDueAtMs = Number.POSITIVE_INFINITY;
-  /** The write under way. It never rejects. */
+  /** The write, or the reading of outcomes, that is under way. It never rejects. */
   writing: Promise<void> | undefined;
-  /** Resolves when the codec has read the entries of the last delivery. It never rejects. */
-  reading: Promise<void> | undefined;
+  #reading: Promise<void> | undefined;
   /** Why no step can be written; the job gets an incident. */
   refusal: Error | undefined;
   /** A run has given the job back, because a replay would go another way than it has. */
@@ -112,9 +124,12 @@ export class Journal {
     if (!hasJournal(headersJson)) return;
     try {
       const header = (parseJson(headersJson) as Readonly<Record<string, string | undefined>>)[JOURNAL_HEADER];
-      const { settled, parkDelayMs } = readJournal(header ?? '');
+      const { settled, parkDelayMs, open = [], isUndoing = false } = readJournal(header ?? '');
+      this.open = open;
+      this.isUndoing ||= isUndoing;
+      this.isRunOver ||= isUndoing;
       this.parkDelayMs = Math.max(this.parkDelayMs, parkDelayMs);
-      if (this.#parts.codec) this.reading = this.#decodeAndAdd(settled, this.#parts.codec).then(() => this.onChange());
+      if (this.#parts.codec) this.#reading = this.#decodeAndAdd(settled, this.#parts.codec).then(() => this.onChange());
       else for (const entry of settled) this.#add(entry);
     } catch (error) {
       this.refusal ??= new NonRetryable(`Expected a journal in the header ${JOURNAL_HEADER}, but it cannot be read: ${messageOf(error)}`);
@@ -122,9 +137,24 @@ export class Journal {
     this.onChange();
   }
 
+  /** Resolves when the codec has read the entries of the last delivery; with an outcome if it could not. */
+  async whenRead(): Promise<Outcome | undefined> {
+    await this.#reading;
+    return this.refusal && outcomeOfError(this.refusal);
+  }
+
   /** Begins a write. The caller waits until none is under way. */
   write(entries: readonly NewJournalEntry[], park: boolean): void {
-    this.writing = this.#write(entries, park).then(() => {
+    this.#occupy(this.#write(entries, park));
+  }
+
+  /** Begins to read the outcomes of a fan-out, unless a write is under way. */
+  readOutcomes(entry: JournalEntry): void {
+    if (!this.writing) this.#occupy(this.#readOutcomes(entry));
+  }
+
+  #occupy(work: Promise<void>): void {
+    this.writing = work.then(() => {
       this.writing = undefined;
       this.onChange();
     });
@@ -159,6 +189,7 @@ export class Journal {
 
   #add(entry: JournalEntry): void {
     const id = idOf(entry);
+    this.isRunOver ||= entry.name === UNDO_WANTED.name;
     if (!this.#positions.has(id)) this.#positions.set(id, this.settled.push(entry) - 1);
   }
 
@@ -174,58 +205,93 @@ export class Journal {
     }
   }
 
-  async #encode(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<NewJournalEntry[] | undefined> {
+  /** Undefined if the codec has failed. */
+  async #withCodec<T>(codec: JobCodec, work: Promise<T>): Promise<T | undefined> {
     try {
-      return await (codec.encodeEntries?.(entries) ?? Promise.all(entries.map((entry) => codec.encodeEntry(entry))));
+      return await work;
     } catch (error) {
       return void (this.refusal ??= codecFailure(codec, error));
     }
   }
 
-  async #write(plain: readonly NewJournalEntry[], park: boolean): Promise<void> {
-    const { job, lease, timing, codec, channel } = this.#parts;
+  async #write(plain: readonly NewJournalEntry[], parks: boolean): Promise<void> {
+    const { job, codec, channel } = this.#parts;
     // Entries that a duplicate brings meanwhile were not known when the handler decided to park.
     const known = this.settled.length;
-    let entries = codec ? await this.#encode(plain, codec) : plain;
-    if (entries === undefined) return;
+    const encoded = codec ? await this.#withCodec(codec, encodeEntries(plain, codec)) : plain;
+    if (encoded === undefined) return;
     // A parked job takes no checkpoints.
-    if (park) await this.#parts.flush();
-    for (let tries = 0; !this.isClosed; ) {
+    if (parks) await this.#parts.flush();
+    const requests = requestsOf(encoded);
+    for (const entries of requests) {
+      const isLast = entries === requests.at(-1);
+      const park = parks && isLast;
+      let leaseToken = '';
+      const written = await this.#persist(async (token, limitMs, isRepeat) => {
+        leaseToken = token;
+        const request = { jobKey: job.key, leaseToken, known, entries, park };
+        const stayMs = park && !isRepeat && known >= STAY_ENTRIES_MIN ? (this.#parts.stayMs?.() ?? 0) : 0;
+        if (stayMs > 0) return this.#call({ ...request, stayMs }, limitMs + stayMs);
+        // A repeat is a call of its own: the stream may be the reason for it.
+        const streamed = isRepeat ? undefined : channel?.writeJournal(request, { deadlineMs: limitMs });
+        return (streamed && (await streamed)) ?? (await this.#call(request, limitMs));
+      });
+      if (!written) return;
+      // The answer to the last part has all that has settled beyond `known`.
+      if (!isLast && !written.parked) continue;
+      if (!codec) return this.#accept(written, leaseToken);
+      if (written.settled.length > 0) await this.#decodeAndAdd(written.settled, codec);
+      return this.#accept({ ...written, settled: [] }, leaseToken);
+    }
+  }
+
+  async #readOutcomes(entry: JournalEntry): Promise<void> {
+    const { job, gateway, codec } = this.#parts;
+    const { number: fanOut = 0, total = 0 } = entry.fanOut ?? {};
+    const outcomes: JournalEntry[] = [];
+    while (outcomes.length < total) {
+      const page = await this.#persist(async (leaseToken, deadlineMs) => {
+        const read = await gateway.readOutcomes?.({ jobKey: job.key, leaseToken, fanOut, offset: outcomes.length }, { deadlineMs });
+        if (!read?.length) throw new GatewayError('FAILED_PRECONDITION', `it gives only ${outcomes.length} of ${total} outcomes`);
+        return read;
+      });
+      if (!page) return;
+      for (const { value, failure } of page) {
+        const stored: JournalEntry = { kind: 'call', name: entry.name, occurrence: 0, value, failure };
+        const opened = codec ? await this.#withCodec(codec, codec.decodeEntry(stored)) : stored;
+        if (!opened) return;
+        outcomes.push(opened);
+      }
+    }
+    this.outcomes.set(entry, outcomes);
+  }
+
+  /** Repeats a call while the lease lasts. Undefined: the journal is closed or refused, or the job is lost. */
+  async #persist<T>(call: (leaseToken: string, limitMs: number, isRepeat: boolean) => Promise<T>): Promise<T | undefined> {
+    const { lease, timing } = this.#parts;
+    for (let tries = 0; !this.isClosed; tries += 1) {
       const nowMs = timing.now();
       lease.expire(nowMs);
-      if (lease.lost && lease.lost.why !== 'closing') return;
+      if (lease.lost && lease.lost.why !== 'closing') break;
       const leaseToken = lease.token ?? '';
-      const part = firstPartOf(entries);
-      const request = { jobKey: job.key, leaseToken, known, entries: part, park: park && part === entries };
       try {
-        const limitMs = Math.min(WRITE_MS_MAX, lease.deadline() - nowMs);
-        // A repeat is a call of its own: the stream may be the reason for it.
-        const streamed = tries === 0 ? channel?.writeJournal(request, { deadlineMs: Math.max(1, limitMs) }) : undefined;
-        const written = (streamed && (await streamed)) ?? (await this.#call(request, limitMs));
-        // The answer to the last part has all that has settled beyond `known`.
-        if (part !== entries) {
-          entries = entries.slice(part.length);
-          continue;
-        }
-        if (!codec) return this.#accept(written, leaseToken);
-        if (written.settled.length > 0) await this.#decodeAndAdd(written.settled, codec);
-        return this.#accept({ ...written, settled: [] }, leaseToken);
+        return await call(leaseToken, Math.max(1, Math.min(WRITE_MS_MAX, lease.deadline() - nowMs)), tries > 0);
       } catch (error) {
         const errorClass = classOf(error);
-        if (this.isClosed) return;
+        if (this.isClosed) break;
         if (errorClass === 'refused') return this.#refuse(error);
         // If the job has come again meanwhile, the next try has its new token.
         if (errorClass === 'gone') lease.refused(leaseToken);
         else await this.#backOff(tries, lease.deadline());
-        tries += 1;
       }
     }
+    return undefined;
   }
 
   #call(request: WriteJournalRequest, limitMs: number): Promise<WrittenJournal> {
     const { gateway } = this.#parts;
     // A signal would cost each call more than its encoding. Nobody waits for a write when the worker has stopped.
-    return (gateway as Required<typeof gateway>).writeJournal(request, { deadlineMs: Math.max(1, limitMs) });
+    return (gateway as Required<typeof gateway>).writeJournal(request, { deadlineMs: limitMs });
   }
 
   #backOff(tries: number, endMs: number): Promise<void> {
@@ -244,22 +310,12 @@ export class Journal {
     lease.stop();
   }
 
-  #refuse(error: unknown): void {
+  #refuse(error: unknown): undefined {
     const { gateway, timing } = this.#parts;
     const isUnsupported = asGatewayError(error).status === 'UNIMPLEMENTED';
     if (isUnsupported) unsupportedAtMs.set(gateway, timing.now());
     this.refusal = new NonRetryable(isUnsupported ? NO_JOURNAL : `The broker refused to write the journal: ${messageOf(error)}`);
   }
-}
-
-/** The entries of the next request: the same array if they all fit. */
-function firstPartOf(entries: readonly NewJournalEntry[]): readonly NewJournalEntry[] {
-  let length = 0;
-  const end = entries.findIndex((entry, at) => {
-    length += (entry.kind === 'call' ? entry.variables : entry.kind === 'step' ? entry.value : undefined)?.length ?? 0;
-    return at > 0 && length > PART_LENGTH_MAX;
-  });
-  return end < 0 ? entries : entries.slice(0, end);
 }
 
 function classOf(error: unknown): ReturnType<typeof classifyError> {

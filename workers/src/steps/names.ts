@@ -7,7 +7,11 @@ export type Identity = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
 const NAME_LENGTH_MAX = 256;
 /** Begins the name of the step that records a true answer of `patched`. */
 export const PATCH_PREFIX = 'millrace:patch:';
-const RERUN_SUFFIX = ' (rerun)';
+/** Tells the broker that steps with an undo follow. */
+export const UNDO_ANNOUNCED = { kind: 'step', name: 'millrace:undo', occurrence: 1 } as const;
+/** The broker adds it when it ends a run whose job a worker has. */
+export const UNDO_WANTED = { kind: 'step', name: 'millrace:undoing', occurrence: 1 } as const;
+export const RESTART_NAME = 'millrace:restart';
 
 export const shown = (value: unknown): string =>
   typeof value === 'string' ? `'${value.slice(0, 40)}'` : value === null ? 'null' : typeof value;
@@ -44,6 +48,18 @@ export function rerunMarkOf(position: number): Identity & { readonly kind: 'slee
 
 /** The entry that takes the place of such a failure. The next occurrence of its own name may belong to the next round. */
 export function rerunOf(name: string, position: number): Identity {
-  const start = name.slice(0, NAME_LENGTH_MAX - RERUN_SUFFIX.length).replace(/\p{Surrogate}/u, '');
-  return { kind: 'step', name: start + RERUN_SUFFIX, occurrence: position + 1 };
+  return sequelOf(name, ' (rerun)', position);
 }
+
+/** The entry that says that the step at this position is undone. */
+export function undoOf(name: string, position: number): Identity {
+  return sequelOf(name, ' (undo)', position);
+}
+
+function sequelOf(name: string, suffix: string, position: number): Identity {
+  const start = name.slice(0, NAME_LENGTH_MAX - suffix.length).replace(/\p{Surrogate}/u, '');
+  return { kind: 'step', name: start + suffix, occurrence: position + 1 };
+}
+
+/** The order of texts in every language: JavaScript's own compares UTF-16 units. */
+export const byCodePoint = (one: string, other: string): number => Buffer.compare(Buffer.from(one), Buffer.from(other));

@@ -1,22 +1,17 @@
 /** Refuses, or warns of, a run that departs from its journal: docs/reference/worker-protocol.md, "Checks of a replay". */
-import { messageOf, NonRetryable } from '../errors.ts';
 import type { Logger } from '../log.ts';
-import { type Outcome, outcome } from '../outcome.ts';
 import type { CheckpointWatch } from './checkpoint-watch.ts';
 import type { Identity } from './names.ts';
+import { Departure, refusalOf } from './refusal.ts';
 import type { Replay } from './replay.ts';
 import type { StepRules } from './step-rules.ts';
 
 const labelOf = ({ kind, name }: Identity): string => `the ${kind} '${name}'`;
 
 const REPEATED = "Its name repeats without a key, so a replay in another order would mix up the results. Pass { key } with the item's id";
+const SHIFTED =
+  'A loop that begins there skips work, because its steps count from 1. Let it begin at its first item: finished steps return at once';
 const KEY_ADDED = "The journal has it without a key, so it would run twice. Use { key: (await ctx.patched('keys')) ? id : undefined }";
-
-/** The job gets an incident. The handler does not get the error: it would take it for a failure of its step. */
-export function refusalOf(label: string, error: unknown): Outcome {
-  const message = `The worker refused ${label}. ${messageOf(error)}`;
-  return outcome.fail(message, { retries: 0, cause: new NonRetryable(message, { cause: error }) });
-}
 
 export class ReplayChecks {
   readonly #replay: Replay;
@@ -34,14 +29,15 @@ export class ReplayChecks {
   /** Throws if the handler may not make a use under this name. */
   checkName(use: Identity, hasKey: boolean): void {
     const { past } = this.#replay;
+    if (this.#replay.undoing || past.hasOpen(use)) return;
     const isReplayed = past.has(use);
-    if (hasKey && !isReplayed && past.lacksKeyOf(use)) throw new Error(KEY_ADDED);
+    if (hasKey && !isReplayed && past.lacksKeyOf(use)) throw new Departure(KEY_ADDED);
     if (hasKey) return;
     // A sleep has no effect and no result that could be mixed up.
     if (use.kind === 'sleep') return this.#watch?.noteSleep(use.name);
     this.#watch?.noteUse(labelOf(use), isReplayed, past.hasFurtherRound(use));
     if (isReplayed || use.occurrence === 1) return;
-    if (this.#rules.isStrict) throw new Error(REPEATED);
+    if (this.#rules.isStrict) throw new Departure(REPEATED);
     this.#rules.warnOnce(this.#log(), { code: 'worker-step-repeated' }, `check ${labelOf(use)}. ${REPEATED}`);
   }
 
@@ -50,7 +46,7 @@ export class ReplayChecks {
     const { past } = this.#replay;
     const { place } = past;
     const { isStrict } = this.#rules;
-    const replayed = this.#replay.pastReplayed();
+    const replayed = this.#replay.pastReplayed(use.kind);
     if (!replayed || !isStrict) begin();
     void replayed?.then(() => {
       const other = past.departureOf(use, place);
@@ -58,7 +54,7 @@ export class ReplayChecks {
       const problem =
         `It is new, but this run has passed its place, and went on with ${labelOf(other)}. Guard a change of the code with ` +
         'ctx.patched, and put into steps whatever the handler awaits or may find changed';
-      if (isStrict) this.#replay.end(refusalOf(labelOf(use), `${problem}. Then retry the run`));
+      if (isStrict) this.#replay.end(refusalOf(labelOf(use), new Departure(`${problem}. Then retry the run`)));
       else this.#rules.warnOnce(this.#log(), { code: 'worker-replay-departed' }, `check ${labelOf(use)}. ${problem}`);
     });
   }
@@ -73,13 +69,13 @@ export class ReplayChecks {
     return false;
   }
 
-  /** It is no proof: a saved time also differs in each replay. */
-  warnOfShift(): void {
-    const variable = this.#watch?.shiftedBy();
-    if (variable === undefined) return;
-    const message =
-      `check the checkpoint '${variable}'. A loop that begins there skips work, because its steps count from 1. ` +
-      'Let it begin at its first item, since finished steps return at once';
-    this.#rules.warnOnce(this.#log(), { code: 'worker-checkpoint-shift' }, message);
+  /** Stops a run whose loop a checkpoint has shifted, and then returns true. Warns where that is not sure. */
+  stopIfShifted(): boolean {
+    const shift = this.#watch?.shift();
+    if (shift === undefined || this.#replay.undoing) return false;
+    const label = `the checkpoint '${shift.variable}'`;
+    if (shift.isSure) this.#replay.end(refusalOf(label, new Departure(`${SHIFTED}. Then retry the run`)));
+    else this.#rules.warnOnce(this.#log(), { code: 'worker-checkpoint-shift' }, `check ${label}. ${SHIFTED}`);
+    return shift.isSure;
   }
 }

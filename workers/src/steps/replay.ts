@@ -8,15 +8,22 @@ import type { JobContext } from '../context.ts';
 import { whenAborted } from '../handler-context.ts';
 import { type Outcome, outcome, outcomeOfError, parkedOutcome } from '../outcome.ts';
 import type { Cancel } from '../timing.ts';
+import { isInsideStep } from './inside-step.ts';
 import { idOf, type Journal } from './journal.ts';
-import { rerunMarkOf } from './names.ts';
+import { rerunMarkOf, UNDO_ANNOUNCED } from './names.ts';
 import { ReplayedPast } from './replayed-past.ts';
 import { retryMarkOf } from './step-failed.ts';
+import { Undoing } from './undoing.ts';
 
 /** Longest time between two writes while the handler has an open entry and is not parked, in milliseconds. */
 const POLL_MS_MAX = 1_000;
 /** Shortest such time, in milliseconds. */
 const POLL_MS_MIN = 10;
+/** How long a handler that waits for a new use gets to reach the steps that are to be undone, in milliseconds. */
+const STUCK_MS_MAX = 10_000;
+
+/** The states of the step machine, which all SDKs share. */
+type State = 'replaying' | 'running' | 'committing' | 'waiting' | 'undoing' | 'ending' | 'ended';
 
 export type StepEntry = Extract<NewJournalEntry, { readonly kind: 'step' }>;
 
@@ -64,6 +71,7 @@ export class Replay {
   /** Marks that are written although the run ends. */
   readonly #marks = new Set<NewJournalEntry>();
   #lastWriteHasWait = false;
+  #hasAnnouncedUndo = false;
   /** A write decides whether this run may begin anything: one that parks, or one of an earlier run. */
   #blockedBy: 'park' | 'earlier run' | undefined;
   /** After the park was sent, the handler has gone on. It had been idle for so many milliseconds. */
@@ -88,11 +96,16 @@ export class Replay {
   /** Counts the moments at which the handler was idle. */
   turn = 0;
   readonly past: ReplayedPast;
+  readonly undoing: Undoing | undefined;
+  /** Nothing new begins. */
+  readonly isDry: boolean;
 
   constructor(journal: Journal, scope: AttemptScope, ctx: JobContext, onEnd: (end: Outcome) => void) {
     this.#journal = journal;
     this.#scope = scope;
-    this.past = new ReplayedPast(journal);
+    this.past = new ReplayedPast(journal, scope.stepRules.trial === 'dry');
+    this.undoing = journal.isUndoing ? new Undoing(journal) : undefined;
+    this.isDry = journal.isUndoing || scope.stepRules.trial === 'dry';
     this.#onEnd = onEnd;
     this.#seen = journal.settled.length;
     this.#replayedCount = journal.settled.length;
@@ -101,6 +114,20 @@ export class Replay {
     this.#activeAtMs = scope.timing.now();
     journal.onChange = this.#onChange;
     this.#stopListening = whenAborted(ctx, this.#onAbort);
+  }
+
+  get #state(): State {
+    if (this.#hasEnded) return 'ended';
+    if (this.#ending) return 'ending';
+    if (this.#blockedBy) return 'waiting';
+    if (this.undoing) return 'undoing';
+    if (this.#committing.length > 0 || (this.#held.length > 0 && this.#unwritten.length > 0)) return 'committing';
+    return this.#ready.length + this.#behindPast.length > 0 ? 'replaying' : 'running';
+  }
+
+  /** Those of a fan-out that has been handed over. */
+  outcomesOf(entry: JournalEntry): readonly JournalEntry[] | undefined {
+    return this.#journal.outcomes.get(entry);
   }
 
   /** Aborts when the results of running steps are not wanted any more. */
@@ -126,8 +153,8 @@ export class Replay {
   }
 
   /** Returns a promise while other branches may still ask for entries of the past; it may never resolve. */
-  pastReplayed(): Promise<void> | undefined {
-    return this.#behindPast.length > 0 || this.past.wasPassed() ? new Promise((resolve) => this.#behindPast.push(resolve)) : undefined;
+  pastReplayed(kind: JournalEntry['kind']): Promise<void> | undefined {
+    return this.#behindPast.length > 0 || this.past.wasPassed(kind) ? new Promise((resolve) => this.#behindPast.push(resolve)) : undefined;
   }
 
   /** The handler makes a step, sleep, wait or call. Returns a promise if that may not begin at once; it may never resolve. */
@@ -148,24 +175,37 @@ export class Replay {
   }
 
   send(entry: NewJournalEntry): void {
-    this.#unsent.push(entry);
+    if (!this.isDry) this.#unsent.push(entry);
   }
 
-  /** Returns a promise while a wait of the handler is not open in the broker; it may never resolve. */
+  /** A cancellation must wait for the step that begins next, so the broker learns of its undo first. */
+  announceUndo(): void {
+    if (this.#hasAnnouncedUndo) return;
+    this.#hasAnnouncedUndo = true;
+    if (this.#isAnnouncingUndo()) this.send({ ...UNDO_ANNOUNCED, value: '', undo: 'announced' });
+  }
+
+  #isAnnouncingUndo(): boolean {
+    return this.#hasAnnouncedUndo && this.#journal.positionOf(idOf(UNDO_ANNOUNCED)) === undefined;
+  }
+
+  /** Returns a promise while the broker has not confirmed a wait or an undo of the handler; it may never resolve. */
   waitsOpened(): Promise<void> | undefined {
     return this.#isOpeningWait() ? new Promise((resolve) => this.#behindWaits.push(resolve)) : undefined;
   }
 
   #isOpeningWait(): boolean {
+    if (this.#isAnnouncingUndo()) return true;
     return this.#openCount > 0 && ((this.#lastWriteHasWait && this.#journal.writing !== undefined) || this.#unsent.some(isWait));
   }
 
   /** Returns whether the code of a step may run. If so, {@link stepEnded} must follow. */
   stepBegins(id: string): boolean {
+    if (this.isDry) return false;
     this.#scope.checkLease();
     // Another worker can go on from here, so no step is cut off at the deadline of the drain.
-    if (this.#scope.isDraining || this.#scope.lost) this.end(outcome.giveBack());
-    if (this.#scope.stepRules.replaysEachStep && !this.#ending && this.running === 0 && this.#seen > this.#replayedCount) {
+    if (this.#scope.isDraining || this.#scope.lost || this.#journal.isRunOver) this.end(outcome.giveBack());
+    if (this.#scope.stepRules.trial === 'replay each step' && !this.#ending && this.running === 0 && this.#seen > this.#replayedCount) {
       this.#journal.needsReplay = true;
       this.end(outcome.giveBack());
     }
@@ -186,6 +226,7 @@ export class Replay {
   /** The handler has returned or thrown. */
   handlerEnded(end: Outcome): void {
     this.#hasHandlerEnded = true;
+    if (this.undoing) return this.end(end.kind === 'fail' ? end : this.undoing.refusal());
     // The losers of a race are dropped. After an error, the next attempt needs the results of the other steps.
     if (end.kind === 'complete' || end.kind === 'later') {
       this.#unsent = [];
@@ -199,7 +240,8 @@ export class Replay {
 
   /** Nothing more begins or is handed over. The first outcome counts. */
   end(end: Outcome): void {
-    this.#ending ??= end;
+    // Once all undos are known, only their own code can end the run.
+    if (!this.undoing?.isReady || isInsideStep(this)) this.#ending ??= end;
     this.#noteActivity();
   }
 
@@ -264,20 +306,33 @@ export class Replay {
     if (journal.isParked) return this.#finish(parkedOutcome());
     this.#takeSettled();
     if (journal.refusal) this.#ending ??= outcomeOfError(journal.refusal);
-    if (this.#scope.lost || journal.isClosed) this.#ending ??= outcome.giveBack();
+    if (this.#scope.lost || journal.isClosed || (journal.isRunOver && !this.undoing)) this.#ending ??= outcome.giveBack();
     if (!journal.writing) this.#blockedBy = this.#wentOnAfterMs = undefined;
-    if (this.#ending) return this.#windDown(this.#ending);
-    if (this.#blockedBy) return;
-    if (this.#held.length > 0) this.#commitFailures();
-    if (this.#committing.length > 0) return this.#goOnCommitting();
+    const state = this.#state;
+    if (state === 'ending') return this.#windDown(this.#ending as Outcome);
+    if (state === 'waiting') return;
+    if (state === 'committing') return this.#goOnCommitting();
     if (this.#held.length > 0) return this.#release(this.#held);
     if (this.#behindWaits.length > 0 && !this.#isOpeningWait()) return this.#release(this.#behindWaits);
-    if (this.#ready.length > 0) return this.#handOver();
-    if (this.#behindPast.length > 0) return this.#release(this.#behindPast);
+    if (state === 'undoing') return this.#goOnUndoing(this.undoing as Undoing);
+    if (state === 'replaying') return this.#ready.length > 0 ? this.#handOver() : this.#release(this.#behindPast);
+    if (this.isDry) return this.#waiting.size > 0 ? this.end(outcome.giveBack()) : undefined;
     if (journal.writing) return;
     const first = this.#unsent[0];
     if (first?.kind === 'step' && this.#withheld.delete(first)) return this.#handOverFailure(first);
     this.#writeOrWait();
+  }
+
+  #goOnUndoing(undoing: Undoing): void {
+    if (undoing.hasBegun || this.#journal.writing) return;
+    if (undoing.isReady) {
+      this.running += 1;
+      void undoing.run(this.#scope, this.stepSignal).then((end) => {
+        this.#ending ??= end;
+        this.stepEnded(undefined);
+      });
+    } else if (this.#ready.length > 0) this.#handOver();
+    else if (this.#waiting.size > 0) this.#cancelTimer = this.#scope.timing.after(STUCK_MS_MAX, () => this.end(undoing.refusal()));
   }
 
   #takeSettled(): void {
@@ -297,14 +352,21 @@ export class Replay {
   #handOver(): void {
     if (!this.#isSorted) this.#ready.sort((one, other) => other.position - one.position);
     this.#isSorted = true;
-    const next = this.#ready.pop();
+    const journal = this.#journal;
+    const next = this.#ready.at(-1);
     if (!next) return;
+    const entry = journal.settled[next.position] as JournalEntry;
+    // What follows the last entry may never have run, and need not be in a step.
+    const isLast = next.position === this.#replayedCount - 1 && journal.open.length === 0;
+    if (isLast && this.isDry && !this.undoing) return this.end(outcome.giveBack());
+    if (entry.fanOut && !journal.outcomes.has(entry)) return journal.readOutcomes(entry);
+    this.#ready.pop();
     if (next.request.isOpen) this.#openCount -= 1;
     this.past.place = next.position;
     this.isPastJournal ||= next.position >= this.#replayedCount - 1;
     this.#isOvertaken ||= this.#unwritten.length > 0;
     this.#noteActivity();
-    next.request.handOver(this.#journal.settled[next.position] as JournalEntry);
+    next.request.handOver(entry);
   }
 
   #handOverFailure(entry: StepEntry): void {
@@ -329,6 +391,7 @@ export class Replay {
   /** Writes the failures that the handler has caught. If a replay would go another way, this run must not act on what it has seen. */
   #goOnCommitting(): void {
     const journal = this.#journal;
+    if (this.#held.length > 0) this.#commitFailures();
     if (journal.writing) return;
     if (this.#unsent[0] === this.#committing[0]) return this.#write(false);
     journal.needsReplay = !this.agreesWithJournal();

@@ -1,7 +1,7 @@
 /** Compares one run of a handler with the entries that had settled before it: docs/reference/worker-protocol.md, "Checks of a replay". */
 import type { JournalEntry } from '@millrace/client';
 import { idOf, type Journal } from './journal.ts';
-import { type Identity, PATCH_PREFIX, rerunMarkOf, rerunOf, splitName } from './names.ts';
+import { type Identity, PATCH_PREFIX, rerunMarkOf, rerunOf, splitName, UNDO_ANNOUNCED } from './names.ts';
 import { endsTries, retryMarkOf } from './step-failed.ts';
 
 /** A codec adds entries that no handler asks for: docs/reference/codec-format.md, "Names of steps". */
@@ -13,15 +13,32 @@ export class ReplayedPast {
   readonly #journal: Journal;
   /** The entries that the handler has not asked for, by position. */
   readonly #unasked = new Map<number, JournalEntry>();
+  /** The open entries that it has not asked for, by id. */
+  readonly #open = new Map<string, JournalEntry>();
+  readonly #isOpenAhead: boolean;
   readonly #length: number;
   #families: ReadonlySet<string> | undefined;
   /** The position of the entry that the handler got last. */
   place = -1;
 
-  constructor(journal: Journal) {
+  /** `isOpenAhead`: open entries count as they will once they have settled. */
+  constructor(journal: Journal, isOpenAhead: boolean) {
+    this.#isOpenAhead = isOpenAhead;
     this.#journal = journal;
     this.#length = journal.settled.length;
-    for (const [position, entry] of journal.settled.entries()) if (!isOfCodec(entry)) this.#unasked.set(position, entry);
+    for (const [position, entry] of journal.settled.entries())
+      if (!isOfCodec(entry) && entry.name !== UNDO_ANNOUNCED.name) this.#unasked.set(position, entry);
+    for (const entry of journal.open) if (!isOfCodec(entry)) this.#open.set(idOf(entry), entry);
+  }
+
+  /** Whether the entry was open before this run, and the handler has not asked for it yet. */
+  hasOpen(entry: Identity): boolean {
+    return this.#open.size > 0 && this.#open.has(idOf(entry));
+  }
+
+  /** Like {@link hasOpen}, and notes that the handler asks for it. */
+  takeOpen(entry: Identity): boolean {
+    return this.#open.size > 0 && this.#open.delete(idOf(entry));
   }
 
   /** Whether the entry had settled before this run. */
@@ -42,16 +59,16 @@ export class ReplayedPast {
   }
 
   /** Whether an earlier run has gone on from where the handler is now. */
-  wasPassed(): boolean {
-    return this.#ahead(this.place).next().done !== true;
+  wasPassed(kind?: Identity['kind']): boolean {
+    return this.#ahead(this.place, kind).next().done !== true;
   }
 
   /** For a new use that was made at `place`: the entry with which an earlier run went on instead. Undefined if the use fits. */
   departureOf(use: Identity, place: number): JournalEntry | undefined {
-    const ahead = [...this.#ahead(place)];
+    const ahead = [...this.#ahead(place, use.kind)];
     if (ahead.length === 0) return undefined;
     const { key } = splitName(use.name);
-    this.#families ??= new Set(this.#journal.settled.map(familyOf));
+    this.#families ??= new Set([...this.#journal.settled, ...this.#journal.open].map(familyOf));
     const isFurtherRound = (key !== undefined || use.occurrence > 1) && this.#families.has(familyOf(use));
     if (!isFurtherRound) return ahead[0];
     // A loop with keys may come in another order, so the entries of other items say nothing.
@@ -61,7 +78,7 @@ export class ReplayedPast {
   /** Whether an earlier run has made this use without its key. */
   lacksKeyOf({ kind, name }: Identity): boolean {
     const { base } = splitName(name);
-    return [...this.#ahead(this.place)].some((entry) => entry.kind === kind && entry.name === base);
+    return [...this.#ahead(this.place, kind)].some((entry) => entry.kind === kind && entry.name === base);
   }
 
   /** The entry that counts for a step: itself, or the rerun after the last failure that has ended an attempt. */
@@ -100,8 +117,9 @@ export class ReplayedPast {
     return position !== undefined && this.#journal.settled[position]?.failure ? position : undefined;
   }
 
-  *#ahead(place: number): Generator<JournalEntry> {
-    if (place >= this.#length - 1) return;
-    for (const [position, entry] of this.#unasked) if (position > place) yield entry;
+  /** `kind` is that of a new use. A call must not begin beside one that it was renamed from. */
+  *#ahead(place: number, kind: Identity['kind'] | undefined): Generator<JournalEntry> {
+    if (place < this.#length - 1) for (const [position, entry] of this.#unasked) if (position > place) yield entry;
+    if (kind === 'call' || this.#isOpenAhead) yield* this.#open.values();
   }
 }

@@ -58,7 +58,12 @@ export function endsTries({ type }: JournalFailure): boolean {
 }
 
 /** What the handler gets for an entry that has failed. */
-export function errorOf(name: string, failure: JournalFailure, variables: object | undefined, options: ErrorOptions): Error {
+export function errorOf(
+  name: string,
+  failure: JournalFailure,
+  variables: object | undefined,
+  options: ErrorOptions,
+): StepFailed | BpmnError {
   if (failure.type !== 'BpmnError') return new StepFailed(name, failure, options);
   return new BpmnError(failure.code, failure.message, variables === undefined ? options : { ...options, variables });
 }

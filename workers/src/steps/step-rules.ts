@@ -5,12 +5,12 @@ export class StepRules {
   readonly #warned = new Set<string>();
   /** What cannot be known to be right is refused, and not only logged. */
   readonly isStrict: boolean;
-  /** For tests: the handler is replayed before each step that follows a new entry. */
-  readonly replaysEachStep: boolean;
+  /** `replay each step`: before each step that follows a new entry. `dry`: nothing new begins, and all open entries count as the past. */
+  readonly trial: 'replay each step' | 'dry' | undefined;
 
-  constructor(isStrict: boolean, replaysEachStep = false) {
+  constructor(isStrict: boolean, trial?: StepRules['trial']) {
     this.isStrict = isStrict;
-    this.replaysEachStep = replaysEachStep;
+    this.trial = trial;
   }
 
   warnOnce(log: Logger, fields: { readonly code: string }, message: string): void {

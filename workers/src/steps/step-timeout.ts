@@ -1,6 +1,5 @@
 /** Limits one try of a step. */
 import type { Timing } from '../timing.ts';
-import { runAsStep } from './inside-step.ts';
 import type { RunningStep } from './steps.ts';
 
 export type StepCode = (step: RunningStep) => unknown;
@@ -17,11 +16,9 @@ export function withTimeout(code: StepCode, limitMs: number, timing: Timing): St
       });
       const both = AbortSignal.any([signal, own.signal]);
       both.addEventListener('abort', cancel);
-      void runAsStep(code, { id, signal: both })
-        .then(resolve, reject)
-        .then(() => {
-          cancel();
-          both.removeEventListener('abort', cancel);
-        });
+      void new Promise((begin) => begin(code({ id, signal: both }))).then(resolve, reject).then(() => {
+        cancel();
+        both.removeEventListener('abort', cancel);
+      });
     });
 }

@@ -1,6 +1,6 @@
 /** Durable steps together with the rest of a worker: credits, interceptors, leases, the drain, batches and pipelines. */
-import { firstValueFrom } from 'rxjs';
-import { expect, test } from 'vitest';
+import { concatMap, firstValueFrom } from 'rxjs';
+import { expect, test, vi } from 'vitest';
 import { GatewayError, type JobGateway } from '../gateway.ts';
 import type { Interceptor } from '../interceptor.ts';
 import { circuitBreaker } from '../interceptors/circuit-breaker.ts';
@@ -10,8 +10,8 @@ import { jobMetrics } from '../interceptors/job-metrics.ts';
 import { retry } from '../interceptors/retry.ts';
 import { type LogFields, silentLogger } from '../log.ts';
 import type { WorkerOptions } from '../options.ts';
-import { outcome } from '../outcome.ts';
-import { fromPoll, mergeJobs } from '../rx/index.ts';
+import { outcome, outcomeOfError } from '../outcome.ts';
+import { fromPoll, groupByKey } from '../rx/index.ts';
 import type { TaskOptions } from '../task.ts';
 import { createMemoryGateway, type MemoryGatewayOptions } from '../testing/memory-gateway.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
@@ -211,7 +211,7 @@ test('jobs of two clusters with one key have a journal each', async () => {
   for (const { id, gateway } of clusters) expect(gateway.commands).toMatchObject([{ command: { variables: { from: id } } }]);
 });
 
-test('batches and pipelines refuse steps', async () => {
+test('batches and the own operators of a pipeline refuse steps', async () => {
   const { timing, gateway, declare, commands } = setUp();
   gateway.add('a');
   gateway.add('b');
@@ -219,7 +219,54 @@ test('batches and pipelines refuse steps', async () => {
     .batch('a', (_jobs, ctx) => (ctx as unknown as StepContext).sleep('a', '1s'))
     .run();
   const jobs$ = fromPoll({ id: 'default', gateway }, 'b', { timing, log: silentLogger });
-  void firstValueFrom(jobs$.pipe(mergeJobs((_job, ctx) => (ctx as StepContext).sleep('a', '1s'))));
+  void firstValueFrom(
+    jobs$.pipe(
+      concatMap(({ ctx, settle }) =>
+        Promise.resolve()
+          .then(() => (ctx as StepContext).sleep('a', '1s'))
+          .catch((error) => settle(outcomeOfError(error))),
+      ),
+    ),
+  );
   await timing.advance(1_000);
   expect(commands()).toMatchObject([/an RxJS pipeline/, /a batch/].map((text) => ({ retries: 0, message: expect.stringMatching(text) })));
+});
+
+test('the handler of a pipeline has steps, and a parked job frees its key', async () => {
+  const { timing, gateway, commands } = setUp();
+  const effects: string[] = [];
+  for (const _ of [1, 2]) gateway.add('a');
+  const subscription = fromPoll({ id: 'default', gateway }, 'a', { timing, log: silentLogger, steps: 'strict' })
+    .pipe(
+      groupByKey(
+        () => 'same',
+        async (_job, ctx) => {
+          await ctx.step('hold', () => effects.push('hold'));
+          await ctx.sleep('rest', '1s');
+          await ctx.step('ship', () => (effects.push('ship') === 3 ? Promise.reject(new Error('busy')) : 0));
+        },
+      ),
+    )
+    .subscribe();
+  await timing.advance(60_000);
+  subscription.unsubscribe();
+  expect(effects).toEqual(['hold', 'hold', 'ship', 'ship', 'ship']);
+  expect(commands()).toMatchObject([{ message: expect.stringMatching(/Step 'ship' failed/) }, { kind: 'complete' }, { kind: 'complete' }]);
+});
+
+test.each([
+  ['offers to stay once its journal is long', { max: 2 }, {}, 4],
+  ['does not keep the last slot', { max: 1 }, {}, 0],
+  ['does not stay without renewals', { max: 2 }, { renew: false }, 0],
+])('a waiting handler %s', async (_name, options, task, offers) => {
+  const { timing, gateway } = setUp();
+  const write = vi.spyOn(gateway, 'writeJournal');
+  gateway.add('a');
+  worker({ ...options, gateway, timing, log: silentLogger, steps: 'strict' })
+    .task('a', task, async (_job, ctx) => {
+      for (let round = 0; round < 20; round++) await ctx.sleep('rest', 10);
+    })
+    .run();
+  await timing.advance(5_000);
+  expect([gateway.commands.length, write.mock.calls.filter(([{ stayMs }]) => stayMs === 2_000).length]).toEqual([1, offers]);
 });

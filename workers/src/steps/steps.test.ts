@@ -234,7 +234,7 @@ test.each<[string, RegExp, (ctx: StepContext) => unknown]>([
   ['a result that is no object', /a number.*\{ value \}/, (ctx) => ctx.step('a', () => 1)],
   ['no correlation key', /correlationKey/, (ctx) => ctx.waitFor('a', {} as never)],
   ['a text as a target', /\{ job: TYPE \}/, (ctx) => ctx.call('a', 'mail' as never)],
-  ['a call of a job with a delay', /'mail' has a delay/, (ctx) => ctx.call('a', defineJob('mail', { delay: '1h' }))],
+  ['a call of a job with a debounce', /debounce. Use ctx.enqueue/, (ctx) => ctx.call('a', defineJob('mail', { debounce: '1h' }))],
   ['a call of a job of another tenant', /defined for 'acme'/, (ctx) => ctx.call('a', defineJob('mail', { tenantId: 'acme' }))],
   ['a full journal', /refused to write the journal.*2 MiB/, (ctx) => ctx.step('a', () => 'x'.repeat(3e6)).catch(nothing)],
 ])('%s is an incident that says why', async (_name, message, handler) => {

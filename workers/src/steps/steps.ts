@@ -2,7 +2,9 @@
 import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
 import type { JobContext, Reports } from '../context.ts';
 import type { Duration } from '../duration.ts';
+import type { BpmnError } from '../errors.ts';
 import type { Variables } from '../job.ts';
+import type { StepFailed } from './step-failed.ts';
 
 /** What the code of a step gets. */
 export interface RunningStep {
@@ -22,7 +24,12 @@ export interface KeyOption {
 }
 
 /** How a step is found, and how it is tried before the handler sees its failure. */
-export interface StepOptions extends KeyOption {
+export interface StepOptions<Result = unknown> extends KeyOption {
+  /**
+   * Takes the step back. It runs with the step's result, at least once and in reverse order, when the run is canceled or ends as
+   * failed; never at a pause, a retry or an incident. Only for runs, from feature level 4. Default: none.
+   */
+  readonly undo?: (result: Result, step: RunningStep) => unknown;
   /** Limits each try. Then its `signal` aborts, and it fails with the type `TimeoutError`. Default: no limit. */
   readonly timeout?: Duration;
   /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1. */
@@ -40,6 +47,37 @@ export interface WaitOptions extends KeyOption {
   readonly message?: string;
 }
 
+/** How long a handler waits for its mailbox. */
+export interface ReceiveOptions {
+  /** Longest wait; 0 only takes a message that is there. Default: no limit. */
+  readonly timeout?: Duration;
+}
+
+/** A message of `runs.send`. */
+export interface Mail<Data = Variables, Name extends string = string> {
+  readonly name: Name;
+  readonly data: Data;
+}
+
+/** The options of a called job, as those of `client.enqueue`. They override those of its definition. */
+export interface ChildOptions
+  extends KeyOption,
+    Pick<EnqueueOptions, 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'queue' | 'delay' | 'at' | 'tags' | 'keep'> {
+  /** After so long the job is canceled, and the call fails with the type `TimeoutError`. Default: no limit. */
+  readonly timeout?: Duration;
+}
+
+/** The options of `ctx.callAll`. Here `onExhausted` is `fail` by default. */
+export interface CallAllOptions extends Omit<ChildOptions, 'timeout'> {
+  /** The most jobs that are open at a time, up to 1,000. Default: 100. */
+  readonly concurrency?: number;
+}
+
+/** How one job of `ctx.callAll` has ended, in the form of `Promise.allSettled`. */
+export type ChildOutcome<O = Variables> =
+  | { readonly status: 'fulfilled'; readonly value: O }
+  | { readonly status: 'rejected'; readonly reason: StepFailed | BpmnError };
+
 /** A job type, or the id of a process whose latest version is started. */
 export type CallTarget = { readonly job: string } | { readonly process: string };
 
@@ -55,7 +93,11 @@ export interface Steps {
    * @example
    * const account = await ctx.step('create', ({ id }) => crm.create(user, { idempotencyKey: id }));
    */
-  readonly step: <T>(name: string, code: (step: RunningStep) => T, options?: StepOptions) => Promise<Jsonified<Awaited<T>>>;
+  readonly step: <T>(
+    name: string,
+    code: (step: RunningStep) => T,
+    options?: StepOptions<NoInfer<Jsonified<Awaited<T>>>>,
+  ) => Promise<Jsonified<Awaited<T>>>;
   /** Waits for a duration or until a date, by the broker's clock; not at all if that is negative or past. Meanwhile the job is parked. */
   readonly sleep: (name: string, time: Duration | Date, options?: KeyOption) => Promise<void>;
   /** Waits for a message, and resolves with its variables; with undefined after the `timeout`. */
@@ -72,7 +114,7 @@ export interface Steps {
     name: string,
     target: CallTarget | JobDefinition<unknown, O, Given> | { readonly job: JobDefinition<unknown, O, Given> },
     variables?: NoInfer<Given>,
-    options?: Pick<JobDefinition['defaults'], 'attempts' | 'backoff' | 'priority' | 'onExhausted' | 'queue'> & KeyOption,
+    options?: ChildOptions,
   ) => Promise<Jsonified<O>>;
 }
 
@@ -103,6 +145,38 @@ export interface DurableCalls extends Steps {
     variables?: NoInfer<Given>,
     options?: EnqueueOptions & KeyOption,
   ) => Promise<{ readonly key: RunKey<O> }>;
+  /**
+   * Takes the oldest message with one of these names out of the mailbox of the run; resolves with undefined after the `timeout`.
+   * One that loses a race takes nothing, and rejects with `StepFailed` of the type `Lost`: make a new one for each round.
+   *
+   * @example
+   * const mail = await ctx.receive(['cancel', 'upgrade'], { timeout: '30d' });
+   */
+  readonly receive: {
+    <Data = Variables, Name extends string = string>(
+      names: Name | readonly Name[],
+      options?: { readonly timeout?: undefined },
+    ): Promise<Mail<Data, Name>>;
+    <Data = Variables, Name extends string = string>(
+      names: Name | readonly Name[],
+      options: ReceiveOptions,
+    ): Promise<Mail<Data, Name> | undefined>;
+  };
+  /**
+   * Begins the run anew with this input, an empty journal and other idempotency keys. Its key, id and mailbox stay. Open calls are
+   * canceled, and earlier steps are not undone any more. The promise never settles: write `return ctx.restart(input)`.
+   */
+  readonly restart: (input: object) => Promise<never>;
+  /**
+   * Calls a job for each input, and resolves with their outcomes in that order when all have ended. It is one entry of the journal.
+   * The inputs must be the same in each replay.
+   */
+  readonly callAll: <O extends object | void = Variables, Given = object>(
+    name: string,
+    job: string | JobDefinition<unknown, O, Given> | { readonly job: string | JobDefinition<unknown, O, Given> },
+    inputs: readonly NoInfer<Given>[],
+    options?: CallAllOptions,
+  ) => Promise<ChildOutcome<Jsonified<O>>[]>;
 }
 
 /** Like {@link WithSteps}, with all of {@link DurableCalls}. */

@@ -26,6 +26,7 @@ export function packedAnswers(answers: StepAnswers, codec: JobCodec): StepAnswer
   };
   return {
     ...answers,
+    mailbox: answers.mailbox?.map(({ name, data = {} }) => ({ name, data: packed(data, codec) })) ?? [],
     ...(onWait && { onWait: (wait) => packing(() => onWait(wait)) }),
     ...(onCall && {
       onCall: (call) => packing(async () => onCall({ ...call, variables: (await codec.open(call.variables)) as Variables })),

@@ -68,6 +68,7 @@ export function createMemoryGateway(timing: Timing, { work, workMs, ...options }
     extendLease: gateway.extendLease.bind(gateway),
     close: gateway.close.bind(gateway),
     ...(options.steps && gateway.writeJournal && { writeJournal: gateway.writeJournal.bind(gateway) }),
+    ...(options.steps && gateway.readOutcomes && { readOutcomes: gateway.readOutcomes.bind(gateway) }),
     ...(openJobStream && {
       openJobStream,
       openWork: async (events) => renamed<WorkStream>(await openJobStream(events), { answer: 'sendCommand' }),

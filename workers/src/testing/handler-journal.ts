@@ -1,15 +1,21 @@
 /** The journal of a handler that runs alone. Its clock jumps to the next due time whenever the job is parked. */
 import type { Job } from '../job.ts';
 import type { Logger } from '../log.ts';
-import { Journal } from '../steps/journal.ts';
+import { Journal, type JournalParts } from '../steps/journal.ts';
 import { realTiming, type Timing, within } from '../timing.ts';
 import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
 
 /** How long a handler that nothing can wake gets to go on by itself, in milliseconds. */
 const GO_ON_MS_MAX = 1_000;
 
+/** The journal of a job that no worker holds. */
+export function journalWithoutLease(parts: Omit<JournalParts, 'lease' | 'stop' | 'flush'>, headersJson: string): Journal {
+  const lease = { token: 'test', lost: undefined, deadline: () => Number.POSITIVE_INFINITY, refused() {}, expire() {}, stop() {} };
+  return new Journal({ ...parts, lease, stop: new AbortController().signal, flush: () => undefined }, headersJson);
+}
+
 export class HandlerJournal {
-  readonly #broker: MemoryJournal;
+  #broker: MemoryJournal;
   #skippedMs = 0;
 
   constructor(answers: StepAnswers, timing: Timing) {
@@ -18,10 +24,24 @@ export class HandlerJournal {
 
   /** The journal of one more delivery. */
   open(job: Job, timing: Timing, log: Logger): Journal {
-    const lease = { token: 'test', lost: undefined, deadline: () => Number.POSITIVE_INFINITY, refused() {}, expire() {}, stop() {} };
-    const gateway = { writeJournal: async (request: Parameters<MemoryJournal['write']>[0]) => this.#broker.write(request) };
-    const parts = { job, gateway, lease, timing, log, stop: new AbortController().signal, flush: () => undefined };
-    return new Journal(parts, this.#broker.headersJson('{}'));
+    const broker = this.#broker;
+    const gateway: JournalParts['gateway'] = {
+      writeJournal: async (request) => broker.write(request),
+      readOutcomes: async (request) => broker.outcomes(request),
+    };
+    return journalWithoutLease({ job, gateway, timing, log }, broker.headersJson('{}'));
+  }
+
+  /** If the handler has restarted its run, empties the journal and returns the JSON text of the new input. */
+  restart(): string | undefined {
+    const input = this.#broker.restartsWith;
+    if (input !== undefined) this.#broker = this.#broker.successor();
+    return input;
+  }
+
+  /** Returns whether there are steps that the next delivery will undo. */
+  beginUndoing(): boolean {
+    return (this.#broker.isUndoing = this.#broker.settled.some(({ hasUndo }) => hasUndo));
   }
 
   /** Resolves when the job is not parked any more, or with the reason why it would be for ever. */
@@ -36,6 +56,6 @@ export class HandlerJournal {
     }
     if (await within(realTiming, GO_ON_MS_MAX, woken)) return undefined;
     const open = broker.open.map(({ kind, name }) => `the ${kind} '${name}'`).join(' or ');
-    return `The handler waits for ${open}, which nothing ends. Answer it in the option steps of runHandler: onWait or onCall`;
+    return `The handler waits for ${open}, which nothing ends. Answer it in the option steps of runHandler: onWait or onCall, or mailbox`;
   }
 }

@@ -8,6 +8,7 @@ export type { TestRecord } from './broker/record.ts';
 export { createTestBroker, type IdleOptions, type TestBroker, type TestBrokerOptions } from './broker/test-broker.ts';
 export type { TestDuration } from './broker/test-duration.ts';
 export type { OpenUserTask } from './broker/waits.ts';
+export { type CheckReplayOptions, checkReplay, type ReplayReport } from './check-replay.ts';
 export {
   type Behaviour,
   createMemoryGateway,

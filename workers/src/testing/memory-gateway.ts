@@ -200,6 +200,9 @@ class InMemoryGateway implements MemoryGateway {
     return this.#jobs.writeJournal(request);
   }
 
+  readonly readOutcomes: NonNullable<JobGateway['readOutcomes']> = async (request) =>
+    this.#jobs.journalOf(request.jobKey)?.outcomes(request) ?? [];
+
   async close(): Promise<void> {
     this.endStreams();
   }

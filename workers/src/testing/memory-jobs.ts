@@ -97,8 +97,20 @@ export class MemoryJobs {
       throw new GatewayError('NOT_FOUND', `Expected job ${key}, but no such job was found`);
     const written = journal.write(request);
     const job = this.#held.get(key);
-    if (job && written.parked) this.#park(job, journal);
+    if (job && journal.restartsWith !== undefined) this.#restart(job, journal.restartsWith, journal.successor());
+    else if (job && written.parked) this.#park(job, journal);
     return written;
+  }
+
+  journalOf(key: string): MemoryJournal | undefined {
+    return this.#journals.get(key)?.journal;
+  }
+
+  #restart(job: RawJob, variablesJson: string, journal: MemoryJournal): void {
+    const key = String(++this.#lastKey);
+    this.apply(job.key, { kind: 'complete', variables: undefined, result: undefined });
+    this.#journals.set(key, { journal, leaseToken: '' });
+    this.add(job.type, { ...job, key, variablesJson });
   }
 
   /** Gives waiting jobs to those who want them. */
@@ -141,7 +153,7 @@ export class MemoryJobs {
     if (!job) throw new GatewayError('NOT_FOUND', `Expected to ${command.kind} job ${key}, but no such job was found`);
     this.#held.delete(key);
     this.#endLease(key);
-    if (command.kind !== 'giveBack' && (command.kind !== 'fail' || command.retries === 0)) return void this.#journals.delete(key);
+    if (command.kind !== 'giveBack' && (command.kind !== 'fail' || command.retries <= 0)) return void this.#journals.delete(key);
     const retry = () => {
       this.#queueOf(job.type).unshift({ ...job, retries: command.retries });
       this.deliver();

@@ -1,6 +1,7 @@
 /** The broker's side of one job's journal, in memory. The test answers its waits and calls. */
 import {
   encodeVariables,
+  type JobJournal,
   type JournalEntry,
   type NewJournalEntry,
   parseJson,
@@ -23,6 +24,20 @@ const WIRE_KINDS: Readonly<Record<JournalEntry['kind'], EntryKind>> = {
 
 export const entryToWire = (entry: JournalEntry): WireEntry => ({ ...entry, kind: WIRE_KINDS[entry.kind] });
 
+/** The headers of a job that comes with this journal. */
+export function headersWith({ settled, parkDelayMs, open = [], isUndoing }: JobJournal, given = '{}'): string {
+  const state = {
+    settled: settled.map(entryToWire),
+    parkDelayMs,
+    open: open.length > 0 ? { entries: open.map(entryToWire) } : undefined,
+    undoing: isUndoing || undefined,
+  };
+  return JSON.stringify({
+    ...JSON.parse(given || '{}'),
+    [JOURNAL_HEADER]: Buffer.from(JournalState.encode(state).finish()).toString('base64'),
+  });
+}
+
 /** What a test says to the sleeps, waits and calls of a handler. Each function is called once for each of them, also after replays. */
 export interface StepAnswers {
   /** Is told of a sleep, also of one between two tries of a step. */
@@ -33,7 +48,9 @@ export interface StepAnswers {
     readonly message: string;
     readonly correlationKey: string;
   }) => object | undefined | Promise<object | undefined>;
-  /** Returns the result of the job or process, or throws its `BpmnError`. Default: no call ends. */
+  /** The messages that `ctx.receive` finds, the oldest first. Default: none. */
+  readonly mailbox?: readonly { readonly name: string; readonly data?: object }[];
+  /** Returns the result of the job or process, also for each input of `ctx.callAll`, or throws its `BpmnError`. Default: no call ends. */
   readonly onCall?: (call: {
     readonly name: string;
     readonly job: string | undefined;
@@ -47,6 +64,13 @@ const ENTRIES_MAX = 10_000;
 const BYTES_MAX = 2 * 1024 * 1024;
 
 type Key = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
+type End = Omit<JournalEntry, keyof Key>;
+type Call = Extract<NewJournalEntry, { readonly kind: 'call' }>;
+
+const failedBy = (error: unknown): End => ({
+  value: BpmnError.is(error) ? encodeVariables(error.variables) : '',
+  failure: journalFailureOf(error),
+});
 
 export class MemoryJournal {
   readonly #answers: StepAnswers;
@@ -59,6 +83,13 @@ export class MemoryJournal {
   #parkDelayMs = 0;
   /** Answers that the test has promised. */
   readonly promised = new Set<Promise<void>>();
+  readonly #mailbox: NonNullable<StepAnswers['mailbox']>[number][];
+  /** The inputs of each fan-out that have come, by the id of its entry. */
+  readonly #inputs = new Map<string, readonly string[]>();
+  readonly #outcomes: End[][] = [];
+  /** The JSON text of the input with which the run begins anew. */
+  restartsWith: string | undefined;
+  isUndoing = false;
   isParked = false;
   /** Called when a parked job is to be offered again. */
   onWake: () => void = () => {};
@@ -66,6 +97,16 @@ export class MemoryJournal {
   constructor(answers: StepAnswers, now: () => number) {
     this.#answers = answers;
     this.#now = now;
+    this.#mailbox = [...(answers.mailbox ?? [])];
+  }
+
+  /** The journal after a restart. */
+  successor(): MemoryJournal {
+    return new MemoryJournal({ ...this.#answers, mailbox: this.#mailbox }, this.#now);
+  }
+
+  outcomes({ fanOut, offset }: { readonly fanOut: number; readonly offset: number }): readonly End[] {
+    return this.#outcomes[fanOut - 1]?.slice(offset) ?? [];
   }
 
   /** Time until the next sleep or time-out is due; undefined if none is open. */
@@ -85,9 +126,8 @@ export class MemoryJournal {
   /** The headers of a delivery. */
   headersJson(given: string): string {
     if (this.#ids.size === 0) return given;
-    const settled = this.#settled.map(entryToWire);
-    const bytes = JournalState.encode({ settled, parkDelayMs: this.#parkDelayMs }).finish();
-    return JSON.stringify({ ...JSON.parse(given || '{}'), [JOURNAL_HEADER]: Buffer.from(bytes).toString('base64') });
+    const open = this.open.flatMap((key) => (key.kind === 'call' ? [{ ...key, value: '' }] : []));
+    return headersWith({ settled: this.#settled, parkDelayMs: this.#parkDelayMs, open, isUndoing: this.isUndoing }, given);
   }
 
   write(request: Omit<WriteJournalRequest, 'jobKey'>): WrittenJournal {
@@ -108,50 +148,75 @@ export class MemoryJournal {
     this.#parkDelayMs = Math.max(this.#parkDelayMs, resumeWithParkDelayMs);
     if (resumeWithParkDelayMs > 0) this.#wake();
     const settled = this.#settled.slice(known);
-    const parked = park && settled.length === 0;
+    const isOver = this.restartsWith !== undefined || entries.some((entry) => entry.kind === 'step' && entry.undo === 'finished');
+    const parked = isOver || (park && settled.length === 0);
     this.isParked ||= parked;
     return { settled, parked, nextDueInMs: this.dueInMs };
   }
 
   settleDue(): void {
     const due = [...this.#open].filter(([, dueMs]) => dueMs <= this.#now()).sort(([, one], [, other]) => one - other);
-    for (const [key] of due) this.#settle(key, { value: '' });
+    const failure = { type: 'TimeoutError', message: 'The called job has not ended within its timeout', code: '' };
+    for (const [key] of due) this.#settle(key, { value: '', ...(key.kind === 'call' && { failure }) });
   }
 
   #add(entry: NewJournalEntry): void {
     const { kind, name, occurrence } = entry;
     const key = { kind, name, occurrence };
-    const { onSleep, onWait, onCall } = this.#answers;
+    if (entry.kind === 'call') return this.#addCall(key, entry);
+    const { onSleep, onWait } = this.#answers;
     const nowMs = this.#now();
     this.#ids.add(idOf(key));
     this.#open.set(key, Number.POSITIVE_INFINITY);
-    if (entry.kind === 'step') this.#settle(key, { value: entry.value, failure: entry.failure });
+    if (entry.kind === 'step') this.#settle(key, { value: entry.value, failure: entry.failure, ...(entry.hasUndo && { hasUndo: true }) });
     else if (entry.kind === 'sleep') {
       const durationMs = Math.max(0, entry.durationMs ?? (entry.untilMs ?? 0) - nowMs);
       this.#open.set(key, nowMs + durationMs);
       onSleep?.({ name, durationMs });
       if (durationMs === 0) this.#settle(key, { value: '' });
-    } else if (entry.kind === 'wait') {
+    } else {
       this.#open.set(key, nowMs + (entry.timeoutMs ?? Number.POSITIVE_INFINITY));
-      if (onWait) this.#await(key, async () => onWait({ name, message: entry.messageName, correlationKey: entry.correlationKey }));
-    } else if (onCall) {
-      const call = { name, job: entry.jobType, process: entry.processId, variables: parseJson(entry.variables || '{}') as Variables };
-      this.#await(key, async () => (await onCall(call)) ?? {});
+      if (entry.names) this.#receive(key, entry.names);
+      else if (onWait)
+        this.#await(key, async () => {
+          const variables = await onWait({ name, message: entry.messageName, correlationKey: entry.correlationKey });
+          return variables && { value: encodeVariables(variables) };
+        });
     }
   }
 
-  #await(key: Key, answer: () => Promise<object | undefined>): void {
+  #receive(key: Key, names: readonly string[]): void {
+    const at = this.#mailbox.findIndex(({ name }) => names.includes(name));
+    if (at >= 0) this.#settle(key, { value: encodeVariables({ data: {}, ...this.#mailbox.splice(at, 1)[0] }) });
+  }
+
+  #addCall(key: Key, { name, jobType: job, processId: process, variables, restarts, all, timeoutMs }: Call): void {
+    const inputs = [...(this.#inputs.get(idOf(key)) ?? []).slice(0, all?.offset), ...(all?.inputs ?? [])];
+    if (all && inputs.length < all.total) return void this.#inputs.set(idOf(key), inputs);
+    this.#ids.add(idOf(key));
+    this.#open.set(key, this.#now() + (timeoutMs ?? Number.POSITIVE_INFINITY));
+    const { onCall } = this.#answers;
+    const call = async (input: string): Promise<End> => ({
+      value: encodeVariables((await onCall?.({ name, job, process, variables: parseJson(input || '{}') as Variables })) ?? {}),
+    });
+    if (restarts) this.restartsWith = variables || '{}';
+    else if (onCall || all?.total === 0)
+      this.#await(key, async () => {
+        if (!all) return call(variables);
+        const outcomes = await Promise.all(inputs.map((input) => call(input).catch(failedBy)));
+        return { value: '', fanOut: { number: this.#outcomes.push(outcomes), total: all.total, digest: all.digest } };
+      });
+  }
+
+  #await(key: Key, answer: () => Promise<End | undefined>): void {
     const promised: Promise<void> = answer()
-      .then((variables) => variables && this.#settle(key, { value: encodeVariables(variables) }))
-      .catch((error: unknown) => {
-        const value = BpmnError.is(error) ? encodeVariables(error.variables) : '';
-        this.#settle(key, { value, failure: journalFailureOf(error) });
-      })
+      .then((end) => end && this.#settle(key, end))
+      .catch((error: unknown) => this.#settle(key, failedBy(error)))
       .finally(() => this.promised.delete(promised));
     this.promised.add(promised);
   }
 
-  #settle(key: Key, end: Pick<JournalEntry, 'value' | 'failure'>): void {
+  #settle(key: Key, end: End): void {
     if (!this.#open.delete(key)) return;
     this.#settled.push({ ...key, ...end });
     this.#wake();

@@ -1,5 +1,5 @@
 /** Runs a handler on a made-up job, without worker or broker, and returns its outcome. */
-import type { EnqueueOptions, VariableCodec } from '@millrace/client';
+import { type EnqueueOptions, parseJson, type VariableCodec } from '@millrace/client';
 import type { AttemptScope } from '../attempt.ts';
 import { compose } from '../compose.ts';
 import type { JobContext, Reports } from '../context.ts';
@@ -12,7 +12,7 @@ import type { Job, Variables } from '../job.ts';
 import { withVariables } from '../job-codec.ts';
 import { copyOf, copyOfJob } from '../job-copy.ts';
 import { silentLogger } from '../log.ts';
-import { comparable, type Outcome, outcome, outcomeOfError } from '../outcome.ts';
+import { comparable, isDeparture, type Outcome, outcome, outcomeOfError } from '../outcome.ts';
 import type { Journal } from '../steps/journal.ts';
 import { StepRules } from '../steps/step-rules.ts';
 import type { DurableContext } from '../steps/steps.ts';
@@ -32,6 +32,8 @@ export interface RunHandlerOptions {
   readonly steps?: StepAnswers;
   /** Checks steps as `worker({ steps: 'strict' })` does, and also replays the handler between two steps. Default: false. */
   readonly strict?: boolean;
+  /** If the handler fails, or waits for something that never comes, its steps are undone as at the end of its run. Default: false. */
+  readonly undo?: boolean;
   /** Is told of each `ctx.enqueue`, which starts nothing here and gets the key '1'. What it throws fails that step. */
   readonly onEnqueue?: (run: { readonly job: string; readonly variables: Variables; readonly options: EnqueueOptions }) => unknown;
   /** The codec of the worker. The test gives and gets plain values, and the handler gets them as in that worker. */
@@ -80,12 +82,12 @@ export async function runHandler<V = Variables, C extends object = DurableContex
   const { codec, steps = {}, use = [] } = options;
   const run = handler as unknown as Run;
   const given = testJob<V>(job) as unknown as Job;
-  if (!codec) return comparable(await replayed(run, given, options));
+  if (!codec) return comparable(await restarted(run, given, options));
   const own = codec.openJob([]);
   try {
     const variables = sent(await own.encode(given.variables));
     const coded = { ...options, use: [codecInterceptor(codec, undefined), ...use], steps: packedAnswers(steps, own) };
-    return comparable(await withVariables(await replayed(run, { ...given, variables }, coded), (written) => own.open(sent(written))));
+    return comparable(await withVariables(await restarted(run, { ...given, variables }, coded), (written) => own.open(sent(written))));
   } catch (error) {
     return comparable(outcomeOfError(error));
   }
@@ -93,14 +95,30 @@ export async function runHandler<V = Variables, C extends object = DurableContex
 
 type Run = (job: Job, ctx: JobContext) => unknown;
 
-/** Runs the handler again after each sleep, wait and call. */
-async function replayed(run: Run, first: Job, options: RunHandlerOptions): Promise<Outcome> {
+/** A loop of `ctx.restart` that goes on for longer counts as endless. */
+const RESTARTS_MAX = 1_000;
+
+/** Runs the handler again after each `ctx.restart`. */
+async function restarted(run: Run, first: Job, options: RunHandlerOptions): Promise<Outcome> {
+  const journals = new HandlerJournal(options.steps ?? {}, options.timing ?? realTiming);
+  for (let [job, count] = [first, 1]; count <= RESTARTS_MAX; count++) {
+    const end = await replayed(run, job, journals, options);
+    if (typeof end !== 'string') return end;
+    job = { ...first, id: `${first.id}-${count}`, variables: parseJson(end) as Variables };
+  }
+  return outcome.fail(`The handler has restarted ${RESTARTS_MAX} times. End its loop by a message in the option steps.mailbox`, {
+    retries: 0,
+  });
+}
+
+/** Runs the handler again after each sleep, wait and call. Resolves with its outcome, or with the input of its restart. */
+async function replayed(run: Run, first: Job, journals: HandlerJournal, options: RunHandlerOptions): Promise<Outcome | string> {
   const timing = options.timing ?? realTiming;
   const checkpoints = {};
-  const journals = new HandlerJournal(options.steps ?? {}, timing);
+  let failure: Outcome | undefined;
   const delivered = copyOfJob(first);
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
-  const stepRules = new StepRules(options.strict === true, options.strict);
+  const stepRules = new StepRules(options.strict === true, options.strict ? 'replay each step' : undefined);
   for (let given = first; ; given = copyOfJob(delivered, checkpoints)) {
     const ctx = testContext(first, options, timing, (saved): boolean => {
       if (scope.latestRun?.admitCheckpoint(saved) === false) return false;
@@ -135,13 +153,18 @@ async function replayed(run: Run, first: Job, options: RunHandlerOptions): Promi
     };
     const end = await handle(given, ctx, scope);
     journal?.close();
-    if (!journal?.isParked && !journal?.needsReplay) return end;
-    const problem = await journals.wake();
-    if (problem !== undefined) return outcome.fail(problem, { retries: 0 });
+    if (failure) return journal?.isParked ? failure : end;
+    const input = journals.restart();
+    if (input !== undefined) return input;
+    const goesOn = journal?.isParked || journal?.needsReplay;
+    const problem = goesOn ? await journals.wake() : undefined;
+    if (goesOn && problem === undefined) continue;
+    failure = problem === undefined ? end : outcome.fail(problem, { retries: 0 });
+    if (failure.kind !== 'fail' || isDeparture(failure) || !options.undo || !journals.beginUndoing()) return failure;
   }
 }
 
-function testContext(job: Job, options: RunHandlerOptions, timing: Timing, save: (checkpoint: object) => boolean): JobContext {
+export function testContext(job: Job, options: RunHandlerOptions, timing: Timing, save: (checkpoint: object) => boolean): JobContext {
   let deadlineMs = timing.now() + 60_000;
   return {
     signal: new AbortController().signal,

@@ -1,0 +1,149 @@
+/** Checks what a handler passes to `call`, `callAll` and `restart`, and makes entries of it. Each function throws for what cannot be. */
+import { crc32 } from 'node:zlib';
+import {
+  checkNames,
+  type EnqueueOptions,
+  encodeVariables,
+  type JobDefinition,
+  type NamesOf,
+  parseJson,
+  stringifyJson,
+} from '@millrace/client';
+import { checkNumber } from '../check-number.ts';
+import { type Duration, durationMs } from '../duration.ts';
+import { type Opening, remainingMs, safe } from './entries.ts';
+import { byCodePoint, shown } from './names.ts';
+import type { CallAllOptions, ChildOptions } from './steps.ts';
+
+export type Call = Extract<Opening, { readonly kind: 'call' }>;
+type Definition = JobDefinition<unknown, unknown, unknown>;
+
+const optionNames: NamesOf<ChildOptions> = {
+  attempts: true,
+  backoff: true,
+  priority: true,
+  onExhausted: true,
+  queue: true,
+  delay: true,
+  at: true,
+  tags: true,
+  keep: true,
+  timeout: true,
+  key: true,
+};
+/** These choose the partition of a run, but a called run is on that of its caller. */
+const ONLY_OF_ENQUEUE = ['id', 'sequence', 'ifExists', 'debounce', 'maxDebounce', 'keepId'] as const;
+
+const msOf = (time: Duration | undefined): number | undefined => (time === undefined ? time : safe(durationMs(time)));
+
+/** `tenantId` is that of the calling job. */
+export function callOf(target: object, variables: object | undefined, tenantId: string, options?: ChildOptions): Call {
+  const called = calledBy(target);
+  if (typeof called !== 'string') return callOfJob(called, variables, tenantId, options ?? {});
+  if (Object.keys(options ?? {}).some((name) => name !== 'key'))
+    throw new TypeError(`Expected options only for a job, but '${called}' is a process`);
+  return { kind: 'call', processId: called, variables: encodeVariables(variables) };
+}
+
+/** A checksum would let the broker guess sealed inputs, so `isSealed` leaves it out. */
+export function callAllOf(
+  target: string | object,
+  given: unknown,
+  tenantId: string,
+  isSealed: boolean,
+  { concurrency, ...options }: CallAllOptions = {},
+): Call {
+  const called = calledBy(typeof target === 'string' ? { job: target } : target);
+  if (typeof called === 'string') throw new TypeError(`Expected a job, but '${called}' is a process. Use ctx.call for each`);
+  if (!Array.isArray(given)) throw new TypeError(`Expected an array with the input of each job, but got ${shown(given)}`);
+  if ('timeout' in options) throw new TypeError('Expected no timeout for callAll. Give the task of the job a timeout');
+  checkNumber('concurrency', concurrency, 1);
+  const call = callOfJob(called, undefined, tenantId, {
+    ...options,
+    onExhausted: options.onExhausted ?? called.defaults.onExhausted ?? 'fail',
+  });
+  const inputs = Array.from(given, (input: object) => encodeVariables(input) || '{}');
+  const digest = isSealed ? 0 : inputs.reduce((sum, input) => crc32(`${withSortedKeys(parseJson(input))}\n`, sum), 0);
+  return {
+    ...call,
+    all: { inputs, total: inputs.length, offset: 0, concurrency: Math.floor(Math.min(concurrency ?? 0, inputs.length)), digest },
+  };
+}
+
+export function restartOf(input: object | undefined): Call {
+  if (input === undefined) throw new TypeError('Expected the input with which the run begins anew, such as job.variables');
+  return { kind: 'call', restarts: true, variables: encodeVariables(input) };
+}
+
+function withSortedKeys(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return stringifyJson(value) ?? '';
+  if (Array.isArray(value)) return `[${value.map(withSortedKeys).join(',')}]`;
+  const members = Object.entries(value).sort(([one], [other]) => byCodePoint(one, other));
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${withSortedKeys(member)}`).join(',')}}`;
+}
+
+/** A job, or the id of a process. */
+function calledBy(target: object): Definition | string {
+  if (isDefinition(target)) return target;
+  const { job, process } = Object(target) as { readonly job?: unknown; readonly process?: unknown };
+  const given = job ?? process;
+  if (!((typeof given === 'string' && given !== '') || isDefinition(job)) || (job !== undefined && process !== undefined))
+    throw new TypeError(`Expected a job's definition, { job: TYPE } or { process: ID }, but got ${shown(target)}`);
+  checkNames('members of the target', target, { job: true, process: true });
+  return typeof job === 'string' ? { type: job, defaults: {} } : (given as Definition | string);
+}
+
+function isDefinition(target: unknown): target is Definition {
+  return typeof target === 'object' && target !== null && 'defaults' in target;
+}
+
+function callOfJob(
+  { type, defaults }: Definition,
+  variables: object | undefined,
+  tenantId: string,
+  options: ChildOptions & EnqueueOptions,
+): Call {
+  const foreign = defaults.debounce === undefined ? ONLY_OF_ENQUEUE.find((name) => options[name] !== undefined) : 'debounce';
+  if (foreign)
+    throw new TypeError(`Expected a job that belongs to its caller alone, but '${type}' has the option ${foreign}. Use ctx.enqueue`);
+  checkNames('options of call', options, optionNames);
+  const { attempts = defaults.attempts, delay = defaults.delay, onExhausted = defaults.onExhausted ?? 'incident', tags } = options;
+  const [backoff, keep] = [
+    { ...defaults.backoff, ...options.backoff },
+    { ...defaults.keep, ...options.keep },
+  ] as const;
+  checkNames('options of a backoff', { ...options.backoff }, { from: true, to: true });
+  checkNames('options of keep', keep, { completed: true, failed: true });
+  if (onExhausted !== 'fail' && onExhausted !== 'incident')
+    throw new TypeError(`Expected 'fail' or 'incident' as onExhausted, but got ${shown(onExhausted)}`);
+  if (defaults.tenantId && defaults.tenantId !== tenantId)
+    throw new TypeError(`Expected a job of the caller's tenant '${tenantId}', but '${type}' is defined for '${defaults.tenantId}'`);
+  if (tags !== undefined && !(Array.isArray(tags) && tags.every((tag) => typeof tag === 'string')))
+    throw new TypeError(`Expected an array of texts as tags, but got ${shown(tags)}`);
+  checkNumber(`attempts of '${type}'`, attempts, 1);
+  return {
+    kind: 'call',
+    jobType: type,
+    variables: encodeVariables(variables),
+    attempts,
+    priority: options.priority ?? defaults.priority,
+    backoffFromMs: msOf(backoff.from),
+    backoffToMs: msOf(backoff.to),
+    failWhenExhausted: onExhausted === 'fail' || undefined,
+    queue: options.queue ?? defaults.queue,
+    delayMs: delay === undefined ? undefined : remainingMs(delay),
+    atMs: options.at === undefined ? undefined : timeOf(options.at),
+    tags,
+    keepCompletedMs: msOf(keep.completed),
+    keepFailedMs: msOf(keep.failed),
+    timeoutMs: options.timeout === undefined ? undefined : remainingMs(options.timeout),
+  };
+}
+
+/** A text without an offset would depend on the time zone of the worker. */
+function timeOf(at: Date | number | string): number {
+  const timeMs = typeof at === 'string' && !/T.*(Z|[+-]\d\d:\d\d)$/.test(at) ? Number.NaN : new Date(at).getTime();
+  if (Number.isNaN(timeMs))
+    throw new TypeError(`Expected a Date, ms since the epoch, or ISO 8601 text with an offset as at, but got ${shown(at)}`);
+  return Math.max(0, timeMs);
+}

@@ -1,0 +1,56 @@
+/** Prepares new entries for the wire: encodes them with the job's codec, and splits them into requests. */
+import type { JobCodec, NewJournalEntry } from '@millrace/client';
+
+/** Most characters of the values in one request, unless it has only one. Each has up to 3 bytes, and a gateway takes 4 MiB. */
+const PART_LENGTH_MAX = 1_000_000;
+/** Most inputs of a `callAll` in one request. */
+const PART_INPUTS_MAX = 5_000;
+
+/** It has no value that could hold a sealed name, so it keeps its own. */
+const isUndoMark = (entry: NewJournalEntry): boolean => entry.kind === 'step' && entry.undo !== undefined;
+
+export async function encodeEntries(entries: readonly NewJournalEntry[], codec: JobCodec): Promise<NewJournalEntry[]> {
+  const plain = entries.filter((entry) => !isUndoMark(entry));
+  const encoded = await (codec.encodeEntries?.(plain) ?? Promise.all(plain.map((entry) => codec.encodeEntry(entry))));
+  for (const [at, entry] of encoded.entries()) {
+    if (entry.kind !== 'call' || !entry.all) continue;
+    const inputs: string[] = [];
+    for (const variables of entry.all.inputs) inputs.push(((await codec.encodeEntry({ ...entry, variables })) as typeof entry).variables);
+    encoded[at] = { ...entry, all: { ...entry.all, inputs } };
+  }
+  return [...entries.filter(isUndoMark), ...encoded];
+}
+
+/** The entries of each request. There is at least one. */
+export function requestsOf(entries: readonly NewJournalEntry[]): NewJournalEntry[][] {
+  return groupsOf(entries.flatMap(partsOf), lengthOf, Number.POSITIVE_INFINITY);
+}
+
+function partsOf(entry: NewJournalEntry): NewJournalEntry[] {
+  if (entry.kind !== 'call' || !entry.all) return [entry];
+  const { all } = entry;
+  let end = 0;
+  return groupsOf(all.inputs, ({ length }) => length, PART_INPUTS_MAX).map((inputs) => {
+    end += inputs.length;
+    return { ...entry, all: { ...all, inputs, offset: end - inputs.length } };
+  });
+}
+
+function lengthOf(entry: NewJournalEntry): number {
+  if (entry.kind === 'call') return entry.all ? PART_LENGTH_MAX : entry.variables.length;
+  return entry.kind === 'step' ? entry.value.length : 0;
+}
+
+function groupsOf<T>(items: readonly T[], lengthOfItem: (item: T) => number, countMax: number): T[][] {
+  let [group, length] = [[] as T[], 0];
+  const groups = [group];
+  for (const item of items) {
+    length += lengthOfItem(item);
+    if (group.length >= countMax || (group.length > 0 && length > PART_LENGTH_MAX)) {
+      [group, length] = [[], lengthOfItem(item)];
+      groups.push(group);
+    }
+    group.push(item);
+  }
+  return groups;
+}

@@ -1,0 +1,109 @@
+/** Replays the journals of open runs against new code, before that is deployed. */
+import { type Client, type JobDefinition, MillraceError, parseJson, type RunSummary, type Runs } from '@millrace/client';
+import type { AttemptScope } from '../attempt.ts';
+import { compose } from '../compose.ts';
+import { type Duration, durationMs } from '../duration.ts';
+import { messageOf } from '../errors.ts';
+import { GatewayError } from '../gateway.ts';
+import { type Handler, settle } from '../handler.ts';
+import { codecInterceptor } from '../interceptors/codec.ts';
+import { validation } from '../interceptors/validation.ts';
+import type { Variables } from '../job.ts';
+import { copyOfJob } from '../job-copy.ts';
+import { outcomeOfError } from '../outcome.ts';
+import type { Journal, JournalParts } from '../steps/journal.ts';
+import { StepRules } from '../steps/step-rules.ts';
+import type { DurableContext } from '../steps/steps.ts';
+import { realTiming, within } from '../timing.ts';
+import { withoutEnvelopes } from '../unopened.ts';
+import { journalWithoutLease } from './handler-journal.ts';
+import { headersWith } from './memory-journal.ts';
+import { type RunHandlerOptions, testContext, testJob } from './run-handler.ts';
+
+/** The circumstances of the replays. */
+export interface CheckReplayOptions extends Pick<RunHandlerOptions, 'use' | 'codec'> {
+  /** Longest replay of one run. Default: '1m'. */
+  readonly timeout?: Duration;
+}
+
+/** What `checkReplay` has found. */
+export interface ReplayReport {
+  /** The open runs that have a journal. */
+  readonly checked: number;
+  /** Those that a strict worker would stop, or whose replay fails. */
+  readonly departures: readonly (Pick<RunSummary, 'key' | 'id'> & { readonly problem: string })[];
+}
+
+/**
+ * Replays each open run of a job with this handler, as a strict worker would. No step runs and nothing is written, but code
+ * outside of steps runs as in any replay. It needs the history and the permission to read, and rejects with the client's errors.
+ *
+ * @example
+ * const { departures } = await checkReplay(client, 'charge-card', chargeCard);
+ */
+export async function checkReplay<V = Variables, C extends object = DurableContext>(
+  { runs }: Pick<Client, 'runs'>,
+  job: string | JobDefinition<V, unknown, unknown>,
+  handler: Handler<V, object, C>,
+  { use = [], codec, timeout = '1m' }: CheckReplayOptions = {},
+): Promise<ReplayReport> {
+  const input = typeof job === 'string' ? undefined : job.input;
+  const interceptors = [...(codec ? [codecInterceptor(codec, input && [])] : []), ...use, ...(input ? [validation({ input })] : [])];
+  const work = compose(interceptors, (given, ctx) => settle((handler as unknown as Handler)(given, ctx), ctx));
+  const departures: ReplayReport['departures'][number][] = [];
+  let checked = 0;
+  for await (const run of runs.list({ job, state: ['waiting', 'running', 'sleeping', 'retrying', 'failed'] })) {
+    const stored = run.times.endedAt === undefined ? await runs.journal(run.key).catch(unlessEnded) : undefined;
+    // Without a journal, the handler would do its work for the first time.
+    if (!stored || stored.isUndoing || stored.settled.length + (stored.open?.length ?? 0) === 0) continue;
+    checked += 1;
+    const [given, ctx, scope] = deliveryOf(runs, run, stored, codec !== undefined);
+    const working = Promise.resolve(work(given, ctx, scope));
+    const end = (await within(realTiming, durationMs(timeout), working))
+      ? await working
+      : outcomeOfError(new Error('The replay has not ended within the timeout'));
+    if (end.kind === 'fail' || end.kind === 'error') departures.push({ key: run.key, id: run.id, problem: end.message });
+  }
+  return { checked, departures };
+}
+
+function unlessEnded(error: unknown): undefined {
+  if (!MillraceError.is(error) || error.code !== 'NOT_FOUND') throw error;
+}
+
+function deliveryOf(
+  runs: Runs,
+  run: RunSummary,
+  stored: Awaited<ReturnType<Runs['journal']>>,
+  hasCodec: boolean,
+): Parameters<ReturnType<typeof compose>> {
+  const { tenantId, tags, attempt } = run;
+  // A list of runs does not say how many attempts each was given.
+  const info = { id: run.id, tags, enqueuedAt: Date.parse(run.times.enqueuedAt ?? ''), attempts: attempt + 1 };
+  const parsed = parseJson(stored.variablesJson || '{}') as Variables;
+  const variables = hasCodec ? parsed : withoutEnvelopes(parsed, stored.variablesJson, '', 'checkReplay');
+  const job = testJob({ key: stored.jobKey, type: run.job, processInstanceKey: run.key, variables, tenantId, tags, attempt, run: info });
+  const ctx = testContext(job, {}, realTiming, () => false);
+  const refuse = (error: unknown): Promise<never> => Promise.reject(new GatewayError('FAILED_PRECONDITION', messageOf(error)));
+  const gateway: JournalParts['gateway'] = {
+    writeJournal: () => refuse('checkReplay writes nothing'),
+    readOutcomes: (request) => runs.outcomes({ ...request, leaseToken: undefined }).catch(refuse),
+  };
+  let journal: Journal | undefined;
+  const scope: AttemptScope = {
+    timing: realTiming,
+    lost: undefined,
+    isWatched: true,
+    isDraining: false,
+    isReplay: true,
+    stepRules: new StepRules(true, 'dry'),
+    enqueue: undefined,
+    latestRun: undefined,
+    openJournal: () =>
+      (journal ??= journalWithoutLease({ job, gateway, timing: realTiming, log: ctx.log, codec: scope.codec }, headersWith(stored))),
+    readJournal: () => scope.openJournal().whenRead(),
+    checkLease() {},
+    readAgain: (from = job) => copyOfJob(from),
+  };
+  return [copyOfJob(job), ctx, scope];
+}
