@@ -27,6 +27,7 @@ export function instanceOf(state: State, command: AnyRecord): number {
       return command.intent === 'TERMINATE' ? -1 : command.value.processInstanceKey;
     case 'PROCESS_INSTANCE_MODIFICATION':
     case 'PROCESS_INSTANCE_MIGRATION':
+    case 'JOURNAL_ENTRY':
     case 'USER_TASK':
       return command.value.processInstanceKey;
     default:

@@ -4,6 +4,7 @@ import { type FeatureLevels, LEVELS, levelRejection, rangeText } from '../protoc
 import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../protocol/record.ts';
 import { instanceOf, instanceToBan } from './banned.ts';
 import { processorOf } from './commands/index.ts';
+import { answerStays } from './commands/journal-stay.ts';
 import { dueCommands, nextDueAtMs } from './due.ts';
 import { noticeOutcomes } from './enqueue/watches.ts';
 import { applyEvent } from './events/index.ts';
@@ -74,6 +75,7 @@ export class Engine {
       this.state.residency.check();
       announcePermits(p);
       noticeOutcomes(p);
+      answerStays(p);
       releaseObjects(p);
       this.state.partition.commitKeys();
       this.state.undoLog.commit();

@@ -12,7 +12,7 @@ import type { Models } from './models.ts';
 import { randomNumbersOf } from './random-numbers.ts';
 import type { RoutingRow } from './state/routing.ts';
 import type { State } from './state/state.ts';
-import type { Awaited, AwaitedDistribution, AwaitedResult, Callers, Effect, EngineAnswer, Watches } from './step.ts';
+import type { Awaited, AwaitedDistribution, AwaitedResult, Callers, Effect, EngineAnswer, Stay, Watches } from './step.ts';
 
 /** The place of the engine in its cluster, and its limits. */
 export interface EngineConfig {
@@ -115,6 +115,7 @@ export class Processing {
   readonly awaited: Awaited<AwaitedResult>;
   readonly awaitedDistributions: Awaited<AwaitedDistribution>;
   readonly watches: Watches;
+  readonly stays: Awaited<Stay>;
   #random: (() => number) | undefined;
   /** That of the current command. A follow-up has none. */
   #requestId = 0;
@@ -128,6 +129,7 @@ export class Processing {
     this.awaited = callers.results;
     this.awaitedDistributions = callers.distributions;
     this.watches = callers.watches;
+    this.stays = callers.stays;
   }
 
   /** The next command begins. Its expressions have a budget of their own. */

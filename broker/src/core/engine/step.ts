@@ -44,6 +44,8 @@ export type Effect =
   | { readonly kind: 'jobsAvailable'; readonly type: string; readonly tenantId: string }
   /** A run of this job type has ended as failed. */
   | { readonly kind: 'runFailed'; readonly type: string; readonly tenantId: string }
+  /** A run has ended with messages in its mailbox. */
+  | { readonly kind: 'messagesUnread'; readonly processInstanceKey: number; readonly count: number }
   /** A job was canceled while this worker had it. */
   | {
       readonly kind: 'jobCanceled';
@@ -84,6 +86,12 @@ interface Watch {
   readonly tenantId: string;
   /** Milliseconds since 1970. */
   readonly untilMs: number;
+}
+
+/** A worker whose write is held until an entry settles. */
+export interface Stay {
+  readonly requestId: number;
+  readonly known: number;
 }
 
 /** A caller that is answered when every partition has processed a distributed command. */
@@ -169,10 +177,13 @@ export class Callers {
   /** They wait at most as long as a partition may take to acknowledge, see `RETRY_FIRST_MS`. */
   readonly distributions: Awaited<AwaitedDistribution>;
   readonly watches: Watches;
+  /** By the key of the job. */
+  readonly stays: Awaited<Stay>;
 
   constructor(undoLog: UndoLog) {
     this.results = new Awaited(undoLog);
     this.distributions = new Awaited(undoLog);
     this.watches = new Watches(undoLog);
+    this.stays = new Awaited(undoLog);
   }
 }

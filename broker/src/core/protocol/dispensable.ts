@@ -8,6 +8,7 @@ export function withoutDispensable(command: AnyCommand): AnyCommand | undefined 
   if (command.valueType === 'SCHEDULE' && (command.value.isFromDate || command.value.isToDate))
     return { ...command, value: { ...command.value, isFromDate: false, isToDate: false } };
   if (command.valueType === 'JOB' && command.value.stackTrace !== '') return { ...command, value: { ...command.value, stackTrace: '' } };
+  if (command.valueType === 'JOURNAL' && command.value.stayMs > 0) return { ...command, value: { ...command.value, stayMs: 0 } };
   if (command.valueType === 'INSTANCE_MOVE' && !(isEmpty(command.value.rowsOfLevel3) && isEmpty(command.value.rowsOfLevel4)))
     return { ...command, value: { ...command.value, rowsOfLevel3: instanceRows.initial, rowsOfLevel4: instanceRows.initial } };
   return undefined;

@@ -29,6 +29,7 @@ import { jobBatchCommands } from './job-batch.ts';
 import { jobLimitCommands, jobLimitUseCommands, jobPermitCommands } from './job-limit.ts';
 import { jobProgressCommands } from './job-progress.ts';
 import { journalCommands } from './journal.ts';
+import { continueFanOut } from './journal-fan-out.ts';
 import { fleetDeliveryCommands, linkedClusterCommands } from './linked-cluster.ts';
 import { messageBatchCommands, messageCommands } from './message.ts';
 import { messageCorrelationCommands } from './message-correlation.ts';
@@ -119,7 +120,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   JOB_LIMIT: jobLimitCommands,
   JOB_LIMIT_KEY: {},
   JOURNAL: journalCommands,
-  JOURNAL_ENTRY: {},
+  JOURNAL_ENTRY: { CONTINUE: continueFanOut },
   JOB_PERMIT: jobPermitCommands,
   JOB_LIMIT_USE: jobLimitUseCommands,
   JOB_PROGRESS: jobProgressCommands,

@@ -6,13 +6,15 @@ import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { job } from '../../protocol/values/job.ts';
+import { inputOfUnread, restartRun } from '../enqueue/restart.ts';
 import { keepResult } from '../enqueue/result.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
 import { nextAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
-import { contextOf, failure } from '../lifecycle/element-context.ts';
+import { contextOf, type ElementContext, failure } from '../lifecycle/element-context.ts';
+import { raiseIncident } from '../lifecycle/incident.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
@@ -21,6 +23,7 @@ import { isOfEndedAttempt, refuseStaleLease, tokenAfterAttempt } from '../lifecy
 import { isPostponed, loseLease } from '../lifecycle/lost-leases.ts';
 import { exhaustJob } from '../lifecycle/run-end.ts';
 import { canTrigger, storeTrigger, triggerEvent } from '../lifecycle/trigger.ts';
+import { beginUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
 import { PRIORITY_MAX } from '../lifecycle/user-task-plan.ts';
 import { continueUserTask, correctUserTask, denyTransition, isDeniable } from '../lifecycle/user-tasks.ts';
 import { setLocal } from '../lifecycle/variables.ts';
@@ -68,7 +71,7 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
         )
       : undefined;
   if (unknown !== undefined) return rejection('INVALID_ARGUMENT', unknown);
-  if (holdOutcome(context, command, row.value)) return undefined;
+  if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value) || beginsAnew(context, command, row)) return undefined;
   withdrawEntries(p, command.key);
   const completed = job.codec.copy(row.value);
   completed.variables = variables;
@@ -88,6 +91,26 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
   storeTrigger(context, context.element, variables);
   if (row.value.lostLeasesMax >= 0) letResultPass(context, variables);
   return undefined;
+}
+
+/** Restarts a run that has unread messages, and returns true, if one of them would have started a run. */
+function beginsAnew(context: ElementContext, { key }: Command, { value }: JobRow): boolean {
+  const input = inputOfUnread(context.p, key, value);
+  if (input !== undefined) context.p.answer(restartRun(context, key, value, input, true));
+  return input !== undefined;
+}
+
+/** Answers a result or an error, and returns true, if its run must be undone. */
+function dropsOutcome(p: Processing, command: Command, row: JobRow): boolean {
+  if (p.state.journals.of(command.key).undoing === undefined) return false;
+  if (isInterrupted(p, command.key, row.value)) yieldForUndo(p, command, row);
+  else failJob(p, { ...command, value: { ...command.value, retries: 0, errorMessage: UNDO_UNKNOWN, variables: '{}' } });
+  return true;
+}
+
+function yieldForUndo(p: Processing, { key }: Command, { value }: JobRow): undefined {
+  p.answer(p.compose('JOB', 'YIELDED', key, value));
+  offerUndo(p, key);
 }
 
 /**
@@ -114,10 +137,13 @@ function completeListener(p: Processing, row: JobRow, variables: string): void {
 function failJob(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'fail', OPEN);
   if (isProblem(row)) return row;
+  if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
   if (isGivenBack(command.value, row)) return yieldJob(p, command);
   const { retries: asked, errorMessage, variables, stackTrace } = command.value;
   // Any other number is the handler's own choice, and 0 may be.
-  const retries = asked > 0 && asked === row.value.retries - 1 ? renewedRetries(row.value) - 1 : asked;
+  const left = asked > 0 && asked === row.value.retries - 1 ? renewedRetries(row.value) - 1 : asked;
+  // Zeebe stores a negative number as it is. Only workers with fenced attempts use it as a sign.
+  const retries = row.value.lostLeasesMax >= 0 ? Math.max(0, left) : left;
   const message = errorMessage.length > ERROR_MESSAGE_MAX ? `${errorMessage.slice(0, ERROR_MESSAGE_MAX)}...` : errorMessage;
   const usesRetry = asked < Math.max(1, row.value.retries);
   const attempt = usesRetry ? attemptAfter(p, row) : row.value.attempt;
@@ -142,7 +168,9 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   if (context === undefined) return undefined;
   setLocal(p, context.instance, context.key, variables);
   if (retries <= 0) {
-    exhaustJob(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
+    // Below 0, the worker blames its code and not the run, so the run must outlast a deployment.
+    const stop = asked < 0 ? raiseIncident : exhaustJob;
+    stop(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
   } else if (!backsOff) announceJob(p, row.value);
   return undefined;
 }
@@ -177,6 +205,7 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
       'INVALID_STATE',
       `Expected to yield job ${command.key} with the deadline ${deadline}, but it has ${row.value.deadline}`,
     );
+  if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
   if (command.value.lostLeases > 0 && row.value.lostLeasesMax > 0) p.answer(loseLease(p, 'YIELDED', command.key, row.value));
   else {
     p.answer(p.emit('JOB', 'YIELDED', command.key, { ...row.value, deadline: -1 }));
@@ -309,7 +338,7 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
       `Expected to throw an error for job ${command.key}, but its element instance is not active or it is the job of a listener`,
     );
   }
-  if (holdOutcome(context, command, row.value)) return undefined;
+  if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value)) return undefined;
   const { errorCode, errorMessage, variables } = command.value;
   const thrown = { ...row.value, errorCode, errorMessage, variables };
   const caught = findErrorCatch(context, errorCode);
@@ -325,10 +354,16 @@ export function throwJobError(p: Processing, command: RecordOf<'JOB'>): Rejectio
     );
     return undefined;
   }
+  const failureMessage = errorMessage.slice(0, ERROR_MESSAGE_MAX);
+  if (
+    called !== undefined &&
+    beginUndo(p, called.key, { failureType: 'BpmnError', failureMessage, failureCode: errorCode, keptValue: variables })
+  )
+    return yieldForUndo(p, command, row);
   withdrawEntries(p, command.key);
   p.answer(p.emit('JOB', 'ERROR_THROWN', command.key, thrown));
   if (caught !== undefined) triggerEvent(caught.context, caught.event, variables);
-  if (called !== undefined) throwToJob(p, called, errorCode, errorMessage.slice(0, ERROR_MESSAGE_MAX), variables);
+  if (called !== undefined) throwToJob(p, called, errorCode, failureMessage, variables);
   return undefined;
 }
 

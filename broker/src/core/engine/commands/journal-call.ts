@@ -1,4 +1,5 @@
 /** Opens the call of a job or a process in a journal. `lifecycle/journal-calls.ts` has its end. */
+
 import { isProblem } from '../../protocol/problem.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { NewEntry } from '../../protocol/values/journal.ts';
@@ -6,10 +7,12 @@ import { jobDefinitionWithId, startJob } from '../enqueue/start-job.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
 import { sizeProblem } from '../lifecycle/instance-limits.ts';
 import { noneStartOf, startProcess } from '../lifecycle/start.ts';
+import { openTimer } from '../lifecycle/subscription-kinds.ts';
 import { inheritVariable, setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
 import type { Entry } from '../state/journals.ts';
+import { tagProblem } from './process-instance-creation.ts';
 
 /** The variable in which the SDKs carry the context of a trace. */
 const TRACE_VARIABLE = '_trace';
@@ -20,10 +23,20 @@ export function lacksDefinition({ p, instance: { tenantId } }: ElementContext, c
 }
 
 /** Opens the entry of a call, and starts its instance. */
-export function openCall({ p, instance }: ElementContext, entry: Entry, call: NewEntry): Rejection | undefined {
+export function openCall(context: ElementContext, entry: Entry, call: NewEntry): Rejection | undefined {
+  const { p, instance } = context;
+  const called = calledDefinition(context, call);
+  if (isProblem(called)) return called;
+  const dueDate = call.timeoutMs < 0 ? -1 : p.nowMs + call.timeoutMs;
+  const entryKey = startCalled(p, { ...entry, dueDate }, called, call);
+  if (dueDate >= 0) openTimer(context, { targetElementId: instance.elementId, dueDate, entryKey });
+  return undefined;
+}
+
+/** What a call starts, or why it must not. */
+export function calledDefinition({ p, instance }: ElementContext, call: NewEntry): ProcessRow | Rejection {
   const called = definitionOf(p, instance.tenantId, call);
   if (isProblem(called)) return called;
-  const { bpmnProcessId, version, processDefinitionKey, tenantId } = called.value;
   const depth = (p.state.elements.get(instance.processInstanceKey)?.callDepth ?? 0) + 1;
   const { callDepthMax } = p.config;
   if (depth > callDepthMax)
@@ -34,25 +47,46 @@ export function openCall({ p, instance }: ElementContext, entry: Entry, call: Ne
   // The instances of earlier entries may still wait in the queue.
   const tooLarge = sizeProblem(p, instance.processInstanceKey, p.queue.length + 1);
   if (tooLarge !== undefined) return rejection('INVALID_STATE', tooLarge.problem);
+  const problem = call.tags.length === 0 ? undefined : tagProblem(withTagsOf(p, instance.processInstanceKey, call.tags));
+  return problem === undefined ? called : rejection('INVALID_ARGUMENT', `${problem}. A call also has the tags of its caller.`);
+}
+
+function withTagsOf(p: Processing, callerKey: number, tags: readonly string[]): string[] {
+  return [...new Set([...(p.state.creations.get(callerKey)?.value.tags ?? []), ...tags])];
+}
+
+/** Opens the row that waits for an instance, starts that, and returns the key of the row. Without a job type, it is a plain process. */
+export function startCalled(
+  p: Processing,
+  entry: Entry,
+  called: ProcessRow,
+  call: Pick<NewEntry, 'value' | 'jobType' | 'jobOptions' | 'tags'>,
+): number {
+  const { bpmnProcessId, version, processDefinitionKey, tenantId } = called.value;
   // The event of the entry, which has the higher key, uses up both.
   const calledInstanceKey = p.nextKey();
-  p.emitWhole('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, value: '', calledInstanceKey });
+  const { key } = p.emitWhole('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...entry, value: '', calledInstanceKey });
   const child = {
     processInstanceKey: calledInstanceKey,
     processDefinitionKey,
     bpmnProcessId,
     version,
     tenantId,
-    parentProcessInstanceKey: instance.processInstanceKey,
-    parentElementInstanceKey: instance.key,
+    parentProcessInstanceKey: entry.processInstanceKey,
+    parentElementInstanceKey: entry.elementInstanceKey,
   };
+  if (call.tags.length > 0) {
+    const businessId = p.state.creations.get(entry.processInstanceKey)?.value.businessId ?? '';
+    const tags = withTagsOf(p, entry.processInstanceKey, call.tags);
+    p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...child, businessId, tags, isCalled: true });
+  }
   setLocal(p, child, calledInstanceKey, call.value);
-  const trace = p.state.variables.get(instance.processInstanceKey, TRACE_VARIABLE);
+  const trace = p.state.variables.get(entry.processInstanceKey, TRACE_VARIABLE);
   if (trace !== undefined && p.state.variables.get(calledInstanceKey, TRACE_VARIABLE) === undefined)
     inheritVariable(p, child, calledInstanceKey, TRACE_VARIABLE, trace.value);
   if (call.jobType === '') startProcess(p, child);
   else startJob(p, child, call.jobOptions);
-  return undefined;
+  return key;
 }
 
 function isAllowed({ tenantIds }: NewEntry, tenantId: string): boolean {

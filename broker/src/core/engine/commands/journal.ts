@@ -1,32 +1,42 @@
 /** Processor of JOURNAL WRITE: adds the entries of a worker, tells it what has settled, and parks its job. */
+
 import { RUNS_LEVEL } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
-import type { Value } from '../../protocol/value-types.ts';
 import { journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
+import { openRun } from '../enqueue/open-run.ts';
+import { restartRun } from '../enqueue/restart.ts';
 import { renewedRetries } from '../lifecycle/attempt-numbers.ts';
 import { contextOf, type ElementContext } from '../lifecycle/element-context.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { journalBytesMax, settleByTimer } from '../lifecycle/journal.ts';
 import { isPostponed } from '../lifecycle/lost-leases.ts';
+import { deliverMessages, deliverTo, loseRaces, putBack } from '../lifecycle/mailbox.ts';
 import { openTimer, subscribeToMessage } from '../lifecycle/subscription-kinds.ts';
+import { finishUndo, isInterrupted, offerUndo, UNDO_UNKNOWN } from '../lifecycle/undo.ts';
 import type { Processing, Processors } from '../processing.ts';
 import type { JobRow, JobState } from '../state/jobs.ts';
+import type { Entry } from '../state/journals.ts';
 import { lacksDefinition, openCall } from './journal-call.ts';
+import { addPart, awaitsPart, dropPartial, readOutcomes } from './journal-fan-out.ts';
+import { type Answer, beginStay, endStay, mayStay, news } from './journal-stay.ts';
 
 type Command = RecordOf<'JOURNAL'>;
 
 const ENTRIES_MAX = 10_000;
 /** Each write looks at the open entries of its job, and the end of the job closes them in one step. */
 const OPEN_ENTRIES_MAX = 2_000;
+/** A journal that is full must still have room for its undo. */
+const UNDO_ROOM = { entries: ENTRIES_MAX + 1, bytes: 768 * 1024 };
+const PARKED: Answer = { isParked: true };
 const CURE = 'Split the work into several jobs, or keep large data outside of the journal.';
 
 /** A token stays valid until the next activation, so a step that ends just after its lease need not run again. */
 const WRITABLE: ReadonlySet<JobState> = new Set(['ACTIVATED', 'PARKED', 'ACTIVATABLE', 'SUSPENDED']);
 
-export const journalCommands: Processors<'JOURNAL'> = { WRITE: write };
+export const journalCommands: Processors<'JOURNAL'> = { WRITE: write, READ: readOutcomes, END_STAY: endStay };
 
 function write(p: Processing, command: Command): Rejection | undefined {
   const { key: jobKey, value: request } = command;
@@ -37,18 +47,79 @@ function write(p: Processing, command: Command): Rejection | undefined {
     p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, { lackingJobType: lacking.jobType, tenantId: context.instance.tenantId }));
     return undefined;
   }
-  settleDue(context, jobKey);
-  for (const entry of request.entries) {
-    if (p.state.journals.of(jobKey).has(entry)) continue;
-    const refused = addEntry(context, jobKey, entry) ?? refuseOversize(context, jobKey);
-    if (refused !== undefined) return refused;
-    if (entry.kind !== 'SLEEP' && !entry.isFailed) noteProgress(p, jobKey);
-  }
-  if (request.resumeWithParkDelayMs > 0) resume(p, jobKey, request.resumeWithParkDelayMs);
-  const answer = request.park ? park(p, command) : news(p, command);
+  const { undoing } = p.state.journals.of(jobKey);
+  const answer = undoing === undefined ? goOn(context, command) : undo(context, command, undoing);
   if (isProblem(answer)) return answer;
-  p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, answer));
+  if (answer === 'stays') beginStay(p, command);
+  else p.answer(p.compose('JOURNAL', 'WRITTEN', jobKey, answer));
   return undefined;
+}
+
+function goOn(context: ElementContext, command: Command): Answer | Rejection | 'stays' {
+  const { p } = context;
+  const { key: jobKey, value: request } = command;
+  settleDue(context, jobKey);
+  let lastStart = -1;
+  for (const entry of request.entries) {
+    const misplaced = entry.form === 'PLAIN' ? undefined : refuseForm(context, jobKey, entry);
+    if (misplaced !== undefined) return misplaced;
+    if (entry.form === 'RESTART') return restart(context, command, entry.value);
+    if (p.state.journals.of(jobKey).has(entry) && !awaitsPart(p, jobKey, entry)) continue;
+    const refused = add(context, command, entry);
+    if (refused !== undefined) return refused;
+    lastStart = Math.max(lastStart, startOf(p, entry));
+  }
+  if (lastStart >= 0) loseRaces(p, jobKey, request.known, lastStart);
+  if (request.resumeWithParkDelayMs > 0) resume(p, jobKey, request.resumeWithParkDelayMs);
+  return request.park ? park(p, command) : news(p, jobKey, request.known);
+}
+
+/** Only steps are added: those that were running, and then the undos. */
+function undo(context: ElementContext, command: Command, undoing: Entry): Answer | Rejection {
+  const { p } = context;
+  const { key: jobKey, value: request } = command;
+  const isLate = request.known < undoing.order || isInterrupted(p, jobKey, (p.state.jobs.get(jobKey) as JobRow).value);
+  for (const entry of request.entries) {
+    if (entry.form === 'UNDONE') {
+      finishUndo(p, jobKey);
+      return PARKED;
+    }
+    if (entry.kind !== 'STEP' && !isLate) return rejection('INVALID_STATE', UNDO_UNKNOWN);
+    const refused = entry.kind !== 'STEP' || p.state.journals.of(jobKey).has(entry) ? undefined : add(context, command, entry);
+    if (refused !== undefined) return refused;
+  }
+  if (!request.park) return news(p, jobKey, request.known);
+  if (!isLate) return rejection('INVALID_STATE', UNDO_UNKNOWN);
+  offerUndo(p, jobKey);
+  return PARKED;
+}
+
+function refuseForm({ p, instance }: ElementContext, jobKey: number, { form, name }: NewEntry): Rejection | undefined {
+  const refused = (problem: string): Rejection => rejection('INVALID_ARGUMENT', `Expected '${name}' ${problem}`);
+  if (form === 'FAN_OUT') return undefined;
+  if (openRun(p, instance.processInstanceKey) === undefined)
+    return refused(
+      'in a run, but this job is a task of a process: only an enqueued, scheduled or called job can receive, restart and undo',
+    );
+  if (form === 'UNDONE') return refused('in a run that is being undone, but this one is not');
+  return form === 'UNDOABLE' && !p.state.journals.of(jobKey).mayUndo ? refused('to follow an UndoEntry, but there is none') : undefined;
+}
+
+function restart(context: ElementContext, { key, value: { known } }: Command, input: string): Answer {
+  const { p } = context;
+  putBack(p, p.state.journals.of(key).settledAfter(known));
+  restartRun(context, key, (p.state.jobs.get(key) as JobRow).value, input, false);
+  return PARKED;
+}
+
+function add(context: ElementContext, { key, value: { known } }: Command, entry: NewEntry): Rejection | undefined {
+  const refused = addEntry(context, key, entry, known) ?? refuseOversize(context, key);
+  if (refused === undefined && entry.kind !== 'SLEEP' && !entry.isFailed && entry.form !== 'UNDO') noteProgress(context.p, key);
+  return refused;
+}
+
+function startOf(p: Processing, { kind, durationMs }: NewEntry): number {
+  return kind === 'STEP' ? Math.max(0, p.nowMs - durationMs) : p.nowMs;
 }
 
 function contextOfAttempt(p: Processing, { key, value: { leaseToken, known } }: Command): ElementContext | Rejection {
@@ -75,7 +146,7 @@ function settleDue({ p, key }: ElementContext, jobKey: number): void {
   for (const { timerKey } of due.sort((one, other) => one.dueDate - other.dueDate)) settleByTimer(p, timerKey);
 }
 
-function addEntry(context: ElementContext, jobKey: number, added: NewEntry): Rejection | undefined {
+function addEntry(context: ElementContext, jobKey: number, added: NewEntry, known: number): Rejection | undefined {
   const { p, instance } = context;
   const { kind, durationMs } = added;
   const entry: ReturnType<typeof journalEntry.codec.copy> = journalEntry.codec.complete(added);
@@ -83,7 +154,9 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry): Rej
   entry.processInstanceKey = instance.processInstanceKey;
   entry.elementInstanceKey = instance.key;
   entry.tenantId = instance.tenantId;
-  entry.startTime = kind === 'STEP' ? Math.max(0, p.nowMs - durationMs) : p.nowMs;
+  entry.startTime = startOf(p, added);
+  if (added.form === 'FAN_OUT') return addPart(context, entry, added);
+  if (added.form === 'RECEIVE') return openReceive(context, entry, durationMs, known);
   if (kind === 'CALL') return openCall(context, entry, added);
   const entryKey = p.nextKey();
   const dueDate = durationMs < 0 ? added.untilMs : p.nowMs + durationMs;
@@ -103,6 +176,13 @@ function addEntry(context: ElementContext, jobKey: number, added: NewEntry): Rej
   return undefined;
 }
 
+function openReceive(context: ElementContext, draft: Entry, timeoutMs: number, openedAfter: number): undefined {
+  const { p, instance } = context;
+  const dueDate = timeoutMs > 0 ? p.nowMs + timeoutMs : -1;
+  const { key, value } = p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...draft, dueDate, openedAfter, isOverdue: timeoutMs === 0 });
+  if (!deliverTo(p, key, value, false) && dueDate >= 0) openTimer(context, { targetElementId: instance.elementId, dueDate, entryKey: key });
+}
+
 /** The retries change only when the lease ends, because the worker counts from those that it got. */
 function noteProgress(p: Processing, jobKey: number): void {
   const { state, value } = p.state.jobs.get(jobKey) as JobRow;
@@ -111,7 +191,13 @@ function noteProgress(p: Processing, jobKey: number): void {
 }
 
 function refuseOversize({ p, instance }: ElementContext, jobKey: number): Rejection | undefined {
-  const { size, openCount, bytes } = p.state.journals.of(jobKey);
+  const { size, openCount, bytes, undoing } = p.state.journals.of(jobKey);
+  if (
+    undoing !== undefined &&
+    size <= ENTRIES_MAX + UNDO_ROOM.entries &&
+    bytes - undoing.keptValue.length <= journalBytesMax(p) + UNDO_ROOM.bytes
+  )
+    return undefined;
   const full = (limit: string): Rejection => rejection('INVALID_STATE', `Expected a journal ${limit}, but it needs more. ${CURE}`);
   if (size > ENTRIES_MAX) return full(`of at most ${ENTRIES_MAX} entries`);
   if (openCount > OPEN_ENTRIES_MAX) return full(`with at most ${OPEN_ENTRIES_MAX} open sleeps, waits and calls`);
@@ -129,24 +215,20 @@ function resume(p: Processing, jobKey: number, delayMs: number): void {
   } else if (job.parkDelayMs > value.parkDelayMs) p.emitWhole('JOB', 'UPDATED', jobKey, job);
 }
 
-type Answer = Partial<Value<'JOURNAL'>>;
-
-function news(p: Processing, { key, value: { known } }: Command): Answer {
-  const journal = p.state.journals.of(key);
-  const { nextDueDate } = journal;
-  return { settled: journal.settledAfter(known), nextDueInMs: Number.isFinite(nextDueDate) ? Math.max(0, nextDueDate - p.nowMs) : -1 };
-}
-
-function park(p: Processing, command: Command): Answer | Rejection {
+function park(p: Processing, command: Command): Answer | Rejection | 'stays' {
   const { key } = command;
   const { state, value } = p.state.jobs.get(key) as JobRow;
-  const answer = news(p, command);
+  const { known } = command.value;
+  if (state === 'ACTIVATED') deliverMessages(p, key, p.state.journals.of(key).settledCount === known);
+  const answer = news(p, key, known);
   // The call is a repeat, or the lease has ended. The handler must not go on beside the next activation.
   if (state !== 'ACTIVATED') return { ...answer, settled: [], isParked: true };
+  dropPartial(p, key);
   const { settledCount, openCount } = p.state.journals.of(key);
-  if (settledCount > command.value.known) return answer;
+  if (settledCount > known) return answer;
   if (openCount === 0)
     return rejection('INVALID_ARGUMENT', 'Expected an open sleep, wait or call for a job that is parked, but nothing would ever resume it');
+  if (mayStay(p, command, value)) return 'stays';
   const retries = renewedRetries(value);
   if (retries > value.retries) p.emitWhole('JOB', 'RETRIES_UPDATED', key, { ...value, retries });
   p.emitWhole('JOB', 'PARKED', key, { ...value, retries, deadline: -1, lostLeases: 0 });

@@ -1,5 +1,7 @@
-/** Processors of RUN: they get, cancel and retry a run that has not ended. The gateway reads any other from the history. */
+/** Processors of RUN: they get, cancel, retry and send to a run that has not ended. The gateway reads any other from the history. */
+
 import { verdict } from '../../protocol/claim.ts';
+import { documentOfVariables } from '../../protocol/document.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
@@ -7,12 +9,17 @@ import type { RunView } from '../../protocol/values/run.ts';
 import { creationWith, freeId, holderOf } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
 import { advanceLine } from '../enqueue/lines.ts';
-import { type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
+import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
+import { enqueueAndSend, recipientAmong, sendTo } from '../enqueue/send.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
+import { journalHeader, openEntriesOf } from '../lifecycle/journal-header.ts';
+import { putBack } from '../lifecycle/mailbox.ts';
 import { redirectMessage } from '../lifecycle/routing.ts';
 import { endRun } from '../lifecycle/run-end.ts';
+import { finishUndo } from '../lifecycle/undo.ts';
+import { replaceLocal, visibleVariables } from '../lifecycle/variables.ts';
 import type { Processing, Processor, Processors } from '../processing.ts';
 import { isAllowed } from '../schedules/views.ts';
 import type { Entry } from '../state/journals.ts';
@@ -26,6 +33,8 @@ export const runCommands: Processors<'RUN'> = {
   GET: withRuns((p, asked, newest) => answer(p, newest, viewFor(p, asked, newest))),
   CANCEL: withRuns(cancel),
   RETRY: withRuns((p, asked, newest, runs) => retry(p, asked, runs.findLast((run) => !waitsForTurn(run)) ?? newest)),
+  SEND: send,
+  GET_JOURNAL: withRuns((p, _asked, newest) => answerJournal(p, newest)),
   FREE(p, { value }) {
     const creation = creationWith(value, value.otherKey);
     const refused = refuseCaller(value) ?? (holderOf(p, creation) ? redirectMessage(p, value.businessId) : notHere(p, value));
@@ -69,6 +78,33 @@ function withRuns(
   };
 }
 
+const sendToOpen = withRuns((p, asked, _newest, runs) => {
+  const run = recipientAmong(p, runs);
+  return run === undefined ? NO_RUN : sendTo(p, asked, run, false);
+});
+
+function send(p: Processing, command: Command): Rejection | undefined {
+  const { value: asked } = command;
+  const refused = asked.businessId === '' ? undefined : refuseCaller(asked);
+  if (refused !== undefined) return refused;
+  const earlier = p.state.enqueueRequests.findSent(asked);
+  if (earlier !== undefined) {
+    p.answer(p.compose('RUN', 'SENT', earlier.key, { isEnqueued: earlier.isEnqueued }));
+    return undefined;
+  }
+  const starts = asked.businessId !== '' && asked.orEnqueue.input !== '' && recipientAmong(p, openRunsWith(p, asked)) === undefined;
+  return starts ? enqueueAndSend(p, asked) : sendToOpen(p, command);
+}
+
+function answerJournal(p: Processing, { instance, jobKey, job }: OpenRun): Rejection | undefined {
+  if (job === undefined) return NO_RUN;
+  const entries = p.state.journals.of(jobKey);
+  const journal = journalHeader(entries.settledAfter(0), job.value.parkDelayMs, openEntriesOf(entries));
+  const variables = documentOfVariables(visibleVariables(p, job.value.elementInstanceKey));
+  p.answer(p.compose('RUN', 'ANSWERED', instance.key, { jobKey, journal, variables }));
+  return undefined;
+}
+
 function refuseCaller({ scopes, tenantId, bpmnProcessId }: Asked): Rejection | undefined {
   if (isAllowed(scopes, tenantId, bpmnProcessId)) return undefined;
   return rejection(
@@ -94,9 +130,11 @@ function cancel(p: Processing, asked: Asked, newest: OpenRun, runs: readonly Ope
   const { key, parentProcessInstanceKey } = newest.instance;
   if (parentProcessInstanceKey >= 0 && !p.state.journals.isCalled(key))
     return rejection('INVALID_STATE', 'Expected to cancel a run, but a call activity waits for it: cancel the instance of that');
-  answer(p, newest, { ...viewFor(p, asked, newest), state: 'CANCELED' });
-  for (const { instance } of runs) endRun(p, instance.key);
-  return undefined;
+  const view = viewFor(p, asked, newest);
+  for (const run of runs)
+    if (isUndoing(p, run) && stateOfRun(p, run) === 'FAILED') finishUndo(p, run.jobKey);
+    else endRun(p, run.instance.key);
+  return answer(p, newest, { ...view, state: 'CANCELED', isUndoing: isUndoing(p, newest) });
 }
 
 function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined {
@@ -104,13 +142,15 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
   if (p.state.partition.isBanned(instance.key))
     return rejection('INVALID_STATE', 'Expected to retry a run, but it is banned after an error of the engine: cancel it first');
   const state = stateOfRun(p, run);
+  if (asked.fromStep !== '' && isUndoing(p, run))
+    return rejection('INVALID_STATE', 'Expected to repeat steps of a run, but they are being undone: retry it without a step');
   if (asked.fromStep !== '' && state !== 'FAILED')
     return rejection(
       'INVALID_STATE',
       `Expected to repeat steps of a run that has failed or ended, but it is ${state.toLowerCase()}: cancel it first`,
     );
   if (job !== undefined && state === 'FAILED') {
-    const refused = rewind(p, jobKey, job.value, asked.fromStep);
+    const refused = isUndoing(p, run) ? undefined : rewind(p, jobKey, job.value, asked.fromStep);
     if (refused !== undefined) return refused;
     resolve(p, jobKey, job.value);
   } else if (job?.state === 'FAILED')
@@ -129,24 +169,14 @@ function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {
 
 /** Takes the entries out of the journal that run again. */
 function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: string): Rejection | undefined {
-  const { journals, variables } = p.state;
+  const { journals } = p.state;
   const settled = journals.of(jobKey).settledAfter(0);
   const kept = fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
   if (isProblem(kept)) return rejection('INVALID_STATE', kept.problem);
   if (fromStep !== '') {
     withdrawEntries(p, jobKey);
     // A checkpoint may be from behind that step.
-    const { elementInstanceKey: scopeKey, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = job;
-    for (const { key, name } of [...variables.of(scopeKey).values()])
-      p.emit('VARIABLE', 'DELETED', key, {
-        scopeKey,
-        processInstanceKey,
-        processDefinitionKey,
-        bpmnProcessId,
-        tenantId,
-        name,
-        value: 'null',
-      });
+    replaceLocal(p, job, job.elementInstanceKey, '{}');
   }
   const keys = new Map(
     journals
@@ -156,7 +186,14 @@ function rewind(p: Processing, jobKey: number, job: Value<'JOB'>, fromStep: stri
   );
   const keyOf = ({ order }: Entry): number => keys.get(order) ?? -1;
   const staying = new Set(kept);
-  for (const entry of settled) if (!staying.has(entry)) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', keyOf(entry), { ...entry, value: '' });
+  const dropped = settled.filter((entry) => !staying.has(entry));
+  putBack(p, dropped);
+  for (const [key, receive] of dropped.length === 0 ? [] : journals.of(jobKey).receives())
+    p.emit('JOURNAL_ENTRY', 'OPENED', key, {
+      ...receive,
+      openedAfter: kept.findLastIndex(({ order }) => order <= receive.openedAfter) + 1,
+    });
+  for (const entry of dropped) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', keyOf(entry), { ...entry, value: '' });
   for (const [index, entry] of kept.entries())
     if (entry.order !== index + 1) p.emit('JOURNAL_ENTRY', 'SETTLED', keyOf(entry), { ...entry, order: index + 1 });
   return undefined;

@@ -2,6 +2,7 @@
  * The process itself: the outermost scope. When it completes, a caller that waits for the result is
  * answered. BPMN 2.0.2 section 10.
  */
+
 import { documentOfVariables } from '../../protocol/document.ts';
 import { keepId } from '../enqueue/held-ids.ts';
 import { passTurn } from '../enqueue/lines.ts';
@@ -9,6 +10,7 @@ import { returnToCaller } from '../lifecycle/call.ts';
 import { deleteCompensation } from '../lifecycle/compensation.ts';
 import type { ElementContext } from '../lifecycle/element-context.ts';
 import { returnToJob } from '../lifecycle/journal-calls.ts';
+import { reportUnread } from '../lifecycle/mailbox.ts';
 import { releaseLock } from '../lifecycle/messages.ts';
 import { deleteProcessWhenUnused } from '../lifecycle/process-definition.ts';
 import { isEmpty } from '../lifecycle/scope.ts';
@@ -32,6 +34,7 @@ export const process: ElementBehavior = {
     keepId(context.p, context.key);
     passTurn(context.p, context.key);
     returnToJob(context);
+    reportUnread(context.p, context.key);
   },
   mapped(context) {
     deleteCompensation(context.p, context.key);
@@ -45,6 +48,7 @@ export const process: ElementBehavior = {
   terminating({ p, key, freesId }) {
     p.awaited.delete(key);
     keepId(p, key, freesId);
+    reportUnread(p, key);
     return undefined;
   },
 };

@@ -5,10 +5,13 @@ import { JOB_TASK_ID } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { journalEntry } from '../../protocol/values/journal.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { refuseCreate } from '../fleet/membership.ts';
 import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
+import { unpackOutcomes } from '../lifecycle/fan-out.ts';
+import { storeMessage } from '../lifecycle/mailbox.ts';
 import { redirectMessage, redirectRequest } from '../lifecycle/routing.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
@@ -31,13 +34,22 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   const admission = id === '' ? 'free' : admit(p, value);
   if (admission === 'answered') return undefined;
   if (isProblem(admission)) return admission;
+  const created = startHere(p, value, admission === 'blocked');
+  if (isProblem<Rejection>(created)) return created;
+  p.answer(created);
+  return undefined;
+}
+
+/** Starts a run whose id is free or passes to it, unless that is up to another partition. Returns the event CREATED. */
+export function startHere(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
+  const { businessId: id } = value;
   // While held ids move to another partition, none decides about them.
   const elsewhere = (id === '' ? redirectRequest(p, value.requestId) : redirectMessage(p, id)) ?? refuseEra(p, value);
   const refused = elsewhere ?? (value.claim === 'IF_HELD' ? verdict('notHeld') : refuseCreate(p));
-  return refused ?? start(p, value, admission === 'blocked');
+  return refused ?? start(p, value, isBlocked);
 }
 
-function start(p: Processing, value: Creation, isBlocked: boolean): Rejection | undefined {
+function start(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
   if (isProblem(row)) return row;
@@ -61,14 +73,17 @@ function start(p: Processing, value: Creation, isBlocked: boolean): Rejection | 
   created.variables = '{}';
   if (holdsId) created.enqueued = { ...options, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
   if (first !== undefined) created.enqueued = { ...options, runKey: first.enqueued.runKey };
-  if (value.jobId !== '') Object.assign(created, { journal: [], checkpoint: '' });
+  // Behind a run that is being undone, it waits whatever its rule was.
+  if (isBlocked) created.enqueued = { ...created.enqueued, ifExists: 'AFTER' };
+  const continues = value.jobId !== '' || value.journal.length > 0;
+  if (continues) Object.assign(created, { journal: [], checkpoint: '' });
   const isNoted = holdsId && notesRequest(p, value);
   if (isNoted) created.requestId = '';
-  p.answer(p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created));
+  const event = p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
   if (holdsId) holdId(p, created, isNoted ? [value.requestId] : []);
   startJob(p, instance, options, { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId });
-  if (value.jobId !== '') continueJournal(p, instance.processInstanceKey, value);
-  return undefined;
+  if (continues) continueJournal(p, instance.processInstanceKey, value);
+  return event;
 }
 
 function refuseQueue(p: Processing, { tenantId, enqueued }: Creation, definitionKey: number): Rejection | undefined {
@@ -88,17 +103,24 @@ function answerPart(p: Processing, value: Creation): boolean {
   return processInstanceKey >= 0;
 }
 
-/** Gives the job of a retry the steps and the checkpoint of the run that it continues. */
+/** Gives the job of a retry the steps, the messages and the checkpoint of the run that it continues. */
 function continueJournal(p: Processing, processInstanceKey: number, { journal, checkpoint, tenantId }: Creation): void {
   const run = openRun(p, processInstanceKey);
   if (run?.job === undefined) return;
   const { elementInstanceKey } = run.job.value;
   if (checkpoint !== '') setLocal(p, run.instance, elementInstanceKey, checkpoint);
   const place = { jobKey: run.jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
-  for (const [index, entry] of journal.entries()) {
+  for (const [index, kept] of journal.filter(({ form }) => form !== 'MESSAGE').entries()) {
+    const placed = journalEntry.codec.complete({
+      ...kept,
+      ...place,
+      takenKey: kept.form === 'RECEIVE' && kept.value !== '' ? p.nextKey() : -1,
+    });
+    const entry = kept.form === 'FAN_OUT' ? unpackOutcomes(p, placed, index + 1) : placed;
     const key = p.nextKey();
     // Readers of the log expect a wait and a call to open before they settle.
-    if (entry.kind === 'WAIT' || entry.kind === 'CALL') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...entry, ...place, value: '' });
-    p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...entry, ...place, order: index + 1, endTime: p.nowMs });
+    if (entry.kind === 'WAIT' || entry.kind === 'CALL') p.emit('JOURNAL_ENTRY', 'OPENED', key, { ...entry, value: '' });
+    p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...entry, order: index + 1, endTime: p.nowMs });
   }
+  for (const { form, value } of journal) if (form === 'MESSAGE') storeMessage(p, p.nextKey(), { ...place, value });
 }

@@ -33,6 +33,10 @@ export function waitsForTurn(run: OpenRun | undefined): boolean {
   return run?.job !== undefined && isBlocked(run.job);
 }
 
+export function isUndoing(p: Processing, run: OpenRun | undefined): boolean {
+  return run !== undefined && p.state.journals.of(run.jobKey).undoing !== undefined;
+}
+
 export function stateOfRun(p: Processing, { job, jobKey }: OpenRun): RunState {
   if (job === undefined || job.state === 'ACTIVATED' || job.state === 'REPORTED') return 'RUNNING';
   if (job.state === 'ACTIVATABLE' || job.state === 'SUSPENDED' || isBlocked(job)) return 'WAITING';
@@ -51,6 +55,8 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
     tenantId,
     state,
     callerKey,
+    isUndoing: isUndoing(p, run),
+    unreadMessages: p.state.journals.mailboxOf(key).size,
     input: hasInput ? documentOfVariables([...variables.of(key).values()].filter(({ name }) => name !== RESULT_VARIABLE)) : '',
     ...(creation && { businessId: creation.businessId, tags: creation.tags }),
     ...(job && {

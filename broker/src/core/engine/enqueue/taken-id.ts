@@ -1,19 +1,18 @@
 /** What ENQUEUE does about the runs that have its id or its sequence. */
-import { documentMembers } from '../../protocol/document.ts';
 import { namesOfRun } from '../../protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { decides } from '../lifecycle/routing.ts';
 import { endRun } from '../lifecycle/run-end.ts';
-import { setLocal } from '../lifecycle/variables.ts';
+import { replaceLocal } from '../lifecycle/variables.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { isDelayed } from '../state/jobs.ts';
 import { holderOf } from './held-ids.ts';
 import { lineOfId } from './lines.ts';
-import { type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
+import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { delayOf, runOptionsOf } from './start-job.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
@@ -38,6 +37,8 @@ export function admit(p: Processing, value: Creation): Admission {
   const running = isInSequence(value) ? creations.firstOfSequence(value) : creations.runningWith(value).at(-1);
   const runKey = holder?.runKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
   if (runKey === undefined) return 'free';
+  // Its id is free, but its undo must not take back the work of the next run.
+  if (holder === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
   if (ifExists === 'KEEP') {
     const isStopped = running === undefined ? hasStayed(p, runKey) : p.state.incidents.isAnyIn(running);
     p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, { ...joined(value, runKey), isStopped }));
@@ -51,7 +52,7 @@ export function admit(p: Processing, value: Creation): Admission {
 }
 
 /** Whether a run began on this partition, and cannot have left it. */
-function hasStayed(p: Processing, runKey: bigint): boolean {
+export function hasStayed(p: Processing, runKey: bigint): boolean {
   return partitionOfKey(runKey) === p.config.partition && counterOfKey(runKey) > p.state.moves.lastMovedKey;
 }
 
@@ -85,12 +86,7 @@ function debounce(p: Processing, value: Creation): Admission {
 }
 
 function replaceInput(p: Processing, { instance, jobKey }: OpenRun, value: Creation): Admission {
-  const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = instance;
-  const owner = { scopeKey: instance.key, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId };
-  const names = new Set(documentMembers(value.variables).map(({ name }) => name));
-  for (const { key, name } of [...p.state.variables.of(instance.key).values()])
-    if (!names.has(name)) p.emit('VARIABLE', 'DELETED', key, { ...owner, name, value: 'null' });
-  setLocal(p, instance, instance.key, value.variables);
+  replaceLocal(p, instance, instance.key, value.variables);
   // The key of a limit may depend on the input.
   const job = p.state.jobs.get(jobKey)?.value;
   const limit = job && p.state.jobLimits.ofJob(job.type, job.run.queue);

@@ -104,7 +104,13 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   INSTANCE_MOVE: instanceMoveEvents,
   KEY_LOOKUP: { LOCATED: noStateChange },
   INSTANCE_WATCH: { NOTICED: noStateChange },
-  RUN: { ANSWERED: noStateChange, LINKED: noStateChange, FAILED: noStateChange },
+  RUN: {
+    ANSWERED: noStateChange,
+    LINKED: noStateChange,
+    FAILED: noStateChange,
+    RESTARTED: noStateChange,
+    SENT: (state, record) => state.enqueueRequests.rememberSent(record),
+  },
   OBJECT_REFERENCE: { RELEASED: noStateChange },
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },
   AD_HOC_SUB_PROCESS_INSTRUCTION: {

@@ -106,6 +106,7 @@ function ended(state: State, record: Record): void {
   state.triggers.removeScope(record.key);
   state.elements.clearTakenFlows(record.key);
   if (value.bpmnElementType === 'MULTI_INSTANCE_BODY') state.loopOutputs.removeBody(record.key);
+  if (value.flowScopeKey < 0) state.journals.removeMailbox(record.key);
   state.elements.table.delete(record.key);
   if (value.flowScopeKey >= 0) {
     leaveScope(state, record);

@@ -19,6 +19,11 @@ export function renewedRetries({ retries, attempt, run }: Job): number {
   return attempt > 1 && run.renewedIn === attempt ? Math.max(retries, run.attempts) : retries;
 }
 
+/** All attempts of a run. One from before feature level 4 knows only those that it has used and has left. */
+export function allAttempts({ enqueuedAt, run, retries, attempt }: Job): number {
+  return enqueuedAt < 0 ? Math.max(1, retries + attempt - 1) : run.attempts;
+}
+
 /** The wait before the attempt with this number, in milliseconds; 0 without a stored backoff. */
 export function storedBackoffMs(p: Processing, { backoffFromMs, backoffToMs, run }: Job, attempt: number): number {
   if (backoffFromMs <= 0) return 0;

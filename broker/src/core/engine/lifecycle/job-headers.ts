@@ -5,7 +5,7 @@ import type { Mapping } from '../../model/executable.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import type { Journals } from '../state/journals.ts';
-import { journalHeader } from './journal-header.ts';
+import { journalHeader, openEntriesOf } from './journal-header.ts';
 
 type Job = Value<'JOB'>;
 type Headers = Job['customHeaders'];
@@ -24,9 +24,9 @@ export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>): He
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
   if (job.backoffFromMs > 0) headers = withBackoff(headers, job);
   // Open entries count, too: a codec must not begin to seal the names of a journal that has plain ones.
-  if (journal.size > 0 || job.parkDelayMs > 0)
-    headers = { ...headers, [JOURNAL_HEADER]: journalHeader(journal.settledAfter(0), job.parkDelayMs) };
-  return headers;
+  if (journal.size === 0 && job.parkDelayMs <= 0) return headers;
+  const calls = openEntriesOf(journal).filter(({ kind }) => kind === 'CALL');
+  return { ...headers, [JOURNAL_HEADER]: journalHeader(journal.settledAfter(0), job.parkDelayMs, calls) };
 }
 
 /** Most enqueued jobs have no other header, and the backoff of the job before them. They share one object. */

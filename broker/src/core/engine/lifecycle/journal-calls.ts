@@ -2,11 +2,13 @@
  * The instances that jobs call. Their parent is the element of the job, so suspensions, moves and limits of size treat them like
  * those of call activities. But their end settles an entry, and no error or escalation passes from them to that element.
  */
+
 import { resultOf } from '../enqueue/result.ts';
 import type { Processing } from '../processing.ts';
 import type { ElementInstanceRow } from '../state/element-instances.ts';
 import type { Entry } from '../state/journals.ts';
 import type { ElementContext } from './element-context.ts';
+import { settleChild } from './fan-out.ts';
 import { cancelCalled, type Settlement, settleEntry } from './journal.ts';
 
 /** The entry that waits for an instance; undefined if no job has called it, or the job waits no more. */
@@ -25,7 +27,7 @@ export function awaitingEntry(
 /** Settles the entry that waits for an instance, if one does. */
 export function settleCall(p: Processing, called: ElementInstanceRow, settlement: () => Settlement): void {
   const awaiting = awaitingEntry(p, called.key, called.parentElementInstanceKey);
-  if (awaiting !== undefined) settleEntry(p, awaiting.key, awaiting.entry, settlement());
+  if (awaiting !== undefined) (awaiting.entry.form === 'CHILD' ? settleChild : settleEntry)(p, awaiting.key, awaiting.entry, settlement());
 }
 
 /** Must be called before a process completes, while it has its variables. */

@@ -2,23 +2,43 @@
 import { encodeBase64 } from '../../protocol/base64.ts';
 import { ByteWriter } from '../../protocol/bytes.ts';
 import { ENTRY_KINDS } from '../../protocol/values/journal.ts';
-import type { Entry } from '../state/journals.ts';
+import type { Entry, Journals } from '../state/journals.ts';
 
 /** Field numbers and wire types. */
-const STATE = { settled: 0x0a, parkDelayMs: 0x10 } as const;
-const ENTRY = { kind: 0x08, name: 0x12, occurrence: 0x18, value: 0x22, failure: 0x2a } as const;
+const STATE = { settled: 0x0a, parkDelayMs: 0x10, open: 0x1a, undoing: 0x20 } as const;
+const ENTRY = { kind: 0x08, name: 0x12, occurrence: 0x18, value: 0x22, failure: 0x2a, hasUndo: 0x30, fanOut: 0x3a } as const;
+const OPEN = { entries: 0x0a } as const;
+const FAN_OUT = { number: 0x08, total: 0x10, digest: 0x18 } as const;
 const FAILURE = { type: 0x0a, message: 0x12, code: 0x1a } as const;
 
-const [stateOut, entryOut, failureOut] = [new ByteWriter(), new ByteWriter(), new ByteWriter()];
+const [stateOut, openOut, entryOut, failureOut, fanOutOut] = [
+  new ByteWriter(),
+  new ByteWriter(),
+  new ByteWriter(),
+  new ByteWriter(),
+  new ByteWriter(),
+];
 
-export function journalHeader(settled: readonly Entry[], parkDelayMs: number): string {
+export function journalHeader(settled: readonly Entry[], parkDelayMs: number, open: readonly Entry[] = []): string {
   stateOut.reset();
   for (const entry of settled) {
     writeEntry(entry);
     writeMessage(stateOut, STATE.settled, entryOut);
   }
   writeNumber(stateOut, STATE.parkDelayMs, parkDelayMs);
+  openOut.reset();
+  for (const entry of open) {
+    writeEntry(entry);
+    writeMessage(openOut, OPEN.entries, entryOut);
+  }
+  if (open.length > 0) writeMessage(stateOut, STATE.open, openOut);
+  if (settled.some(({ form }) => form === 'UNDOING')) writeNumber(stateOut, STATE.undoing, 1);
   return encodeBase64(stateOut.view(0, stateOut.length));
+}
+
+/** A fan-out that lacks inputs is left out, so that the worker sends it again. */
+export function openEntriesOf(journal: ReturnType<Journals['of']>): Entry[] {
+  return journal.open().flatMap(([, entry]) => (journal.fanOuts.lacksInputs(entry) ? [] : entry));
 }
 
 function writeEntry(entry: Entry): void {
@@ -27,6 +47,14 @@ function writeEntry(entry: Entry): void {
   writeText(entryOut, ENTRY.name, entry.name);
   writeNumber(entryOut, ENTRY.occurrence, entry.occurrence);
   writeText(entryOut, ENTRY.value, entry.value);
+  if (entry.form === 'UNDOABLE') writeNumber(entryOut, ENTRY.hasUndo, 1);
+  if (entry.form === 'FAN_OUT') {
+    fanOutOut.reset();
+    writeNumber(fanOutOut, FAN_OUT.number, entry.fanOutNumber);
+    writeNumber(fanOutOut, FAN_OUT.total, entry.fanOut.total);
+    writeNumber(fanOutOut, FAN_OUT.digest, entry.fanOut.digest);
+    writeMessage(entryOut, ENTRY.fanOut, fanOutOut);
+  }
   if (!entry.isFailed) return;
   failureOut.reset();
   writeText(failureOut, FAILURE.type, entry.failureType);

@@ -21,8 +21,8 @@ export function timeOutDateOf(p: Processing, key: number, wait: Entry): number {
 export function liveWaitFor(p: Processing, key: number, offered: Entry): readonly [number, Entry] {
   const journal = p.state.journals.of(offered.jobKey);
   if (journal.openCount < 2) return [key, offered];
-  const isAlike = ({ kind, target, correlationKey }: Entry): boolean =>
-    kind === 'WAIT' && target === offered.target && correlationKey === offered.correlationKey;
+  const isAlike = ({ kind, form, target, correlationKey }: Entry): boolean =>
+    kind === 'WAIT' && form === 'PLAIN' && target === offered.target && correlationKey === offered.correlationKey;
   const later = journal.open().filter(([, wait]) => isAlike(wait) && wait.openedAfter > offered.openedAfter);
   const newest = later.at(-1)?.[1];
   const winner =

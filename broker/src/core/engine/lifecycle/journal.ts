@@ -2,11 +2,14 @@
  * The open entries of a journal: how they settle, and how they end with their job. A sleep or wait has an ordinary timer or
  * subscription on the element of the job, which names the entry in `entryKey`.
  */
+import type { Value } from '../../protocol/value-types.ts';
+import { requireAll } from '../move/table-rows.ts';
 import type { Processing } from '../processing.ts';
 import { type Entry, entryBytes } from '../state/journals.ts';
 import { instanceValue } from './element-context.ts';
 import { announceJob } from './jobs.ts';
 import { timeOutDateOf } from './journal-waits.ts';
+import { timeOutReceive } from './mailbox.ts';
 import { sendSubscription } from './subscription-kinds.ts';
 
 /** A job brings its journal in base64, and its variables must fit into the message, too. */
@@ -14,6 +17,15 @@ const JOURNAL_BYTES_MAX = 2 * 1024 * 1024;
 
 /** How an entry has ended. */
 export type Settlement = Partial<Pick<Entry, 'value' | 'isFailed' | 'failureType' | 'failureMessage' | 'failureCode'>>;
+
+/** The members that say whose a new entry is, and when it began. */
+export function entryOfJob(
+  p: Processing,
+  jobKey: number,
+  { processInstanceKey, elementInstanceKey, tenantId }: Value<'JOB'> | Entry,
+): Partial<Entry> {
+  return { jobKey, processInstanceKey, elementInstanceKey, tenantId, startTime: p.nowMs };
+}
 
 export function journalBytesMax(p: Processing): number {
   return Math.min(JOURNAL_BYTES_MAX, Math.floor(p.config.messageBytesMax / 2));
@@ -32,7 +44,8 @@ export function overflowOf(p: Processing, entry: Entry, settlement: Settlement):
 /** Settles an open entry, and offers its job again if that is parked. */
 export function settleEntry(p: Processing, key: number, entry: Entry, settlement: Settlement = {}): void {
   const { jobKey } = entry;
-  if (entry.kind === 'WAIT') closeWaiting(p, entry.elementInstanceKey, (entryKey) => entryKey === key);
+  if (entry.kind === 'WAIT' || (entry.kind === 'CALL' && entry.dueDate >= 0))
+    closeWaiting(p, entry.elementInstanceKey, (entryKey) => entryKey === key);
   p.emitWhole('JOURNAL_ENTRY', 'SETTLED', key, {
     ...entry,
     ...(overflowOf(p, entry, settlement) ?? settlement),
@@ -47,7 +60,7 @@ export function settleEntry(p: Processing, key: number, entry: Entry, settlement
   announceJob(p, job.value);
 }
 
-/** Ends a sleep, or a wait that has timed out. */
+/** Ends a sleep, or a wait or call that has timed out. */
 export function settleByTimer(p: Processing, timerKey: number): void {
   const timer = p.state.timers.get(timerKey)?.value;
   if (timer === undefined) return;
@@ -60,7 +73,15 @@ export function settleByTimer(p: Processing, timerKey: number): void {
     return;
   }
   p.emitWhole('TIMER', entry === undefined ? 'CANCELED' : 'TRIGGERED', timerKey, timer);
-  if (entry !== undefined) settleEntry(p, timer.entryKey, entry);
+  if (entry?.form === 'RECEIVE') timeOutReceive(p, timer.entryKey, entry);
+  else if (entry?.kind === 'CALL') timeOutCall(p, timer.entryKey, entry);
+  else if (entry !== undefined) settleEntry(p, timer.entryKey, entry);
+}
+
+function timeOutCall(p: Processing, key: number, call: Entry): void {
+  const failureMessage = `The called instance of '${call.target}' did not end within ${call.dueDate - call.startTime} ms, and was canceled.`;
+  settleEntry(p, key, call, { isFailed: true, failureType: 'TimeoutError', failureMessage });
+  cancelCalled(p, call.calledInstanceKey);
 }
 
 /** A subscription of a wait has found no stored message. Ends the wait if its time-out was put off for that answer. */
@@ -80,12 +101,11 @@ export function settleIfPutOff(p: Processing, elementInstanceKey: number, entryK
 export function withdrawEntries(p: Processing, jobKey: number): void {
   const journal = p.state.journals.of(jobKey);
   if (journal.openCount === 0) return;
-  const open = journal.open();
+  const [open, called] = [journal.open(), journal.calledKeys()];
+  requireAll(p.state, called);
   closeWaiting(p, open[0]?.[1].elementInstanceKey ?? -1, (entryKey) => entryKey >= 0);
-  for (const [key, entry] of open) {
-    p.emitWhole('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...entry, endTime: p.nowMs });
-    cancelCalled(p, entry.calledInstanceKey);
-  }
+  for (const [key, entry] of open) p.emitWhole('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...entry, endTime: p.nowMs });
+  for (const key of called) cancelCalled(p, key);
 }
 
 /** An instance that has not begun yet finds its entry closed, and ends by itself. */

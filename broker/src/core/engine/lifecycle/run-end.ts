@@ -1,15 +1,27 @@
 /** Ends a run before it has a result: when it is canceled or replaced, and when it fails for good. */
+
 import { isJobDefinition } from '../../protocol/job-definition.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { ENTRY_TEXT_LENGTH_MAX } from '../../protocol/values/journal.ts';
 import type { Processing } from '../processing.ts';
+import type { ElementInstanceRow } from '../state/element-instances.ts';
+import type { JobRow } from '../state/jobs.ts';
+import type { Entry } from '../state/journals.ts';
 import { contextOf, type ElementContext, type Failure } from './element-context.ts';
+import { packOutcomes } from './fan-out.ts';
 import { raiseIncident } from './incident.ts';
 import { settleCall } from './journal-calls.ts';
+import { loseRaces } from './mailbox.ts';
 import { terminateElement } from './termination.ts';
+import { beginUndo } from './undo.ts';
+
+/** Cancels a run. It ends when its steps are undone. */
+export function endRun(p: Processing, key: number): void {
+  if (!beginUndo(p, key)) terminateRun(p, key);
+}
 
 /** Terminates a run, and frees its id. Its task does not wait for a follow-up, so the same command can start the next run. */
-export function endRun(p: Processing, key: number): void {
+export function terminateRun(p: Processing, key: number): void {
   const root = contextOf(p, key);
   if (root === undefined || root.instance.state === 'TERMINATING') return;
   root.freesId = true;
@@ -22,25 +34,38 @@ export function endRun(p: Processing, key: number): void {
 /** A job gets no further attempt: its run ends as failed if it has asked for that, or else it gets an incident. */
 export function exhaustJob(context: ElementContext, failure: Failure, jobKey: number, elementId?: string): void {
   const { p } = context;
-  const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = context.instance;
-  const { run, type = '' } = p.state.jobs.get(jobKey)?.value ?? {};
+  const { processInstanceKey, processDefinitionKey } = context.instance;
+  const ends = p.state.jobs.get(jobKey)?.value.run.failsWhenExhausted === true && p.state.journals.of(jobKey).undoing === undefined;
   const root = p.state.elements.get(processInstanceKey);
   // A migration may have made it the task of a deployed process.
-  if (run?.failsWhenExhausted !== true || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
+  if (!ends || root?.state !== 'ACTIVATED' || !isJobDefinition(p.models.process(processDefinitionKey)))
     return raiseIncident(context, failure, jobKey, elementId);
-  const failed = { jobKey, errorMessage: failure.problem, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey) };
-  p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed });
-  p.effects.push({ kind: 'runFailed', type, tenantId });
-  settleCall(p, root, () => ({ isFailed: true, failureType: 'Failed', failureMessage: failure.problem }));
-  endRun(p, processInstanceKey);
+  if (!beginUndo(p, processInstanceKey, { failureType: 'Failed', failureMessage: failure.problem }))
+    failRun(p, root, jobKey, failure.problem);
 }
 
-function longEntriesOf({ state: { journals } }: Processing, jobKey: number): Value<'RUN'>['longEntries'] {
-  return journals
-    .of(jobKey)
+export function failRun(p: Processing, root: ElementInstanceRow, jobKey: number, errorMessage: string): void {
+  const { run, type, processInstanceKey, bpmnProcessId, tenantId } = (p.state.jobs.get(jobKey) as JobRow).value;
+  // A retry would open them anew, and they would take a message.
+  loseRaces(p, jobKey, Number.POSITIVE_INFINITY, p.nowMs);
+  const failed = { jobKey, errorMessage, keepMs: run.keepFailedMs, longEntries: longEntriesOf(p, jobKey, processInstanceKey) };
+  p.emit('RUN', 'FAILED', processInstanceKey, { processInstanceKey, bpmnProcessId, tenantId, businessId: run.id, ...failed });
+  p.effects.push({ kind: 'runFailed', type, tenantId });
+  settleCall(p, root, () => ({ isFailed: true, failureType: 'Failed', failureMessage: errorMessage }));
+  terminateRun(p, processInstanceKey);
+}
+
+function longEntriesOf(p: Processing, jobKey: number, instanceKey: number): Value<'RUN'>['longEntries'] {
+  const { journals } = p.state;
+  const messages = journals
+    .mailboxOf(instanceKey)
     .keys()
-    .flatMap((entryKey) => {
-      const { value = '', failureMessage = '' } = journals.entries.get(entryKey)?.value ?? {};
-      return Math.max(value.length, failureMessage.length) > ENTRY_TEXT_LENGTH_MAX ? [{ entryKey, value, failureMessage }] : [];
-    });
+    .sort((one, other) => one - other);
+  return [...journals.of(jobKey).keys(), ...messages].flatMap((entryKey) => {
+    const entry = journals.entries.get(entryKey)?.value as Entry;
+    const { value, failureMessage } = entry;
+    const outcomes = entry.form === 'FAN_OUT' && entry.order > 0 ? packOutcomes(p, entry) : undefined;
+    if (outcomes !== undefined) return [{ entryKey, value: outcomes, failureMessage }];
+    return Math.max(value.length, failureMessage.length) > ENTRY_TEXT_LENGTH_MAX ? [{ entryKey, value, failureMessage }] : [];
+  });
 }

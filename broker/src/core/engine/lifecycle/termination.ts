@@ -21,6 +21,7 @@ import { deleteProcessWhenUnused } from './process-definition.ts';
 import { childEnded, isScopeOpen } from './scope.ts';
 import { closeSubscriptions } from './subscriptions.ts';
 import { pendingBoundary, startPendingBoundary } from './trigger.ts';
+import { beginUndo } from './undo.ts';
 
 /**
  * Children that one command terminates. The rest follows in further commands, so that each step is
@@ -43,6 +44,8 @@ export function terminateElementCommand(p: Processing, command: RecordOf<'PROCES
 function terminateByKey(p: Processing, key: number): boolean {
   const context = contextOf(p, key);
   if (context === undefined) return false;
+  // Its caller has ended, or its schedule replaces it. CANCEL does not come this way.
+  if (context.instance.flowScopeKey < 0 && beginUndo(p, key)) return true;
   if (context.instance.state !== 'TERMINATING') terminateElement(context);
   else if (p.state.elements.childCount(context.key) === 0 && context.instance.calledInstanceKey < 0 && context.instance.userTaskKey < 0)
     finishTermination(context);

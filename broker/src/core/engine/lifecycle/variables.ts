@@ -65,6 +65,16 @@ export function setLocal(p: Processing, owner: Owner, scopeKey: number, document
   for (const { name, value } of documentMembers(document)) setVariable(p, owner, scopeKey, name, value);
 }
 
+/** Makes the members of a JSON object the only variables of a scope. */
+export function replaceLocal(p: Processing, owner: Owner, scopeKey: number, document: string): void {
+  const { processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId } = owner;
+  const deleted = { scopeKey, processInstanceKey, processDefinitionKey, bpmnProcessId, tenantId, value: 'null' };
+  const names = new Set(documentMembers(document).map(({ name }) => name));
+  for (const { key, name } of [...p.state.variables.of(scopeKey).values()])
+    if (!names.has(name)) p.emit('VARIABLE', 'DELETED', key, { ...deleted, name });
+  setLocal(p, owner, scopeKey, document);
+}
+
 /**
  * Merges a JSON object upwards from a scope. Each name goes to the nearest scope that has it with
  * another value, or to the root. A scope that holds an equal value is passed, as in Zeebe 8.6,

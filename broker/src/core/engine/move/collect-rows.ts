@@ -38,8 +38,7 @@ function elementsOf(state: State, rootKey: number): ElementInstanceRow[] | undef
       if (found.push(row) > MOVE_ELEMENTS_MAX || row.callDepth > MOVE_DEPTH_MAX) return undefined;
       for (const child of state.elements.children(key)) keys.push(child);
       if (row.calledInstanceKey >= 0) called.push(row.calledInstanceKey);
-      for (const [, { calledInstanceKey }] of state.journals.of(row.jobKey).open())
-        if (calledInstanceKey >= 0) called.push(calledInstanceKey);
+      called.push(...state.journals.of(row.jobKey).calledKeys());
     }
     keys = called;
   }
@@ -76,7 +75,12 @@ function rowsOf(state: State, elements: readonly ElementInstanceRow[]): Omit<Ins
       (row) => ({ ...row, isInherited: row.isInherited === true }),
     ),
     jobs: find(state.jobs, jobOwners, ({ jobKey }) => jobKey).map(({ key, state, value }) => ({ key, state, value })),
-    journalEntries: find(state.journals.entries, jobOwners, ({ jobKey }) => state.journals.of(jobKey).keys()),
+    journalEntries: find(state.journals.entries, jobOwners, (owner) =>
+      state.journals
+        .of(owner.jobKey)
+        .rowKeys()
+        .concat('key' in owner ? state.journals.mailboxOf(owner.key).keys() : []),
+    ),
     journalCalls: find(state.journals.calls, instances, itself),
     userTasks: find(state.userTasks, elements, (row) => row.userTaskKey).map((row) => ({ ...row, draft: row.draft ? [row.draft] : [] })),
     incidents,

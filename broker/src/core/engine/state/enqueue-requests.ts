@@ -33,6 +33,19 @@ export class EnqueueRequests {
     return this.table.get(nameOf(value))?.keys[value.enqueued.requestPart - 1] ?? -1;
   }
 
+  /** What an earlier SEND with the same request id and the same reference to a run has done. */
+  findSent(value: Value<'RUN'>): { readonly key: number; readonly isEnqueued: boolean } | undefined {
+    const [key, startedKey] = value.requestId === '' ? [] : (this.table.get(nameOfSend(value))?.keys ?? []);
+    return key === undefined ? undefined : { key, isEnqueued: startedKey !== undefined };
+  }
+
+  /** Its row has the run that has got the message, and then the one that it has started. */
+  rememberSent({ key, value, timestampMs: atMs }: RecordOf<'RUN'>): void {
+    if (value.requestId === '') return;
+    this.byAge.expireFew(atMs);
+    this.table.put(nameOfSend(value), { atMs, keys: value.isEnqueued ? [key, key] : [key] });
+  }
+
   remember({ value, timestampMs: atMs }: RecordOf<'PROCESS_INSTANCE_CREATION'>): void {
     const name = nameOf(value);
     const before = this.table.get(name)?.keys;
@@ -52,4 +65,9 @@ export function requestIdOf(name: string): string {
 
 function nameOf({ tenantId, requestId }: Value<'PROCESS_INSTANCE_CREATION'>): string {
   return `${tenantId}\n${requestId}`;
+}
+
+/** It ends with the id of the run, so that a fleet takes that for a text which this cluster holds. */
+function nameOfSend({ tenantId, requestId, bpmnProcessId, businessId, processInstanceKey }: Value<'RUN'>): string {
+  return `${JSON.stringify([tenantId, requestId, businessId === '' ? processInstanceKey : bpmnProcessId])}\n${businessId || requestId}`;
 }

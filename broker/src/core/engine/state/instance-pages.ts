@@ -17,6 +17,8 @@ import type { Variables } from './variables.ts';
 const ROWS_MAX = 100;
 /** Entries of journals in the largest page, beside its other rows. A parked job rarely changes. */
 const ENTRY_ROWS_MAX = 10_000;
+/** Inputs and outcomes in the largest page, in bytes. It is written anew while children end. */
+const FAN_OUT_BYTES_MAX = 1024 * 1024;
 
 /** One row in a page, with the number of its table. */
 export interface PageRow {
@@ -256,7 +258,7 @@ export class InstancePages {
     for (const key of keys) {
       if (paged.has(key)) continue;
       for (const { table } of [elements, jobs, userTasks]) if (table.has(key)) table.leavePage(key);
-      for (const entryKey of journals.of(key).keys()) journals.entries.leavePage(entryKey);
+      for (const entryKey of journals.of(key).rowKeys()) journals.entries.leavePage(entryKey);
     }
   }
 
@@ -264,7 +266,8 @@ export class InstancePages {
   #rowsOf(instance: number, max: number): PageRow[] | undefined {
     const { elements, variables, jobs, journals, userTasks } = this.#of;
     const rows: PageRow[] = [];
-    const entries: number[] = [];
+    const mailbox = journals.mailboxOf(instance);
+    let entries = mailbox.size === 0 ? [] : mailbox.keys();
     const add = (table: Table<number, never>, key: number, row: object | undefined): void => {
       if (row !== undefined) rows.push({ table: table.id, key, row });
     };
@@ -278,8 +281,8 @@ export class InstancePages {
       for (const variable of variables.of(key).values()) add(variables.table as never, variable.key, variable);
       add(jobs.table as never, element.jobKey, jobs.table.get(element.jobKey));
       const journal = journals.of(element.jobKey);
-      if (journal.size > 0) entries.push(...journal.keys());
-      if (entries.length > ENTRY_ROWS_MAX && Number.isFinite(max)) return undefined;
+      if (Number.isFinite(max) && exceedsPage(journal, entries.length)) return undefined;
+      if (journal.size > 0) entries = entries.concat(journal.rowKeys());
       add(userTasks.table as never, element.userTaskKey, userTasks.table.get(element.userTaskKey));
       for (const child of elements.children(key)) scopes.push(child);
       if (rows.length + scopes.length - next > max) return undefined;
@@ -305,6 +308,10 @@ export class InstancePages {
     this.#changed.delete(instance);
     if (this.isResident(instance)) this.#changedPages.set(instance, true);
   }
+}
+
+function exceedsPage({ size, fanOuts: { sums } }: ReturnType<Journals['of']>, otherRows: number): boolean {
+  return otherRows + size + sums.rows > ENTRY_ROWS_MAX || sums.inputBytes + sums.outcomeBytes > FAN_OUT_BYTES_MAX;
 }
 
 /** Returns what others must know of a page; undefined when it must not be one. */

@@ -1,6 +1,9 @@
 /** The journals of jobs. Each entry is a row of its own, so a step costs the same at any length of its journal. */
+
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { FanOuts } from './fan-outs.ts';
+import { Mailbox } from './mailbox.ts';
 import { PagedMap } from './paged-map.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -15,8 +18,8 @@ export interface EntryRow {
 const ENTRY_OVERHEAD_BYTES = 32;
 
 /** What an entry counts towards the limits of its journal and its instance. */
-export function entryBytes({ name, value, failureType, failureMessage, failureCode, target, correlationKey }: Entry): number {
-  const others = failureType + failureMessage + failureCode + target + correlationKey;
+export function entryBytes({ name, value, failureType, failureMessage, failureCode, target, correlationKey, keptValue }: Entry): number {
+  const others = failureType + failureMessage + failureCode + target + correlationKey + keptValue;
   return ENTRY_OVERHEAD_BYTES + utf8Length(name) + utf8Length(value) + utf8Length(others);
 }
 
@@ -26,12 +29,38 @@ function idOf({ kind, name, occurrence }: Identity): string {
   return `${kind} ${occurrence} ${name}`;
 }
 
+const NO_FAN_OUTS = new FanOuts();
+const NO_MESSAGES = new Mailbox();
+
 /** The entries of one job. It is derived from their rows, in whatever order they come and go. */
 export class Journal {
   readonly #keys = new Map<string, number>();
   readonly #open = new Map<number, Entry>();
   readonly #settled = new Map<number, Entry>();
   #bytes = 0;
+  #fanOuts: FanOuts | undefined;
+  #undoing: Entry | undefined;
+  #undoMarks = 0;
+  #undoableCount = 0;
+  #receiveCount = 0;
+
+  get fanOuts(): Omit<FanOuts, 'count'> {
+    return this.#fanOuts ?? NO_FAN_OUTS;
+  }
+
+  /** The entry that says why the run ends when its steps are undone. */
+  get undoing(): Entry | undefined {
+    return this.#undoing;
+  }
+
+  /** Whether a step with an undo has ended, or may be running. */
+  get mayUndo(): boolean {
+    return this.#undoMarks + this.#undoableCount > 0;
+  }
+
+  get undoableCount(): number {
+    return this.#undoableCount;
+  }
 
   get size(): number {
     return this.#keys.size;
@@ -60,6 +89,32 @@ export class Journal {
     return this.#keys.has(idOf(entry));
   }
 
+  keyOf(entry: Identity): number | undefined {
+    return this.#keys.get(idOf(entry));
+  }
+
+  /** The keys of its entries, and of the inputs and children of its fan-outs. */
+  rowKeys(): number[] {
+    return this.#fanOuts === undefined ? this.keys() : this.keys().concat(this.#fanOuts.keys());
+  }
+
+  /** The instances that its open entries wait for. */
+  calledKeys(): number[] {
+    return this.open()
+      .flatMap(([, { calledInstanceKey, fanOutNumber }]) => [calledInstanceKey, ...(this.fanOuts.get(fanOutNumber)?.running ?? [])])
+      .filter((key) => key >= 0)
+      .sort((one, other) => one - other);
+  }
+
+  /** Those of {@link open} that are receives. */
+  receives(): (readonly [number, Entry])[] {
+    return this.#receiveCount === 0 ? [] : this.open().filter(([, { form }]) => form === 'RECEIVE');
+  }
+
+  settledAt(order: number): Entry | undefined {
+    return this.#settled.get(order);
+  }
+
   /** The keys of all entries, the oldest first. */
   keys(): number[] {
     return [...this.#keys.values()].sort((one, other) => one - other);
@@ -78,6 +133,7 @@ export class Journal {
   }
 
   add(key: number, entry: Entry): void {
+    if (entry.form !== 'PLAIN' && !this.#countForm(key, entry, 1)) return;
     this.#keys.set(idOf(entry), key);
     if (entry.order === 0) this.#open.set(key, entry);
     else this.#settled.set(entry.order, entry);
@@ -85,10 +141,22 @@ export class Journal {
   }
 
   remove(key: number, entry: Entry): void {
+    if (entry.form !== 'PLAIN' && !this.#countForm(key, entry, -1)) return;
     this.#keys.delete(idOf(entry));
     if (entry.order === 0) this.#open.delete(key);
     else this.#settled.delete(entry.order);
     this.#bytes -= entryBytes(entry);
+  }
+
+  /** Returns whether the row is a part of the journal. */
+  #countForm(key: number, entry: Entry, sign: 1 | -1): boolean {
+    const { form } = entry;
+    if (entry.fanOutNumber > 0) (this.#fanOuts ??= new FanOuts()).count(key, entry, entryBytes(entry), sign);
+    else if (form === 'UNDOING') this.#undoing = sign > 0 ? entry : undefined;
+    else if (form === 'UNDO') this.#undoMarks += sign;
+    else if (form === 'UNDOABLE') this.#undoableCount += sign;
+    else if (form === 'RECEIVE' && entry.order === 0) this.#receiveCount += sign;
+    return form !== 'INPUTS' && form !== 'CHILD';
   }
 }
 
@@ -100,18 +168,20 @@ export class Journals {
   /** The instances that entries have called, until they end. One that is being canceled may outlive its entry. */
   readonly calls: Table<number, { readonly entryKey: number }>;
   readonly #byJob = new PagedMap<number, Journal>();
+  readonly #mailboxes = new PagedMap<number, Mailbox>();
 
   constructor(undoLog: UndoLog) {
     this.entries = new Table('journal-entries', undoLog);
     this.calls = new Table('journal-calls', undoLog);
     this.entries.watch((key, before, after) => {
-      const { jobKey } = ((after ?? before) as EntryRow).value;
+      const { jobKey, form, processInstanceKey } = ((after ?? before) as EntryRow).value;
+      if (form === 'MESSAGE') return this.#messageChanged(processInstanceKey, key, before?.value, after?.value);
       let journal = this.#byJob.get(jobKey);
       if (journal === undefined && after === undefined) return;
       if (journal === undefined) this.#byJob.set(jobKey, (journal = new Journal()));
       if (before !== undefined) journal.remove(key, before.value);
       if (after !== undefined) journal.add(key, after.value);
-      else if (journal.size === 0) this.#byJob.delete(jobKey);
+      else if (journal.size + journal.fanOuts.sums.rows === 0) this.#byJob.delete(jobKey);
     });
   }
 
@@ -136,6 +206,24 @@ export class Journals {
     if (journal.size === 0) return;
     // Taking it apart entry by entry would cost as much as building it. An undo builds it anew.
     this.#byJob.delete(jobKey);
-    for (const key of journal.keys()) this.entries.delete(key);
+    for (const key of journal.rowKeys()) this.entries.delete(key);
+  }
+
+  /** It belongs to the instance, so it outlasts the job at a restart. */
+  mailboxOf(instanceKey: number): Omit<Mailbox, 'add' | 'remove'> {
+    return this.#mailboxes.size === 0 ? NO_MESSAGES : (this.#mailboxes.get(instanceKey) ?? NO_MESSAGES);
+  }
+
+  removeMailbox(instanceKey: number): void {
+    const mailbox = this.mailboxOf(instanceKey);
+    if (mailbox.size > 0) for (const key of mailbox.keys().reverse()) this.entries.delete(key);
+  }
+
+  #messageChanged(instanceKey: number, key: number, before: Entry | undefined, after: Entry | undefined): void {
+    const mailbox = this.#mailboxes.get(instanceKey) ?? new Mailbox();
+    if (before !== undefined) mailbox.remove(key, before, entryBytes(before));
+    if (after !== undefined) mailbox.add(key, after, entryBytes(after));
+    if (mailbox.size === 0) this.#mailboxes.delete(instanceKey);
+    else this.#mailboxes.set(instanceKey, mailbox);
   }
 }

@@ -16,7 +16,7 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   variables: ({ value }: { readonly value: string }) => value,
   'loop-outputs': ({ output }: { readonly output: string }) => output,
   'event-triggers': ({ variables }: WithVariables) => variables,
-  'journal-entries': ({ value }: { readonly value: Value<'JOURNAL_ENTRY'> }) => value.value,
+  'journal-entries': ({ value }: { readonly value: Value<'JOURNAL_ENTRY'> }) => value.value + value.keptValue,
   'user-tasks': ({ value, draft }: { readonly value: WithVariables; readonly draft?: WithVariables }) => (draft ?? value).variables,
   'held-commands': ({ value }: { readonly value: Value<'HELD_COMMAND'> }) =>
     value.commandValue.length > 0 ? value.commandValue : value.variables,

@@ -46,12 +46,14 @@ export const runOptions = shape({
   queue: text(),
   /** The last attempt that has added work to the journal. Attempts and backoff count from there. */
   renewedIn: int(1),
+  /** The run had completed, and has begun anew for its unread messages. */
+  isForMessages: flag(),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn'>): boolean {
+export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'isForMessages'>): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&

@@ -8,6 +8,32 @@ export const JOURNAL_LEVEL = 3;
 /** In the order of their numbers in the contract, which begin at 1. */
 export const ENTRY_KINDS = ['STEP', 'SLEEP', 'WAIT', 'CALL'] as const;
 
+/**
+ * What an entry is beyond its kind. UNDO announces steps that are UNDOABLE, and UNDOING says that their run ends. RESTART and UNDONE
+ * are never stored. The last three are stored like entries, but are no part of the journal: see "Journals" in the engine's README.
+ */
+const ENTRY_FORMS = [
+  'PLAIN',
+  'RECEIVE',
+  'FAN_OUT',
+  'UNDO',
+  'UNDOABLE',
+  'UNDOING',
+  'RESTART',
+  'UNDONE',
+  'MESSAGE',
+  'INPUTS',
+  'CHILD',
+] as const;
+export type EntryForm = (typeof ENTRY_FORMS)[number];
+const form = since(4, word(ENTRY_FORMS, 'PLAIN'));
+
+/** The failure of a receive that has lost a race. */
+export const LOST = 'Lost';
+
+/** `journal.proto` explains the fields. The `total` of INPUTS is their own number. */
+export const fanOutPlan = shape({ total: int(), digest: int(), concurrency: int(), jobOptions, tags: list(text()) });
+
 /** What a worker says of an entry, and what it gets back. Kind, name and occurrence identify the entry in its journal. */
 const entryFields = {
   kind: word(ENTRY_KINDS, 'STEP'),
@@ -25,22 +51,26 @@ const entryFields = {
 };
 
 /** An entry that a retry takes over from the run that has ended. */
-export const keptEntry = shape(entryFields);
+export const keptEntry = shape({ ...entryFields, form });
 
 /** Characters that the history keeps of each text of an entry, unless its run ends as failed. */
 export const ENTRY_TEXT_LENGTH_MAX = 1_000;
 
-/** JOURNAL_ENTRY: a step is SETTLED at once. The other kinds are OPENED first, and WITHDRAWN if their job ends before them. */
+/**
+ * JOURNAL_ENTRY: a step is SETTLED at once. The other kinds are OPENED first, and WITHDRAWN if their job ends before them.
+ * The command CONTINUE starts the next child of a fan-out.
+ */
 export const journalEntry = valueType({
   number: 214,
   level: JOURNAL_LEVEL,
-  intents: { OPENED: 0, SETTLED: 1, WITHDRAWN: 2 },
+  intents: { OPENED: 0, SETTLED: 1, WITHDRAWN: 2, CONTINUE: 3 },
+  intentLevels: { CONTINUE: 4 },
   fields: {
     jobKey: key(),
     processInstanceKey: key(),
     elementInstanceKey: key(),
     tenantId: text('<default>'),
-    /** Its place among the settled entries, from 1. 0: it is open. */
+    /** Its place among the settled entries, from 1. 0: it is open. -1: it is no part of the journal. */
     order: int(0),
     startTime: int(-1),
     endTime: int(-1),
@@ -51,6 +81,18 @@ export const journalEntry = valueType({
     calledInstanceKey: key(),
     /** Of a wait: how many entries had settled when it was opened. */
     openedAfter: since(4, int(0)),
+    form,
+    /** Of an open receive. */
+    messageNames: since(4, list(text())),
+    /** Of an open receive: its time is over, and only a stored message keeps it open. */
+    isOverdue: since(4, flag()),
+    /** Of a receive: the key that its message had, and gets again if it is put back. */
+    takenKey: since(4, key()),
+    /** JSON text that no worker gets. Of a MESSAGE: the input of `or_enqueue`. Of UNDOING: the variables of the error. */
+    keptValue: since(4, longText()),
+    /** Of a FAN_OUT, its INPUTS and each CHILD. The occurrence of the last two is the index of their first input. */
+    fanOutNumber: since(4, int()),
+    fanOut: since(4, fanOutPlan),
   },
 });
 
@@ -65,14 +107,27 @@ export const newEntry = shape({
   jobOptions,
   /** Of a call: the tenants in which the worker may start its process. Empty: all. */
   tenantIds: list(text()),
+  form,
+  messageNames: since(4, list(text())),
+  /** Of a call of a job. */
+  tags: since(4, list(text())),
+  timeoutMs: since(4, int(-1)),
+  /** Of a part of a fan-out. */
+  fanOut: since(4, fanOutPlan),
+  offset: since(4, int()),
+  inputs: since(4, list(longText())),
 });
 export type NewEntry = FieldValue<typeof newEntry>;
 
-/** JOURNAL: a worker's WRITE, with the key of its job. WRITTEN is only the answer. `journal.proto` explains the fields. */
+/**
+ * JOURNAL: a worker's WRITE, or its READ of outcomes, with the key of its job. WRITTEN is only the answer. END_STAY answers a WRITE
+ * that was held. `journal.proto` explains the fields.
+ */
 export const journal = valueType({
   number: 213,
   level: JOURNAL_LEVEL,
-  intents: { WRITE: 0, WRITTEN: 1 },
+  intents: { WRITE: 0, WRITTEN: 1, READ: 2, END_STAY: 3 },
+  intentLevels: { READ: 4, END_STAY: 4 },
   fields: {
     leaseToken: text(),
     known: int(0),
@@ -85,5 +140,10 @@ export const journal = valueType({
     /** Nothing was written: the gateway must deploy the definition of this type for the tenant of the job, and repeat the command. */
     lackingJobType: text(),
     tenantId: text('<default>'),
+    stayMs: since(4, int()),
+    /** Of END_STAY. */
+    jobKey: since(4, key()),
+    /** Of READ, whose offset is `known`. */
+    fanOutNumber: since(4, int()),
   },
 });

@@ -1,8 +1,10 @@
 /** Records of runs. `engine/enqueue/README.md` explains them. */
+
 import { type Field, type FieldValue, flag, int, key, list, longText, remoteKey, type ShapeValues, shape, text, word } from '../field.ts';
 import { RUNS_LEVEL } from '../job-definition.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
+import { jobOptions } from './job-options.ts';
 import { scopes } from './schedule.ts';
 
 /** In the order of their numbers in the contract, which begin at 1. */
@@ -23,6 +25,8 @@ const view = shape({
   dueAt: int(-1),
   callerKey: key(),
   queue: text(),
+  isUndoing: flag(),
+  unreadMessages: int(),
 });
 export interface RunView extends FieldValue<typeof view> {}
 export const runView: Field<RunView> & ShapeValues<RunView> = view;
@@ -30,12 +34,27 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
 /**
  * RUN: GET, CANCEL and RETRY name a run by their key or by its id, and get ANSWERED, which is not written. FREE frees an id if the run
  * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a line begin.
- * FAILED precedes the termination of a run that ends as failed.
+ * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
+ * answered like GET. RESTARTED follows the creation of its next job.
  */
 export const run = valueType({
   number: 247,
   level: RUNS_LEVEL,
-  intents: { GET: 0, CANCEL: 1, RETRY: 2, FREE: 3, LINK: 4, ADVANCE: 5, ANSWERED: 6, LINKED: 7, FAILED: 8 },
+  intents: {
+    GET: 0,
+    CANCEL: 1,
+    RETRY: 2,
+    FREE: 3,
+    LINK: 4,
+    ADVANCE: 5,
+    ANSWERED: 6,
+    LINKED: 7,
+    FAILED: 8,
+    SEND: 9,
+    SENT: 10,
+    GET_JOURNAL: 11,
+    RESTARTED: 12,
+  },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),
@@ -59,5 +78,15 @@ export const run = valueType({
     /** The entries of its journal that the history has cut, and that a retry needs whole. */
     longEntries: list(shape({ entryKey: key(), value: longText(), failureMessage: text() })),
     ...claimFields,
+    /** The following are of SEND. */
+    messageName: text(),
+    variables: longText(),
+    requestId: text(),
+    /** The run to start if none is open. An empty input: none. */
+    orEnqueue: shape({ input: longText(), tags: list(text()), options: jobOptions }),
+    /** Of SENT. */
+    isEnqueued: flag(),
+    /** Of the answer to GET_JOURNAL, with `jobKey` and `variables`: as in the header of a job. */
+    journal: longText(),
   },
 });

@@ -2,6 +2,7 @@
 
 import { AttemptsService } from '@millrace/proto/v1/attempts';
 import { CommandStreamService } from '@millrace/proto/v1/command_stream';
+import { FanOutsService } from '@millrace/proto/v1/journal';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { PartitionsService } from '@millrace/proto/v1/partitions';
 import { ProgressService } from '@millrace/proto/v1/progress';
@@ -16,6 +17,7 @@ import { removeJobLimit, setJobLimit } from '../../gateway/service/commands/job-
 import { reportProgress } from '../../gateway/service/commands/report-progress.ts';
 import { resolveIncident } from '../../gateway/service/commands/resolve-incident.ts';
 import * as suspensions from '../../gateway/service/commands/suspension-commands.ts';
+import { readOutcomes } from '../../gateway/service/commands/write-journal.ts';
 import { watchInstance } from '../../gateway/service/enqueue/instance-watches.ts';
 import { deployJobType } from '../../gateway/service/enqueue/job-definitions.ts';
 import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
@@ -25,9 +27,10 @@ import { listJobLimits } from '../../gateway/service/list-job-limits.ts';
 import { listSuspensions } from '../../gateway/service/list-suspensions.ts';
 import type { CarriedRouting, NameWith } from '../../gateway/service/operations.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../gateway/service/runs/many-runs.ts';
-import { cancelRun, getRun, retryRun } from '../../gateway/service/runs/one-run.ts';
+import { cancelRun, getRun, getRunJournal, retryRun } from '../../gateway/service/runs/one-run.ts';
 import { restartRun } from '../../gateway/service/runs/restart-run.ts';
-import { runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
+import { journalByKey, runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
+import { sendById, sendByKey, sendToRun } from '../../gateway/service/runs/send-to-run.ts';
 import { listSchedules } from '../../gateway/service/schedules/list-schedules.ts';
 import * as schedules from '../../gateway/service/schedules/schedule-commands.ts';
 import { getJobBacklog } from '../../gateway/service/workers/job-backlog.ts';
@@ -58,6 +61,7 @@ const services = [
   jobsService,
   service(ProgressService, { reportProgress }),
   journalService,
+  service(FanOutsService, { readOutcomes }),
   service(RunsService, {
     getRun: unary(getRun),
     cancelRun: unary(cancelRun),
@@ -66,6 +70,8 @@ const services = [
     countRuns: unary(countRuns),
     cancelRuns: unary(cancelRuns),
     retryRuns: unary(retryRuns),
+    sendToRun: unary(sendToRun),
+    getRunJournal: unary(getRunJournal),
   }),
   service(SchedulesService, {
     setSchedule: { item: schedules.setScheduleOnce, serve: unary(schedules.setSchedule) },
@@ -95,7 +101,18 @@ type MethodOf<Listed> = Listed extends Service<infer Definition> ? keyof Definit
 /** A row that a proxy carries does not compile until a service or this has its handler. */
 export type WithoutMethod = Record<Exclude<NameWith<CarriedRouting>, MethodOf<(typeof services)[number]>>, AnyCommandRpc>;
 
-const outcomes: WithoutMethod = { giveBackJob, extendLease, deployJobType, watchInstance, runByKey, runById, restartRun };
+const outcomes: WithoutMethod = {
+  giveBackJob,
+  extendLease,
+  deployJobType,
+  watchInstance,
+  runByKey,
+  runById,
+  restartRun,
+  sendByKey,
+  sendById,
+  journalByKey,
+};
 /** The forms that only REST has of operations with a method. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];
 

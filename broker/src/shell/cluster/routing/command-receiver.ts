@@ -65,8 +65,7 @@ export class CommandReceiver {
       return this.#unavailable(`this broker does not lead partition ${this.#partition.id}`, 'no');
     const { command, requestId, knownPosition } = submission;
     // It changes nothing, and only the leader that processes it can answer.
-    if (command.valueType === 'INSTANCE_WATCH' || (command.valueType === 'RUN' && command.intent === 'GET'))
-      return this.submit({ ...submission, isRepeated: false }, signal);
+    if (onlyReads(command)) return this.submit({ ...submission, isRepeated: false }, signal);
     if (awaitsResult(command)) {
       // It has a number of its own. Otherwise its rejection could answer the command that is submitted next.
       const answer = await this.#partition.submit(awaitAgain(command, requestId), { signal });
@@ -103,4 +102,9 @@ function awaitAgain(command: CommandOf<'PROCESS_INSTANCE_CREATION'>, requestId: 
 
 function isNotFound({ recordType, rejectionType }: AnyRecord): boolean {
   return recordType === 'COMMAND_REJECTION' && rejectionType === 'NOT_FOUND';
+}
+
+function onlyReads({ valueType, intent }: AnyCommand): boolean {
+  if (valueType === 'RUN') return intent === 'GET' || intent === 'GET_JOURNAL';
+  return valueType === 'INSTANCE_WATCH' || (valueType === 'JOURNAL' && intent === 'READ');
 }

@@ -117,7 +117,7 @@ const rows = {
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client', endsWork: true },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
-  // Runs. The last three are steps of the others, which a proxy takes in the name of the caller.
+  // Runs. The last six are steps of the others, which a proxy takes in the name of the caller.
   getRun: QUERY,
   listRuns: QUERY,
   countRuns: QUERY,
@@ -125,6 +125,11 @@ const rows = {
   retryRun: { ...QUERY, permission: ['operate'] },
   cancelRuns: { ...QUERY, permission: ['operate'] },
   retryRuns: { ...QUERY, permission: ['operate'] },
+  sendToRun: { ...QUERY, permission: ['operate'] },
+  getRunJournal: QUERY,
+  sendByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  sendById: { permission: ['operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  journalByKey: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
   restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
@@ -179,6 +184,7 @@ const rows = {
   reportProgress: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   // A step that is refused has run in vain, and a job that cannot park keeps its worker's slot.
   writeJournal: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
+  readOutcomes: { permission: ['work', 'read'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   handOverJob: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   updateJob: { permission: ['operate', 'work'], routing: 'key', fleet: 'key', askedBy: 'client' },
   updateJobTimeout: { permission: ['operate', 'work'], routing: 'key', fleet: 'key', askedBy: 'client' },

@@ -132,6 +132,13 @@ export class ReplicaHealth {
     this.#options.log.error({ ...this.#facts, ...banned }, `a command failed because of a fault of the broker: ${reason}`);
   }
 
+  messagesUnread(processInstanceKey: number, count: number): void {
+    this.#options.log.info(
+      { ...this.#facts, run: this.#wireKey(processInstanceKey), count },
+      "a run has ended with unread messages: 'millrace show' lists them",
+    );
+  }
+
   #health(failure: string | undefined): Pick<PartitionStatus, 'health' | 'reason'> {
     if (failure !== undefined) return { health: 'dead', reason: failure };
     // A store that waits for space is a part of the full disk, which must not cut off the workers.

@@ -45,6 +45,8 @@ const run = object({
   endedAt: someDate,
   changedAt: someDate,
   callerKey: optional(key),
+  undoing: optional(flag),
+  unreadMessages: someInteger,
 });
 const ofPage = { filter, keys: optional(list(key)), errorHashCode: someInteger, pageToken: someText };
 const onePage = object(ofPage);

@@ -12,6 +12,7 @@ function targetOf({ key, value }: AnyRecord): number {
 
 /** Some questions are commands, because only the engine can answer them. */
 function isQuestion({ valueType, intent }: AnyRecord): boolean {
+  if (intent === 'GET_JOURNAL' || intent === 'READ') return true;
   return valueType === 'SCHEDULE' || valueType === 'RUN' ? intent === 'GET' : QUESTIONS.has(valueType);
 }
 
@@ -20,7 +21,10 @@ const QUESTIONS: ReadonlySet<AnyRecord['valueType']> = new Set(['SCHEDULE_LIST',
 /** Whether the gateway sends the command again, so that the person never learns of this rejection. */
 function isRepeated(rejection: AnyRecord): boolean {
   const name = reasonOfRecord(rejection)?.name;
-  const isOfJob = rejection.valueType === 'SCHEDULE' ? rejection.value.settings.jobType !== '' : rejection.intent === 'ENQUEUE';
+  const isOfJob =
+    rejection.valueType === 'SCHEDULE'
+      ? rejection.value.settings.jobType !== ''
+      : rejection.intent === 'ENQUEUE' || rejection.intent === 'SEND';
   // The first job of a type has its process deployed.
   return name === 'WRONG_PARTITION' || name === 'NOT_HELD' || (name === 'DEFINITION_NOT_FOUND' && isOfJob);
 }

@@ -1,5 +1,6 @@
 /** Projects the entries of journals. A step is one small row, which is written once. */
 
+import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
 import { ENTRY_KINDS, ENTRY_TEXT_LENGTH_MAX, JOURNAL_LEVEL } from '../../../../core/protocol/values/journal.ts';
@@ -12,10 +13,24 @@ import { keyOrNull, type Tables, textOrNull } from './tables.ts';
 
 type Entry = Value<'JOURNAL_ENTRY'>;
 
+/** A mailbox outlasts the jobs of its run, and only the first of those is never deleted. */
+const TO_FIRST_JOB = 'UPDATE journal_entry SET job = coalesce((SELECT min(j.key) FROM job j WHERE j.instance = ?1), job) WHERE key = ?2';
+
+/** Only an erasure needs the inputs and outcomes of a fan-out. Under the opposite of their job's key, no other search finds them. */
+const ADD_OUTLINE = `INSERT INTO journal_entry (key, instance, job, state, is_cut, outline)
+  VALUES (?, ?, ?, ${ENTRY_STATES.indexOf('COMPLETED')}, 1, ?) ON CONFLICT (key) DO NOTHING`;
+
+const DELETE = 'DELETE FROM journal_entry WHERE key = ?';
+
 const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
   // An earlier build may have projected the record that raised the level, without this table.
   if (!tables.marks.has(HAS_JOURNALS)) tables.level = Math.max(tables.level ?? 0, JOURNAL_LEVEL);
   tables.marks.add(HAS_JOURNALS);
+  if (entry.form === 'INPUTS' || entry.form === 'CHILD') {
+    if (entry.value.length > '{}'.length)
+      tables.add(change(ADD_OUTLINE, [key, entry.processInstanceKey, -entry.jobKey, outlineOf(entry.value)]));
+    return;
+  }
   tables.journalEntries.create(key, {
     key,
     instance: entry.processInstanceKey,
@@ -25,25 +40,31 @@ const create: Project<'JOURNAL_ENTRY'> = (tables, { key, value: entry }) => {
     occurrence: entry.occurrence,
     started: entry.startTime,
     target: cut(entry.target),
-    correlation: entry.kind === 'WAIT' ? (cut(entry.correlationKey) ?? '') : null,
+    correlation: entry.form !== 'PLAIN' ? markOf(entry.form) : entry.kind === 'WAIT' ? (cut(entry.correlationKey) ?? '') : null,
     due: entry.dueDate < 0 ? null : entry.dueDate,
     called: keyOrNull(entry.calledInstanceKey),
     ...outcomeOf(entry),
   });
   noteOutline(tables, key, entry);
+  if (entry.form === 'MESSAGE') tables.add(change(TO_FIRST_JOB, [entry.processInstanceKey, key]));
 };
 
 export const journalEntries: Projection<'JOURNAL_ENTRY'> = {
   OPENED: create,
   SETTLED(tables, record) {
-    const { kind, startTime, endTime } = record.value;
-    // Only steps and sleeps without a length have never been open.
-    if (kind === 'STEP' || (kind === 'SLEEP' && endTime === startTime)) return create(tables, record);
+    const { kind, order, startTime, endTime } = record.value;
+    // Only steps, sleeps without a length, and what is no part of the journal have no row yet.
+    if (kind === 'STEP' || order < 0 || (kind === 'SLEEP' && endTime === startTime)) return create(tables, record);
     tables.journalEntries.change(record.key, outcomeOf(record.value));
     noteOutline(tables, record.key, record.value);
   },
-  WITHDRAWN: (tables, { key, value }) =>
-    tables.journalEntries.change(key, { state: ENTRY_STATES.indexOf('WITHDRAWN'), ended: value.endTime }),
+  WITHDRAWN(tables, { key, value }) {
+    if (value.form === 'INPUTS') tables.add(change(DELETE, [key]));
+    // A message that is put back in this transaction gets its key again.
+    else if (value.form === 'MESSAGE' && tables.journalEntries.created(key) === undefined) tables.addFirst(change(DELETE, [key]));
+    else if (value.form === 'MESSAGE' || value.endTime < 0) tables.journalEntries.delete(key);
+    else tables.journalEntries.change(key, { state: ENTRY_STATES.indexOf('WITHDRAWN'), ended: value.endTime });
+  },
 };
 
 /** A snapshot or an arrival tells each entry once. */
@@ -58,9 +79,9 @@ function noteOutline(tables: Tables, key: number, { value }: Entry): void {
 function outcomeOf(entry: Entry) {
   return {
     state: ENTRY_STATES.indexOf(stateOf(entry)),
-    place: entry.order === 0 ? null : entry.order,
+    place: entry.order <= 0 ? null : entry.order,
     ended: entry.order === 0 ? null : entry.endTime,
-    value: cut(entry.value),
+    value: entry.form === 'FAN_OUT' ? `{"children":${entry.fanOut.total}}` : cut(entry.value),
     is_cut: entry.value.length > ENTRY_TEXT_LENGTH_MAX ? 1 : 0,
     failure_type: entry.isFailed ? entry.failureType : null,
     failure_message: cut(entry.failureMessage),

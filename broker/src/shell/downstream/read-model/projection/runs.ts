@@ -22,6 +22,24 @@ const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(
 const NOTE_FAILURE =
   'UPDATE run SET definition = (SELECT i.definition FROM instance i WHERE i.key = run.key), error_hash = ?, ended = ? WHERE key = ?';
 
+/** Of a run that restarts, the history keeps the first job and so many of the latest. */
+const JOBS_KEPT = 10;
+const FIRST_JOB = '(SELECT min(j.key) FROM job j WHERE j.instance = ?1)';
+const OLDEST_KEPT = `(SELECT j.key FROM job j WHERE j.instance = ?1 ORDER BY j.key DESC LIMIT 1 OFFSET ${JOBS_KEPT - 1})`;
+const isForgotten = (column: string): string => `${column} > ${FIRST_JOB} AND ${column} < ${OLDEST_KEPT}`;
+
+/** Tables, and which of the run's rows they lose. Jobs come last, because the other conditions read them. */
+const FORGOTTEN = [
+  ['journal_entry', isForgotten('job')],
+  ['journal_entry', `job < 0 AND job > -${OLDEST_KEPT}`],
+  ['job_phase', isForgotten('job')],
+  ['job_log', isForgotten('job')],
+  ['job_failure', `at < (SELECT o.created FROM job o WHERE o.key = ${OLDEST_KEPT})`],
+  ['correlation', isForgotten('subscription')],
+  ['subscription', isForgotten('+key')],
+  ['job', isForgotten('+key')],
+] as const;
+
 export const runs: Projection<'RUN'> = {
   FAILED(tables, { key, value, timestampMs }) {
     tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + Math.max(value.keepMs, KEEP_MS_MIN) });
@@ -29,6 +47,9 @@ export const runs: Projection<'RUN'> = {
     tables.jobs.change(value.jobKey, { error_message: value.errorMessage });
     for (const { entryKey, value: whole, failureMessage } of value.longEntries)
       tables.journalEntries.change(entryKey, { value: whole || null, is_cut: 0, failure_message: failureMessage || null });
+  },
+  RESTARTED(tables, { key }) {
+    for (const [table, condition] of FORGOTTEN) tables.add(change(`DELETE FROM ${table} WHERE instance = ?1 AND ${condition}`, [key]));
   },
   LINKED(tables, { key, value }) {
     needTable(tables);

@@ -18,7 +18,7 @@ export const IS_UNRETRIED_FAILURE = 'r.failed = 1 AND r.retried_as IS NULL';
 /** A parked job is delayed if it has a timer of its own, and waits for its turn if its journal has no open entry. */
 const STATE_OF_JOB = `SELECT CASE WHEN o.state = ${PARKED_JOB} THEN
     CASE WHEN (SELECT 1 FROM timer t WHERE t.key = o.key) = 1 THEN ${numberOf('DELAYED')}
-      WHEN (SELECT min(e.state) FROM :journalEntries e WHERE e.instance = x.key) = 0 THEN ${numberOf('SLEEPING')} ELSE ${numberOf('WAITING')} END
+      WHEN (SELECT min(e.state) FROM :journalEntries e WHERE e.instance = x.key AND e.job = o.key) = 0 THEN ${numberOf('SLEEPING')} ELSE ${numberOf('WAITING')} END
   WHEN o.deadline IS NOT NULL THEN ${numberOf('RUNNING')} WHEN o.state >= ${BACKING_OFF} THEN ${numberOf('RETRYING')} ELSE ${numberOf('WAITING')} END
   FROM job o WHERE o.instance = x.key ORDER BY o.key DESC LIMIT 1`;
 

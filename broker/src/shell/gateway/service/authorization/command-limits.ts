@@ -77,6 +77,7 @@ function targetOf({ valueType, key, value }: AnyCommand): Target | undefined {
       return { collections: ['incidents'], key };
     case 'JOB':
     case 'JOB_PROGRESS':
+    case 'JOURNAL':
       return { collections: ['jobs'], key };
     case 'USER_TASK':
       return { collections: ['userTasks'], key };

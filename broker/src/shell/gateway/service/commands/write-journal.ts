@@ -1,56 +1,41 @@
-/** The command of millrace.v1.Journal. */
+/** The commands of millrace.v1.Journal and millrace.v1.FanOuts. */
 
 import * as proto from '@millrace/proto/v1/journal';
-import { jobProcessId, jobTypeProblem } from '../../../../core/protocol/job-definition.ts';
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
-import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
-import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import type { Value } from '../../../../core/protocol/value-types.ts';
-import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
-import { ENTRY_KINDS, journal, type NewEntry, newEntry } from '../../../../core/protocol/values/journal.ts';
+import { ENTRY_KINDS, journal, type NewEntry } from '../../../../core/protocol/values/journal.ts';
 import { JournalWritten } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { VisiblePart } from '../../../downstream/read-model/questions.ts';
 import type { Caller } from '../authorization/caller.ts';
 import { commandCodec } from '../command-codec.ts';
 import { type CommandRpc, expectRecord } from '../command-rpc.ts';
-import { jobOptionsOf } from '../enqueue/enqueue-command.ts';
 import { ensureJobDefinition } from '../enqueue/job-definitions.ts';
-import type { ServiceContext } from '../gateway-context.ts';
-import { JsonScan } from '../json-scan.ts';
+import type { GatewayContext, ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { checkedVariables, durationMs } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { NO_TOKEN } from './attempt-commands.ts';
+import { checkedEntries } from './new-entries.ts';
 
-/** Of the name of an entry, and of the type and the code of a failure, in characters. */
-const NAME_LENGTH_MAX = 256;
-const FAILURE_MESSAGE_LENGTH_MAX = 10_000;
 const PARK_DELAY_MS_MAX = 3_600_000;
-/** The end of the year 9999. */
-const DATE_MS_MAX = 253_402_300_799_999;
-
-type Members = Partial<NewEntry> | Refusal;
+const STAY_MS_MAX = 5_000;
 
 export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritten> = {
   name: 'WriteJournal',
   operation: operations.writeJournal,
   codec: commandCodec(proto.WriteJournalRequest, JournalWritten),
   keyOf: ({ jobKey }) => jobKey,
-  prepare(request) {
+  prepare(request, context) {
     const { leaseToken, known, park } = request;
     if (leaseToken === '') return NO_TOKEN;
-    const entries: NewEntry[] = [];
-    for (const given of request.entries) {
-      const entry = checkedEntry(given);
-      if (isProblem(entry)) return refuse(entry.code, `the entry '${cut(given.name, NAME_LENGTH_MAX)}' is invalid: ${entry.problem}`);
-      entries.push(entry);
-    }
+    const entries = checkedEntries(request.entries);
+    if (isProblem<Refusal>(entries)) return entries;
+    const stayMs = park ? stayMsOf(request, context) : 0;
     const resumeWithParkDelayMs = Math.min(request.resumeWithParkDelayMs, PARK_DELAY_MS_MAX);
-    const value = journal.codec.complete({ leaseToken, known, entries, park, resumeWithParkDelayMs });
+    const value = journal.codec.complete({ leaseToken, known, entries, park, resumeWithParkDelayMs, stayMs });
     return { valueType: 'JOURNAL', intent: 'WRITE', key: counterOfKey(request.jobKey), value };
   },
   authorize: limitedCalls,
@@ -61,6 +46,38 @@ export const journalCommand: CommandRpc<proto.WriteJournalRequest, JournalWritte
     if (type !== '') return { response: undefined, lacking: { type, tenantId } };
     const nextDueInMs = dueMs < 0 ? undefined : BigInt(dueMs);
     return { response: { settled: settled.map(entryMessage), parked: isParked, nextDueInMs }, lacking: undefined };
+  },
+};
+
+/** A stay must end before the gateway stops waiting. A test that moves the clock would end its lease. */
+function stayMsOf({ stayMs }: proto.WriteJournalRequest, context: GatewayContext): number {
+  return stayMs && context.clockControl === undefined ? Math.min(stayMs, STAY_MS_MAX, Math.floor(context.commandTimeout.delayMs / 2)) : 0;
+}
+
+export const readOutcomes: CommandRpc<proto.ReadOutcomesRequest, proto.ReadOutcomesResponse> = {
+  name: 'ReadOutcomes',
+  operation: operations.readOutcomes,
+  codec: commandCodec(proto.ReadOutcomesRequest, proto.ReadOutcomesResponse),
+  keyOf: ({ jobKey }) => jobKey,
+  permissionOf: ({ leaseToken }) => (leaseToken === '' ? operations.getRunJournal : operations.writeJournal),
+  prepare({ jobKey, leaseToken, fanOut: fanOutNumber, offset: known }) {
+    return {
+      valueType: 'JOURNAL',
+      intent: 'READ',
+      key: counterOfKey(jobKey),
+      value: journal.codec.complete({ leaseToken, fanOutNumber, known }),
+    };
+  },
+  respond(answer) {
+    const record = expectRecord(answer, 'JOURNAL');
+    if (isProblem(record)) return record;
+    return {
+      outcomes: record.value.settled.map((child) => ({
+        ...entryMessage(child),
+        kind: proto.EntryKind.ENTRY_KIND_UNSPECIFIED,
+        occurrence: 0,
+      })),
+    };
   },
 };
 
@@ -75,6 +92,9 @@ export async function writeJournal(
     const result = await submitCommand(journalCommand, request, context, requester);
     if (isProblem(result)) return result;
     const { response, lacking } = result;
+    // The stay is over, and has brought nothing.
+    if (request.park && request.stayMs && response?.parked === false && response.settled.length === 0)
+      return await writeJournal({ ...request, entries: [], stayMs: undefined }, context, requester);
     if (response !== undefined) return response;
     if (lacking === undefined || deployed.includes(lacking.type))
       return refuse(status.UNAVAILABLE, 'the partition of the job has not received the latest deployments yet: repeat the call');
@@ -111,69 +131,8 @@ function isCall({ kind }: NewEntry): boolean {
 function entryMessage(entry: Value<'JOURNAL_ENTRY'>): proto.JournalEntry {
   const { name, occurrence, value } = entry;
   const failure = entry.isFailed ? { type: entry.failureType, message: entry.failureMessage, code: entry.failureCode } : undefined;
-  return { kind: (ENTRY_KINDS.indexOf(entry.kind) + 1) as proto.EntryKind, name, occurrence, value, failure };
-}
-
-function checkedEntry({ name, occurrence, step, sleep, wait, call }: proto.NewEntry): NewEntry | Refusal {
-  if (name === '' || (name.length > NAME_LENGTH_MAX && Array.from(name).length > NAME_LENGTH_MAX))
-    return invalid(`its name must have 1 to ${NAME_LENGTH_MAX} characters`);
-  if (occurrence < 1) return invalid('its occurrence counts from 1');
-  const kinds = (step ? 1 : 0) + (sleep ? 1 : 0) + (wait ? 1 : 0) + (call ? 1 : 0);
-  const members = kinds === 1 && (step ? stepOf(step) : sleep ? sleepOf(sleep) : wait ? waitOf(wait, name) : call && callOf(call));
-  if (!members) return invalid('it must be exactly one of step, sleep, wait and call');
-  if (isProblem(members)) return members;
-  const entry: ReturnType<typeof newEntry.copy> = newEntry.complete(members);
-  entry.name = name;
-  entry.occurrence = occurrence;
-  return entry;
-}
-
-function stepOf({ value, failure, durationMs: duration }: proto.StepEntry): Members {
-  const scan = new JsonScan(value);
-  const kind = scan.document();
-  if (kind === undefined) return invalid(`its value is not valid JSON: ${scan.problem}`);
-  const step = { value: kind === 'EMPTY' ? '' : value, durationMs: lengthMs(duration) };
-  if (failure === undefined) return step;
-  return {
-    ...step,
-    isFailed: true,
-    failureType: cut(failure.type, NAME_LENGTH_MAX),
-    failureMessage: cut(failure.message, FAILURE_MESSAGE_LENGTH_MAX),
-    failureCode: failure.code,
-  };
-}
-
-function sleepOf({ durationMs: duration, untilMs }: proto.SleepEntry): Members {
-  if ((duration === undefined) === (untilMs === undefined)) return invalid('a sleep needs either a duration or an end');
-  if (duration !== undefined) return { kind: 'SLEEP', durationMs: lengthMs(duration) };
-  return { kind: 'SLEEP', untilMs: Math.max(0, Math.min(Number(untilMs), DATE_MS_MAX)) };
-}
-
-function waitOf({ messageName, correlationKey, timeoutMs }: proto.WaitEntry, name: string): Members {
-  return { kind: 'WAIT', target: messageName || name, correlationKey, durationMs: timeoutMs === undefined ? -1 : lengthMs(timeoutMs) };
-}
-
-function callOf(call: proto.CallEntry): Members {
-  const { jobType = call.newerJobType ?? '', processId, variables, attempts, backoffFromMs, backoffToMs, priority } = call;
-  if (!jobType === !processId) return invalid('a call needs either a job type or a process id');
-  const value = checkedVariables(variables);
-  if (isProblem(value)) return value;
-  if (processId) return { kind: 'CALL', target: processId, value };
-  const given = { attempts: attempts || undefined, backoffFromMs: backoffFromMs || undefined, backoffToMs: backoffToMs || undefined };
-  const jobOptions = jobOptionsOf({ ...given, priority, failWhenExhausted: call.failWhenExhausted }, call.queue);
-  const problem = jobTypeProblem(jobType) ?? jobOptionsProblem(jobOptions) ?? queueProblem(call.queue);
-  return problem === undefined ? { kind: 'CALL', target: jobProcessId(jobType), value, jobType, jobOptions } : invalid(problem);
-}
-
-/** A time that is over already has no length. */
-function lengthMs(value: bigint): number {
-  return Math.max(0, durationMs(value));
-}
-
-function cut(text: string, lengthMax: number): string {
-  return text.length <= lengthMax ? text : wellFormed(text.slice(0, lengthMax));
-}
-
-function invalid(problem: string): Refusal {
-  return refuse(status.INVALID_ARGUMENT, problem);
+  const fanOut =
+    entry.form === 'FAN_OUT' ? { number: entry.fanOutNumber, total: entry.fanOut.total, digest: entry.fanOut.digest } : undefined;
+  const hasUndo = entry.form === 'UNDOABLE' || undefined;
+  return { kind: (ENTRY_KINDS.indexOf(entry.kind) + 1) as proto.EntryKind, name, occurrence, value, failure, hasUndo, fanOut };
 }

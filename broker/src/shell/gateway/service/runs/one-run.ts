@@ -1,25 +1,29 @@
 /** Gets, cancels and retries one run. The engine is asked first, and the history if the run has ended. */
+
 import * as wire from '@millrace/proto/v1/runs';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
 import { jobTypeProblem, namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { NO_HISTORY } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
-import type { Requester } from '../submit.ts';
+import { type Requester, submitCommand } from '../submit.ts';
 import { restart } from './restart-run.ts';
-import { askEngine, freeHolder, type Target } from './run-commands.ts';
+import { askEngine, freeHolder, journalByKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { progressOf, runOfItem } from './run-messages.ts';
 
 /** Most moves and retries of one run that are followed. */
-const KEYS_MAX = 1_000;
+export const KEYS_MAX = 1_000;
 /** Only the history has the progress. A run is answered without it if that lags more, ms. */
 const PROGRESS_WAIT_MS = 1_000;
+
+const NOT_OPEN = refuse(status.NOT_FOUND, 'Expected a run that has not ended, but there is none');
 
 const OPERATIONS = { GET: operations.getRun, CANCEL: operations.cancelRun, RETRY: operations.retryRun };
 
@@ -87,7 +91,18 @@ export async function retryRun(
   return { run: (isProblem(now) ? undefined : now.run) ?? begun };
 }
 
-function targetOf(ref: wire.RunRef | undefined, context: ServiceContext): Target | Refusal {
+export async function getRunJournal(
+  { ref }: wire.GetRunJournalRequest,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<wire.GetRunJournalResponse | Refusal> {
+  const reached = await reach('GET', targetOf(ref, context), context, requester);
+  if (isProblem(reached)) return reached === NO_HISTORY ? NOT_OPEN : reached;
+  if (reached.open === undefined) return NOT_OPEN;
+  return await submitCommand(journalByKey, RunCommand.fromPartial({ processInstanceKey: reached.open.key }), context, requester);
+}
+
+export function targetOf(ref: wire.RunRef | undefined, context: ServiceContext): Target | Refusal {
   const { key, type, id, tenantId: named } = ref ?? wire.RunRef.create();
   if (key > 0n && type + id === '') return { processInstanceKey: key };
   if (key !== 0n || id === '' || id.length > BUSINESS_ID_MAX || namesOfRun(id).id === '')
@@ -136,7 +151,7 @@ function endOf(ended: Item<'runs'>): Reached | Refusal {
     : { ended };
 }
 
-async function inHistory(
+export async function inHistory(
   { processInstanceKey, type = '', id, tenantId }: Target,
   history: RunHistory,
 ): Promise<Item<'runs'> | Refusal | undefined> {

@@ -1,7 +1,6 @@
 /** Starts a run again that has ended. Only the history has it, so it is enqueued anew, and its old key then leads to the new one. */
+
 import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
-import { EntryKind, type JournalEntry } from '@millrace/proto/v1/journal';
-import { entriesBefore, withoutFinalFailures } from '../../../../core/engine/enqueue/kept-entries.ts';
 import { documentEntries } from '../../../../core/protocol/document.ts';
 import { ATTEMPTS_DEFAULT, namesOfRun } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -9,7 +8,6 @@ import { status } from '../../../../core/protocol/status.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { JOB_ID_HEADER } from '../../../../core/protocol/values/job.ts';
 import { type JobOptions, jobOptions } from '../../../../core/protocol/values/job-options.ts';
-import { ENTRY_KINDS, keptEntry } from '../../../../core/protocol/values/journal.ts';
 import { scheduleText } from '../../../../core/protocol/values/schedule.ts';
 import { RunToRestart } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -22,6 +20,7 @@ import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { type Requester, submitCommand } from '../submit.ts';
+import { journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
 import { askEngine, clearHolder, isHeldElsewhere } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 
@@ -35,13 +34,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   prepare({ job = NO_JOB, journal, checkpoint, jobId }, context) {
     const command = enqueueCommand(job, context);
     if (isProblem(command)) return command;
-    const entries = journal.map(({ kind, failure, ...entry }) =>
-      keptEntry.complete({
-        ...entry,
-        kind: ENTRY_KINDS[kind - 1] ?? 'STEP',
-        ...(failure && { isFailed: true, failureType: failure.type, failureMessage: failure.message, failureCode: failure.code }),
-      }),
-    );
+    const entries = journal.map(keptEntryOf);
     const enqueued = { ...command.value.enqueued, ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER' } as const;
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
   },
@@ -79,9 +72,11 @@ export async function restart(
 }
 
 async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistory): Promise<RunToRestart | Refusal> {
-  const goesOn = run.state === 'FAILED' || fromStep !== '';
-  const entries = goesOn ? await history.partsOf('journalEntries', run) : [];
-  const journal = isProblem<Refusal>(entries) ? entries : journalOf(run, entries, fromStep);
+  const readsJournal = run.state === 'FAILED' || fromStep !== '';
+  const entries = readsJournal ? await history.partsOf('journalEntries', run) : [];
+  if (isProblem<Refusal>(entries)) return entries;
+  const goesOn = readsJournal && !wasUndone(entries);
+  const journal = journalOf(run, entries, fromStep);
   if (isProblem<Refusal>(journal)) return journal;
   const data = await history.dataOf(run);
   if (isProblem(data)) return data;
@@ -133,33 +128,4 @@ function optionsOf({ options, attempt }: Item<'runs'>, { priority, retries }: It
     keepCompletedMs,
     keepFailedMs,
   });
-}
-
-function journalOf(run: Item<'runs'>, entries: readonly Item<'journalEntries'>[], fromStep: string): JournalEntry[] | Refusal {
-  const settled = entries
-    .filter(({ jobKey, state }) => jobKey === run.jobKey && state !== 'OPEN' && state !== 'WITHDRAWN')
-    .sort((one, other) => (one.order ?? 0) - (other.order ?? 0))
-    .map((entry) => ({
-      ...entry,
-      isFailed: entry.state === 'FAILED',
-      startTime: Date.parse(entry.startTime),
-      endTime: Date.parse(entry.endTime ?? ''),
-    }));
-  const kept = fromStep === '' ? withoutFinalFailures(settled) : entriesBefore(settled, fromStep);
-  if (isProblem(kept)) return refuse(status.FAILED_PRECONDITION, kept.problem);
-  const cut = kept.find(({ isValueCut }) => isValueCut);
-  if (cut !== undefined)
-    return refuse(
-      status.FAILED_PRECONDITION,
-      `Expected the whole result of the step '${cut.name}', but the history keeps long ones only of failed runs: retry from that step`,
-    );
-  return kept.map((entry) => ({
-    kind: EntryKind[`ENTRY_KIND_${entry.kind}`],
-    name: entry.name,
-    occurrence: entry.occurrence,
-    value: entry.value ?? '',
-    failure: entry.isFailed
-      ? { type: entry.failureType ?? '', message: entry.failureMessage ?? '', code: entry.failureCode ?? '' }
-      : undefined,
-  }));
 }

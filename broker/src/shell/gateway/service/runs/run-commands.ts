@@ -1,7 +1,10 @@
 /** The commands with which a gateway asks the engine about one run. */
+
 import { type EnqueueJobRequest, IfExists } from '@millrace/proto/v1/jobs';
+import { JournalState } from '@millrace/proto/v1/journal';
+import { GetRunJournalResponse } from '@millrace/proto/v1/runs';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
-import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { run } from '../../../../core/protocol/values/run.ts';
@@ -67,6 +70,23 @@ export const runById: CommandRpc<RunCommand, RunAnswer> = {
   operation: operations.runById,
   codec,
   textOf: ({ id }) => id,
+};
+
+export const journalByKey: CommandRpc<RunCommand, GetRunJournalResponse> = {
+  name: 'JournalByKey',
+  operation: operations.journalByKey,
+  codec: commandCodec(RunCommand, GetRunJournalResponse),
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+  prepare({ processInstanceKey }) {
+    const key = counterOfKey(processInstanceKey);
+    return { valueType: 'RUN', intent: 'GET_JOURNAL', key, value: run.codec.complete({ processInstanceKey: key }) };
+  },
+  respond(record, partition) {
+    const answer = expectRecord(record, 'RUN');
+    if (isProblem(answer)) return answer;
+    const { jobKey, variables, journal } = answer.value;
+    return { jobKey: wireKey(partition.number, jobKey), variables, journal: JournalState.decode(Buffer.from(journal, 'base64')) };
+  },
 };
 
 /** Gives a command, and follows an id to the key that holds it. The answer has no run if the engine has none. */

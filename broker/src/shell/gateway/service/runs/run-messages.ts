@@ -33,6 +33,8 @@ export function runOfView(partition: number, key: number, view: RunView): Run {
   return {
     key: wireKey(partition, key),
     ...common(view, callerKey < 0 ? view.businessId : ''),
+    undoing: view.isUndoing || undefined,
+    unreadMessages: view.unreadMessages || undefined,
     queue: view.queue || undefined,
     input: view.input || undefined,
     error: view.error || undefined,

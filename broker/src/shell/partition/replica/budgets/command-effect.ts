@@ -42,6 +42,7 @@ export function effectOf(command: AnyCommand, state: State): CommandEffect {
     return command.valueType === 'MESSAGE' && command.value.timeToLive > 0 ? 'buffers' : 'begins';
   }
   if (command.valueType === 'SIGNAL') return state.signalSubscriptions.isAwaited(command.value) ? 'wakes' : 'begins';
+  if (command.valueType === 'RUN' && command.intent === 'SEND') return command.value.orEnqueue.input === '' ? 'wakes' : 'begins';
   if (command.valueType !== 'SCHEDULE') return EFFECTS[command.valueType] ?? 'begins';
   // Services set their schedules at each start, and must be able to start to work a backlog off.
   const isReplaced = command.intent === 'SET' && state.schedules.keyOf(nameOfSchedule(command.value)) !== undefined;
@@ -51,5 +52,8 @@ export function effectOf(command: AnyCommand, state: State): CommandEffect {
 /** The size of the inputs with which a running job starts others. */
 export function calledBytes(command: AnyCommand): number {
   if (command.valueType !== 'JOURNAL') return 0;
-  return command.value.entries.reduce((sum, { kind, value }) => (kind === 'CALL' ? sum + value.length : sum), 0);
+  return command.value.entries.reduce(
+    (sum, { kind, value, inputs }) => (kind === 'CALL' ? inputs.reduce((all, { length }) => all + length, sum + value.length) : sum),
+    0,
+  );
 }

@@ -63,6 +63,7 @@ export interface WaitingCommand {
 export function estimateBytes(command: AnyCommand): number {
   let size = 512 + variablesOf(command).length;
   if (command.valueType === 'DEPLOYMENT') for (const { resource } of command.value.resources) size += resource.length;
+  if (command.valueType === 'RUN') size += command.value.orEnqueue.input.length;
   return size;
 }
 

@@ -1,0 +1,156 @@
+/** Takes the inputs of a fan-out, starts its children, and reads their outcomes. */
+import { joinValues, splitValues } from '../../protocol/entry-values.ts';
+import { jobTypeOfProcess } from '../../protocol/job-definition.ts';
+import { isProblem } from '../../protocol/problem.ts';
+import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import { fanOutPlan, journalEntry, type NewEntry } from '../../protocol/values/journal.ts';
+import { jobDefinitionWithId } from '../enqueue/start-job.ts';
+import type { ElementContext } from '../lifecycle/element-context.ts';
+import { childOf, outcomesFull, outcomesOf, queueNextChild, settleChild } from '../lifecycle/fan-out.ts';
+import { sizeProblem } from '../lifecycle/instance-limits.ts';
+import { settleEntry } from '../lifecycle/journal.ts';
+import type { Processing } from '../processing.ts';
+import type { FanOutRows } from '../state/fan-outs.ts';
+import { type Entry, entryBytes } from '../state/journals.ts';
+import { calledDefinition, startCalled } from './journal-call.ts';
+
+/** Of all fan-outs of one job. Its end deletes the rows of the children, and cancels those that run, in one step. */
+const CHILDREN_MAX = 200_000;
+const RUNNING_MAX = 10_000;
+const INPUT_BYTES_MAX = 64 * 1024 * 1024;
+/** A row of inputs is closed when it has so many, or so many characters. */
+const ROW = { inputs: 100, length: 16 * 1024 };
+const PAGE_BYTES = 1024 * 1024;
+
+/** Whether the journal has the fan-out of a part, but not all its inputs. */
+export function awaitsPart({ state: { journals } }: Processing, jobKey: number, part: NewEntry): boolean {
+  const entry = part.form === 'FAN_OUT' ? journals.openEntry(journals.of(jobKey).keyOf(part) ?? -1) : undefined;
+  return entry !== undefined && journals.of(jobKey).fanOuts.lacksInputs(entry);
+}
+
+/** `draft` is the entry of the fan-out if this part is its first. */
+export function addPart(context: ElementContext, draft: Entry, part: NewEntry): Rejection | undefined {
+  const { p } = context;
+  const called = calledDefinition(context, part);
+  if (isProblem(called)) return called;
+  const entry = entryFor(p, draft, part);
+  const { fanOuts } = p.state.journals.of(entry.jobKey);
+  const { inputCount } = fanOuts.get(entry.fanOutNumber) as FanOutRows;
+  if (part.offset > inputCount || part.fanOut.total !== entry.fanOut.total || part.fanOut.digest !== entry.fanOut.digest)
+    return rejection(
+      'INVALID_ARGUMENT',
+      `Expected the inputs of '${part.name}' from ${inputCount} on, with the total and digest of its first part, but got others`,
+    );
+  storeInputs(p, entry, inputCount, part.inputs.slice(inputCount - part.offset));
+  const full = (limit: string, cure: string): Rejection =>
+    rejection('INVALID_STATE', `Expected at most ${limit} in the fan-outs of one job, but '${part.name}' needs more: ${cure}`);
+  if (fanOuts.sums.children > CHILDREN_MAX) return full(`${CHILDREN_MAX} children`, 'restart the run between smaller ones');
+  if (fanOuts.sums.concurrency > RUNNING_MAX) return full(`${RUNNING_MAX} children at a time`, 'lower their concurrency');
+  if (fanOuts.sums.inputBytes > INPUT_BYTES_MAX) return full(`${INPUT_BYTES_MAX} bytes of inputs`, 'keep large data outside of them');
+  if (entry.fanOut.total === 0) settleEntry(p, (fanOuts.get(entry.fanOutNumber) as FanOutRows).key, entry);
+  else if (!fanOuts.lacksInputs(entry)) queueNextChild(p, entry);
+  return undefined;
+}
+
+/** Another attempt may have other inputs, so its first part drops the earlier ones. The correlation key has the token. */
+function entryFor(p: Processing, draft: Entry, part: NewEntry): Entry {
+  const { journals, jobs } = p.state;
+  const correlationKey = jobs.get(draft.jobKey)?.value.leaseToken ?? '';
+  const key = journals.of(draft.jobKey).keyOf(part) ?? -1;
+  const begun = journals.openEntry(key);
+  if (begun !== undefined && (part.offset > 0 || begun.correlationKey === correlationKey)) return begun;
+  if (begun !== undefined) drop(p, key, begun);
+  const { size, fanOuts } = journals.of(draft.jobKey);
+  let fanOutNumber = size + 1;
+  while (fanOuts.get(fanOutNumber) !== undefined) fanOutNumber++;
+  // A delay counts from now, not from the turn of each child.
+  const { delayMs, atMs } = part.jobOptions;
+  const jobOptions = { ...part.jobOptions, delayMs: 0, atMs: delayMs > 0 ? Math.max(atMs, p.nowMs + delayMs) : atMs };
+  const fanOut = { ...part.fanOut, jobOptions, tags: part.tags };
+  return p.emit('JOURNAL_ENTRY', 'OPENED', p.nextKey(), { ...draft, correlationKey, fanOutNumber, fanOut }).value;
+}
+
+/** Without an end, the history forgets it. */
+function drop(p: Processing, key: number, entry: Entry): void {
+  p.emit('JOURNAL_ENTRY', 'WITHDRAWN', key, { ...entry, value: '' });
+}
+
+/** A worker parks only after the last part. So no more will come, and these would never wake the job. */
+export function dropPartial(p: Processing, jobKey: number): void {
+  const journal = p.state.journals.of(jobKey);
+  if (journal.fanOuts.sums.concurrency === 0) return;
+  for (const [key, entry] of journal.open()) if (journal.fanOuts.lacksInputs(entry)) drop(p, key, entry);
+}
+
+function storeInputs(p: Processing, entry: Entry, offset: number, inputs: readonly string[]): void {
+  let [from, length] = [0, 0];
+  for (let to = 1; to <= inputs.length; to++) {
+    length += (inputs[to - 1] as string).length;
+    if (to < inputs.length && to - from < ROW.inputs && length < ROW.length) continue;
+    const row = { value: joinValues(inputs.slice(from, to)), fanOut: fanOutPlan.complete({ total: to - from }) };
+    p.emit('JOURNAL_ENTRY', 'SETTLED', p.nextKey(), { ...childOf(p, entry, offset + from), ...row, form: 'INPUTS', order: -1 });
+    [from, length] = [to, 0];
+  }
+}
+
+/** Processes JOURNAL_ENTRY CONTINUE: starts the next child if there is room, or settles the fan-out after its last one. */
+export function continueFanOut(p: Processing, { key, value }: RecordOf<'JOURNAL_ENTRY'>): undefined {
+  const { elements, journals } = p.state;
+  elements.require(value.processInstanceKey);
+  const entry = journals.openEntry(key);
+  const rows = entry && journals.of(entry.jobKey).fanOuts.get(entry.fanOutNumber);
+  if (entry === undefined || rows === undefined) return;
+  if (hasRoom(entry, rows)) startChild(p, entry, rows);
+  else if (rows.running.size === 0) settleEntry(p, key, entry);
+}
+
+function hasRoom({ fanOut }: Entry, { children, running }: FanOutRows): boolean {
+  return children.size < fanOut.total && running.size < fanOut.concurrency;
+}
+
+function startChild(p: Processing, entry: Entry, rows: FanOutRows): void {
+  const tooLarge = sizeProblem(p, entry.processInstanceKey, 1);
+  // The end of another child may make room.
+  if (tooLarge !== undefined && rows.running.size > 0) return;
+  const child = journalEntry.codec.complete(childOf(p, entry, rows.children.size));
+  const value = takeInput(p, rows);
+  const full = tooLarge ? { isFailed: true, failureType: 'JournalFull', failureMessage: tooLarge.problem } : outcomesFull(p, entry.jobKey);
+  if (full !== undefined) return settleChild(p, p.nextKey(), child, full);
+  const called = jobDefinitionWithId(p, entry.tenantId, entry.target);
+  if (isProblem(called))
+    return settleChild(p, p.nextKey(), child, { isFailed: true, failureType: 'Failed', failureMessage: called.problem });
+  startCalled(p, child, called, { ...entry.fanOut, value, jobType: jobTypeOfProcess(entry.target) });
+  if (hasRoom(entry, rows)) queueNextChild(p, entry);
+}
+
+function takeInput(p: Processing, { inputs, children }: FanOutRows): string {
+  let first = children.size;
+  while (first > 0 && !inputs.has(first)) first--;
+  const key = inputs.get(first) ?? -1;
+  const row = p.state.journals.entries.get(key)?.value as Entry;
+  if (children.size === first + row.fanOut.total - 1) drop(p, key, row);
+  return splitValues(row.value)[children.size - first] as string;
+}
+
+/** Processes JOURNAL READ. */
+export function readOutcomes(
+  p: Processing,
+  { key, value: { leaseToken, fanOutNumber, known } }: RecordOf<'JOURNAL'>,
+): Rejection | undefined {
+  const { jobs, journals } = p.state;
+  const job = jobs.get(key)?.value;
+  if (job === undefined || (leaseToken !== '' && leaseToken !== job.leaseToken))
+    return rejection('NOT_FOUND', 'Expected to read the outcomes of a job, but it has ended, or another attempt has begun');
+  const entry = journals.entries.get(journals.of(key).fanOuts.get(fanOutNumber)?.key ?? -1)?.value;
+  if (entry === undefined || entry.order === 0)
+    return rejection('NOT_FOUND', `Expected a fan-out ${fanOutNumber} that has settled, but the job has none`);
+  const settled: Entry[] = [];
+  let bytes = 0;
+  for (const outcome of outcomesOf(p, entry, known)) {
+    bytes += entryBytes(outcome);
+    if (bytes > PAGE_BYTES && settled.length > 0) break;
+    settled.push(outcome);
+  }
+  p.answer(p.compose('JOURNAL', 'WRITTEN', key, { settled }));
+  return undefined;
+}

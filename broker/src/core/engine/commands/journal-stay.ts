@@ -1,0 +1,75 @@
+/**
+ * Holds the answer to a write whose handler stays in its worker. Only the leader knows of that, so no event depends on it.
+ * A stay that ends without news gets an empty answer, upon which the gateway parks the job.
+ */
+import type { RecordOf } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import type { Processing } from '../processing.ts';
+import { suspensionOf } from '../suspension/holding.ts';
+
+/** Of one partition. */
+const STAYS_MAX = 10_000;
+/** Events of a job after which it still has its lease. */
+const KEEPS_LEASE: ReadonlySet<string> = new Set(['TIMEOUT_UPDATED', 'UPDATED', 'CHECKPOINT_SAVED', 'RETRIES_UPDATED', 'PRIORITY_UPDATED']);
+
+export type Answer = Partial<Value<'JOURNAL'>>;
+
+export function news(p: Processing, jobKey: number, known: number): Answer {
+  const journal = p.state.journals.of(jobKey);
+  const { nextDueDate } = journal;
+  return { settled: journal.settledAfter(known), nextDueInMs: Number.isFinite(nextDueDate) ? Math.max(0, nextDueDate - p.nowMs) : -1 };
+}
+
+/** A limit must get its slot back, and a suspension must stop the job at its next activation. */
+export function mayStay(p: Processing, { key, value: { stayMs } }: RecordOf<'JOURNAL'>, job: Value<'JOB'>): boolean {
+  const { journals, jobLimits, suspensions, timeline } = p.state;
+  const { type, tenantId, run } = job;
+  const untilMs = p.nowMs + stayMs;
+  if (stayMs <= 0 || job.deadline <= untilMs || timeline.isPaused || jobLimits.ofJob(type, run.queue) !== undefined) return false;
+  if (suspensions.hasJobType(tenantId, type) || suspensions.hasQueue(tenantId, run.queue)) return false;
+  if (suspensionOf(p.state, job.processInstanceKey) !== undefined) return false;
+  return journals
+    .of(key)
+    .open()
+    .some(([, { kind, dueDate }]) => kind !== 'SLEEP' || dueDate <= untilMs);
+}
+
+export function beginStay(p: Processing, { key: jobKey, requestId, value: { known, stayMs } }: RecordOf<'JOURNAL'>): void {
+  release(p, jobKey);
+  if (p.stays.size >= STAYS_MAX) for (const [oldest] of p.stays.oldest(1)) release(p, oldest);
+  p.stays.set(jobKey, { requestId, known });
+  p.sendLater(stayMs, 'JOURNAL', 'END_STAY', { jobKey, known });
+}
+
+/** Processes JOURNAL END_STAY. A later stay of the job knows more entries. */
+export function endStay(p: Processing, { value: { jobKey, known } }: RecordOf<'JOURNAL'>): undefined {
+  if (p.stays.get(jobKey)?.known === known) release(p, jobKey);
+}
+
+/** Must be called at the end of a step. */
+export function answerStays(p: Processing): void {
+  if (p.stays.size === 0) return;
+  for (const record of p.records) {
+    if (record.recordType !== 'EVENT') continue;
+    if (record.valueType === 'JOURNAL_ENTRY' && record.intent === 'SETTLED') noteSettled(p, record.value);
+    else if (record.valueType === 'JOB' && !KEEPS_LEASE.has(record.intent)) release(p, record.key);
+    else if (record.valueType === 'INSTANCE_MOVE' && record.intent === 'SEALED')
+      for (const { key } of record.value.rows.jobs) release(p, key);
+  }
+}
+
+function noteSettled(p: Processing, { jobKey, form, name }: Value<'JOURNAL_ENTRY'>): void {
+  const stay = p.stays.get(jobKey);
+  if (stay === undefined) return;
+  const journal = p.state.journals.of(jobKey);
+  if (journal.settledCount > stay.known) release(p, jobKey, journal.undoing === undefined ? news(p, jobKey, stay.known) : {});
+  // A receive that another entry has overtaken gets its message when the job is to be parked.
+  else if (form === 'MESSAGE' && journal.receives().some(([, { messageNames }]) => messageNames.includes(name))) release(p, jobKey);
+}
+
+function release(p: Processing, jobKey: number, answer: Answer = {}): void {
+  const stay = p.stays.get(jobKey);
+  if (stay === undefined) return;
+  p.stays.delete(jobKey);
+  p.answerTo(stay.requestId, p.compose('JOURNAL', 'WRITTEN', jobKey, answer));
+}

@@ -1,0 +1,76 @@
+/** Adds the message of RUN SEND to the mailbox of a run, which it may have to start. */
+import { messageValue } from '../../protocol/entry-values.ts';
+import { wireKey } from '../../protocol/key.ts';
+import { isProblem } from '../../protocol/problem.ts';
+import { type Rejection, rejection } from '../../protocol/record.ts';
+import { utf8Length } from '../../protocol/text-encoding.ts';
+import type { Value } from '../../protocol/value-types.ts';
+import { entryOfJob, journalBytesMax } from '../lifecycle/journal.ts';
+import { deliverMessages, storeMessage } from '../lifecycle/mailbox.ts';
+import { decides } from '../lifecycle/routing.ts';
+import type { Processing } from '../processing.ts';
+import type { JobRow } from '../state/jobs.ts';
+import { startHere } from './enqueue.ts';
+import { creationWith, holderOf } from './held-ids.ts';
+import { lineOfId } from './lines.ts';
+import { isUndoing, type OpenRun, openRun, waitsForTurn } from './open-run.ts';
+import { hasStayed } from './taken-id.ts';
+
+type Asked = Value<'RUN'>;
+
+const MESSAGES_MAX = 10_000;
+const MAILBOX_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Of the runs with one id, the one whose handler can receive a message first. */
+export function recipientAmong(p: Processing, runs: readonly OpenRun[]): OpenRun | undefined {
+  const able = runs.filter((run) => run.job !== undefined && !isUndoing(p, run));
+  return able.findLast((run) => !waitsForTurn(run)) ?? able[0];
+}
+
+export function sendTo(
+  p: Processing,
+  asked: Asked,
+  { instance: { key }, jobKey, job }: OpenRun,
+  isEnqueued: boolean,
+): Rejection | undefined {
+  const { state, value: owner } = job as JobRow;
+  const value = messageValue(asked.messageName, asked.variables);
+  // One that fits no journal would block all behind it.
+  const bytesMax = Math.floor(journalBytesMax(p) / 2);
+  if (utf8Length(value) > bytesMax)
+    return rejection(
+      'INVALID_ARGUMENT',
+      `Expected a message of at most ${bytesMax} bytes, but it is larger: keep large data outside of it`,
+    );
+  const { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId } = asked;
+  p.answer(p.emit('RUN', 'SENT', key, { processInstanceKey, tenantId, bpmnProcessId, businessId, requestId, isEnqueued }));
+  storeMessage(p, p.nextKey(), { ...entryOfJob(p, jobKey, owner), value, keptValue: isEnqueued ? '' : asked.orEnqueue.input });
+  deliverMessages(p, jobKey, state === 'PARKED');
+  const { size, bytes } = p.state.journals.mailboxOf(key);
+  if (size <= MESSAGES_MAX && bytes <= MAILBOX_BYTES_MAX) return undefined;
+  return rejection(
+    'INVALID_STATE',
+    `Expected at most ${MESSAGES_MAX} unread messages and ${MAILBOX_BYTES_MAX} bytes in the mailbox of run ${wireKey(p.config.partition, key)}, but it is full: repeat the call when its handler has received some`,
+  );
+}
+
+/** For an id without a recipient here. If its run may be elsewhere, the gateway gets the key, and frees the id unless it finds the run. */
+export function enqueueAndSend(p: Processing, asked: Asked): Rejection | undefined {
+  const { era, claim, orEnqueue } = asked;
+  const creation = creationWith(asked);
+  const held = holderOf(p, creation)?.runKey;
+  const frozen = p.state.creations.runningWith(asked).find((key) => p.state.elements.get(key) === undefined);
+  const isOver = held !== undefined && hasStayed(p, held) && claim !== 'IF_HELD' && decides(p, asked.businessId);
+  const otherKey = frozen === undefined ? (isOver ? undefined : held) : wireKey(p.config.partition, frozen);
+  if (otherKey !== undefined) {
+    p.answer(p.compose('RUN', 'ANSWERED', -1, { otherKey }));
+    return undefined;
+  }
+  const enqueued = { ...orEnqueue.options, ifExists: 'AFTER' } as const;
+  const created = startHere(
+    p,
+    { ...creation, era, claim, variables: orEnqueue.input, tags: orEnqueue.tags, enqueued },
+    lineOfId(p, asked).length > 0,
+  );
+  return isProblem<Rejection>(created) ? created : sendTo(p, asked, openRun(p, created.value.processInstanceKey) as OpenRun, true);
+}

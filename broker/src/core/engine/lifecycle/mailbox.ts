@@ -1,0 +1,83 @@
+/** Gives the messages of a run to its receives. No worker can tell that a receive has lost a race, so the journal decides that. */
+import { messageNameIn } from '../../protocol/entry-values.ts';
+import { LOST } from '../../protocol/values/journal.ts';
+import type { Processing } from '../processing.ts';
+import type { Entry } from '../state/journals.ts';
+import { entryOfJob, overflowOf, settleEntry } from './journal.ts';
+
+/** Workers round the duration of a step, ms. */
+const ROUNDING_MS = 2;
+/** Of the steps in which a codec keeps the name of another entry: docs/reference/codec-format.md. */
+const NAME_HOLDER = 1_000_000;
+const LOST_MESSAGE = 'The handler went on from another result while this receive was open. Await a receive alone, or in a race.';
+
+/** `members` say whose it is, and have its value. */
+export function storeMessage(p: Processing, key: number, members: Partial<Entry>): void {
+  const name = messageNameIn(members.value ?? '') ?? '';
+  p.emit('JOURNAL_ENTRY', 'SETTLED', key, { ...members, name, kind: 'WAIT', form: 'MESSAGE', occurrence: 1, order: -1, endTime: p.nowMs });
+}
+
+/** Returns the messages that these entries have taken to their places in the mailbox. */
+export function putBack(p: Processing, entries: readonly Entry[]): void {
+  for (const entry of entries)
+    if (entry.takenKey >= 0) storeMessage(p, entry.takenKey, { ...entryOfJob(p, entry.jobKey, entry), value: entry.value });
+}
+
+/** `isIdle`: the handler knows all results, and still waits. So no race can have ended. */
+export function deliverMessages(p: Processing, jobKey: number, isIdle: boolean): void {
+  const journal = p.state.journals.of(jobKey);
+  const { settledCount } = journal;
+  for (const [key, receive] of journal.receives()) deliverTo(p, key, receive, isIdle && journal.settledCount === settledCount);
+}
+
+/** Returns whether the receive has settled. */
+export function deliverTo(p: Processing, key: number, receive: Entry, isIdle: boolean): boolean {
+  const { journals } = p.state;
+  const takenKey = journals.mailboxOf(receive.processInstanceKey).first(receive.messageNames) ?? -1;
+  const message = journals.entries.get(takenKey)?.value;
+  if (message === undefined ? !receive.isOverdue : !isIdle && winnerOver(p, receive) !== undefined) return false;
+  const settlement = { value: message?.value ?? '' };
+  const isTaken = message !== undefined && overflowOf(p, receive, settlement) === undefined;
+  if (isTaken) p.emit('JOURNAL_ENTRY', 'WITHDRAWN', takenKey, { ...message, value: '', keptValue: '' });
+  settleEntry(p, key, { ...receive, messageNames: [], takenKey: isTaken ? takenKey : -1 }, settlement);
+  return true;
+}
+
+/** With a stored message, it stays open until it is known to have won or lost. */
+export function timeOutReceive(p: Processing, key: number, receive: Entry): void {
+  const overdue = { ...receive, isOverdue: true, dueDate: -1 };
+  if (!deliverTo(p, key, overdue, false)) p.emitWhole('JOURNAL_ENTRY', 'OPENED', key, overdue);
+}
+
+/** The handler has begun something at `startTime`, knowing so many entries. The receives that one of those has overtaken fail. */
+export function loseRaces(p: Processing, jobKey: number, known: number, startTime: number): void {
+  for (const [key, receive] of p.state.journals.of(jobKey).receives()) {
+    const winner = winnerOver(p, receive);
+    if (winner !== undefined && winner.order <= known && winner.endTime <= startTime + ROUNDING_MS)
+      settleEntry(p, key, receive, { isFailed: true, failureType: LOST, failureMessage: LOST_MESSAGE });
+  }
+}
+
+/** The first entry since a receive was opened that can end a race. The worker's own marks cannot, nor a try that is repeated. */
+function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | undefined {
+  const journal = p.state.journals.of(jobKey);
+  const retried = new Set<string>();
+  for (let order = openedAfter + 1; order <= journal.settledCount; order++) {
+    const entry = journal.settledAt(order) as Entry;
+    const { kind, form, name } = entry;
+    const isMark =
+      form === 'UNDO' ||
+      entry.occurrence === NAME_HOLDER ||
+      name.startsWith('millrace:') ||
+      (form === 'RECEIVE' && entry.failureType === LOST);
+    if (entry.isFailed && entry.value === '{"retried":true}') retried.add(name);
+    else if (!isMark && !(kind === 'SLEEP' && retried.has(name))) return entry;
+  }
+  return undefined;
+}
+
+/** Must be called before an instance ends. */
+export function reportUnread(p: Processing, processInstanceKey: number): void {
+  const count = p.state.journals.mailboxOf(processInstanceKey).size;
+  if (count > 0) p.effects.push({ kind: 'messagesUnread', processInstanceKey, count });
+}

@@ -1,0 +1,27 @@
+/** The JSON texts in which entries keep messages and lists, and how the history tells their form. */
+import type { EntryForm } from './values/journal.ts';
+
+/** What the history has as the correlation key of an entry that is not PLAIN. */
+export function markOf(form: EntryForm): string {
+  return `millrace:${form.toLowerCase().replace('_', '-')}`;
+}
+
+/** The value of a message, and of the receive that takes it. */
+export function messageValue(name: string, data: string): string {
+  return `{"name":${JSON.stringify(name)},"data":${data}}`;
+}
+
+/** The name in a result of {@link messageValue}; undefined for any other text. */
+export function messageNameIn(value: string): string | undefined {
+  const quoted = /^\{"name":("(?:[^"\\]|\\.){1,1200}"),"data":/.exec(value)?.[1];
+  return quoted && (JSON.parse(quoted) as string);
+}
+
+/** Joins at least one JSON text to a list that can be split without parsing. In JSON, a line feed can only be white space. */
+export function joinValues(values: readonly string[]): string {
+  return `[${values.map((value) => value.replaceAll('\n', ' ')).join(',\n')}]`;
+}
+
+export function splitValues(joined: string): string[] {
+  return joined.slice(1, -1).split(',\n');
+}

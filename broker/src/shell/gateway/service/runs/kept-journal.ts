@@ -1,0 +1,112 @@
+/** What the retry of a run that has ended takes over from the history: entries, outcomes and messages. */
+import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
+import { entriesBefore, isNamed, withoutFinalFailures } from '../../../../core/engine/enqueue/kept-entries.ts';
+import { markOf } from '../../../../core/protocol/entry-values.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+
+type Stored = Item<'journalEntries'>;
+type Timeless = Omit<Stored, 'startTime' | 'endTime'>;
+
+const has = (entry: Timeless, form: EntryForm): boolean => entry.correlationKey === markOf(form);
+const cannot = (problem: string): Refusal => refuse(status.FAILED_PRECONDITION, problem);
+
+export function wasUndone(entries: readonly Stored[]): boolean {
+  return entries.some((entry) => has(entry, 'UNDOING'));
+}
+
+/** The entries that stay, and then the messages of the mailbox, which have the occurrence 0. */
+export function journalOf(run: Item<'runs'>, entries: readonly Stored[], fromStep: string): JournalEntry[] | Refusal {
+  const own = entries.filter(({ jobKey }) => jobKey === run.jobKey);
+  const settled = own
+    .filter(({ state, order }) => order !== null && state !== 'WITHDRAWN')
+    .sort((one, other) => (one.order ?? 0) - (other.order ?? 0));
+  const kept = keptOf(own, settled, fromStep);
+  if (isProblem<Refusal>(kept)) return kept;
+  const staying = new Set(kept.map(({ entryKey }) => entryKey));
+  const messages = [
+    ...settled.filter((entry) => has(entry, 'RECEIVE') && entry.state === 'COMPLETED' && !staying.has(entry.entryKey)),
+    ...entries.filter((entry) => has(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
+  ];
+  return refuseIncomplete(kept, messages) ?? [...kept.map(wireEntry), ...messages.map((entry) => ({ ...wireEntry(entry), occurrence: 0 }))];
+}
+
+function keptOf(own: readonly Stored[], settled: readonly Stored[], fromStep: string): readonly Timeless[] | Refusal {
+  if (wasUndone(own))
+    return fromStep === '' ? [] : cannot('Expected steps to go on from, but those of the run were undone: retry it without a step');
+  const isSettled = ({ name, occurrence }: Stored): boolean => settled.some((one) => one.name === name && one.occurrence === occurrence);
+  const stopped = own.find((entry) => has(entry, 'FAN_OUT') && entry.order === null && !isSettled(entry));
+  if (stopped !== undefined && fromStep === '')
+    return cannot(
+      `Expected the outcomes of '${stopped.name}', but the run ended before its last child: retry from that step to run all its children again`,
+    );
+  const timed = settled.map((entry) => ({
+    ...entry,
+    isFailed: entry.state === 'FAILED',
+    startTime: Date.parse(entry.startTime),
+    endTime: Date.parse(entry.endTime ?? ''),
+  }));
+  const isFromEnd =
+    fromStep === '' || (stopped !== undefined && isNamed(stopped, fromStep) && !settled.some((one) => isNamed(one, fromStep)));
+  const kept = isFromEnd ? withoutFinalFailures(timed) : entriesBefore(timed, fromStep);
+  return isProblem(kept) ? cannot(kept.problem) : kept;
+}
+
+function refuseIncomplete(kept: readonly Timeless[], messages: readonly Stored[]): Refusal | undefined {
+  const cut = kept.find(({ isValueCut }) => isValueCut);
+  if (cut !== undefined)
+    return cannot(
+      `Expected the whole result of the step '${cut.name}', but the history keeps long ones only of failed runs: retry from that step`,
+    );
+  const fanOut = kept.find((entry) => has(entry, 'FAN_OUT') && !entry.value?.startsWith('['));
+  if (fanOut !== undefined)
+    return cannot(
+      `Expected the outcomes of '${fanOut.name}', but the history keeps only those of small fan-outs in failed runs: retry from that step to run all its children again`,
+    );
+  const message = messages.find(({ isValueCut }) => isValueCut);
+  return (
+    message &&
+    cannot(
+      `Expected the whole message '${message.name}', but the history keeps long ones only of failed runs: retry without a step, and send it again`,
+    )
+  );
+}
+
+function wireEntry(entry: Timeless): JournalEntry {
+  return {
+    kind: EntryKind[`ENTRY_KIND_${entry.kind}`],
+    name: entry.name,
+    occurrence: entry.occurrence,
+    value: entry.value ?? '',
+    failure:
+      entry.state === 'FAILED'
+        ? { type: entry.failureType ?? '', message: entry.failureMessage ?? '', code: entry.failureCode ?? '' }
+        : undefined,
+    // An UndoEntry and a receive have it as false, which tells them from a step and a wait.
+    hasUndo: has(entry, 'UNDO') || has(entry, 'RECEIVE') ? false : has(entry, 'UNDOABLE') || undefined,
+    fanOut: has(entry, 'FAN_OUT') ? FanOut.create() : undefined,
+  };
+}
+
+/** An item of {@link journalOf}, as the command has it. */
+export function keptEntryOf(entry: JournalEntry): typeof keptEntry.initial {
+  const { kind, name, occurrence, value, failure } = entry;
+  return keptEntry.complete({
+    name,
+    occurrence,
+    value,
+    form: formOf(entry),
+    kind: ENTRY_KINDS[kind - 1] ?? 'STEP',
+    ...(failure && { isFailed: true, failureType: failure.type, failureMessage: failure.message, failureCode: failure.code }),
+  });
+}
+
+function formOf({ kind, occurrence, hasUndo, fanOut }: JournalEntry): EntryForm {
+  if (occurrence === 0) return 'MESSAGE';
+  if (fanOut !== undefined) return 'FAN_OUT';
+  if (hasUndo !== false) return hasUndo ? 'UNDOABLE' : 'PLAIN';
+  return kind === EntryKind.ENTRY_KIND_WAIT ? 'RECEIVE' : 'UNDO';
+}

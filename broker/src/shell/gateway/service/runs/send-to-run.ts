@@ -1,0 +1,148 @@
+/** Sends a message to a run, wherever that is now. */
+import { RunRef, SendToRunRequest, SendToRunResponse } from '@millrace/proto/v1/runs';
+import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
+import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import { run } from '../../../../core/protocol/values/run.ts';
+import { commandCodec, type Message } from '../command-codec.ts';
+import { type CommandRpc, type CommandSteps, expectRecord } from '../command-rpc.ts';
+import { messageNameRefusal } from '../commands/new-entries.ts';
+import { requestIdRefusal } from '../commands/request-id.ts';
+import { enqueueCommand } from '../enqueue/enqueue-command.ts';
+import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import { NO_HISTORY } from '../queries.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import { checkedTenant, checkedVariables } from '../request-fields.ts';
+import { type Requester, submitCommand } from '../submit.ts';
+import { inHistory, KEYS_MAX, targetOf } from './one-run.ts';
+import { askEngine, type Target } from './run-commands.ts';
+import { RunHistory } from './run-history.ts';
+
+/** A start may need a free id first, and then a definition. */
+const TRIES_MAX = 4;
+const NO_REF = RunRef.create();
+const NO_RUN = refuse(
+  status.NOT_FOUND,
+  "Expected a run to send the message to, but there is none, or it has ended or is ending: 'orEnqueue' starts one",
+);
+const IGNORED = { requestId: '', requestPart: 0, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
+
+/** It has the key of `ref` under the name that follows moves. If that is above 0, the id counts only for `orEnqueue`. */
+type Sending = SendToRunRequest & { readonly processInstanceKey: bigint };
+type Result = SendToRunResponse | Refusal;
+
+const SENDING: Message<Sending> = {
+  encode: (sending, writer) =>
+    SendToRunRequest.encode({ ...sending, ref: { ...(sending.ref ?? NO_REF), key: sending.processInstanceKey } }, writer),
+  decode(bytes) {
+    const request = SendToRunRequest.decode(bytes);
+    return { ...request, processInstanceKey: request.ref?.key ?? 0n };
+  },
+};
+
+const steps: Omit<CommandSteps<Sending, SendToRunResponse>, 'name'> = {
+  prepare({ ref: { type, id, tenantId: named } = NO_REF, name: messageName, data, requestId, orEnqueue, processInstanceKey }, context) {
+    const variables = messageNameRefusal(messageName) ?? requestIdRefusal(requestId) ?? checkedVariables(data);
+    if (isProblem(variables)) return variables;
+    const tenantId = checkedTenant('Runs', named, context);
+    if (isProblem(tenantId)) return tenantId;
+    const start = orEnqueue && enqueueCommand({ ...orEnqueue, ...IGNORED, type, id, tenantId }, context);
+    if (isProblem<Refusal>(start)) return start;
+    const key = processInstanceKey > 0n ? counterOfKey(processInstanceKey) : -1;
+    const value = run.codec.complete({
+      ...(key < 0 ? { tenantId, bpmnProcessId: jobProcessId(type), businessId: id } : { processInstanceKey: key }),
+      ...(start && { orEnqueue: { input: start.value.variables, tags: start.value.tags, options: start.value.enqueued } }),
+      messageName,
+      variables,
+      requestId,
+    });
+    return { valueType: 'RUN', intent: 'SEND', key, value };
+  },
+  respond(record, partition) {
+    const answer = expectRecord(record, 'RUN');
+    if (isProblem(answer)) return answer;
+    return {
+      key: answer.intent === 'SENT' ? wireKey(partition.number, answer.key) : -answer.value.otherKey,
+      enqueued: answer.value.isEnqueued,
+    };
+  },
+};
+
+const codec = commandCodec(SENDING, SendToRunResponse);
+
+export const sendByKey: CommandRpc<Sending, SendToRunResponse> = {
+  ...steps,
+  name: 'SendByKey',
+  operation: operations.sendByKey,
+  codec,
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+};
+
+/** A negative key in the response: nothing was sent, and the run with the opposite key holds the id. It has ended, or is elsewhere. */
+export const sendById: CommandRpc<Sending, SendToRunResponse> = {
+  ...steps,
+  name: 'SendById',
+  operation: operations.sendById,
+  codec,
+  textOf: ({ ref = NO_REF }) => ref.id,
+};
+
+export async function sendToRun(request: SendToRunRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+  const target = targetOf(request.ref, context);
+  if (isProblem(target)) return target;
+  if (request.orEnqueue === undefined) return await sendToOpen(request, target, context, requester);
+  const { type, tenantId = '' } = target;
+  if (type === undefined)
+    return refuse(status.INVALID_ARGUMENT, "Expected a job type and an id with 'orEnqueue', but the run is named by its key");
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const { result, holderKey } = await sendOnce(request, 0n, context, requester);
+    if (!isMissed(result)) return result;
+    const cleared = lacksJobDefinition(result)
+      ? await ensureJobDefinition(context, type, tenantId)
+      : holderKey && (await askEngine('FREE', { ...target, otherKey: holderKey }, context, requester));
+    if (isProblem<Refusal>(cleared)) return cleared;
+  }
+  return refuse(status.UNAVAILABLE, 'the id or the definition of the run has not reached its partition yet: repeat the call', {
+    name: 'NOT_WRITTEN',
+  });
+}
+
+/** Only the history knows under which key a run goes on after a retry. */
+async function sendToOpen(request: SendToRunRequest, first: Target, context: ServiceContext, requester: Requester): Promise<Result> {
+  const history = new RunHistory(context, operations.sendToRun, requester);
+  let target = first;
+  for (let keys = 0; keys < KEYS_MAX; keys++) {
+    const { result } = await sendOnce(request, target.processInstanceKey ?? 0n, context, requester);
+    if (!isMissed(result)) return result;
+    const item = await inHistory(target, history);
+    if (isProblem<Refusal>(item)) return item === NO_HISTORY ? NO_RUN : item;
+    const next = item?.nextKey ?? (item?.isOpen && target.id ? item.processInstanceKey : undefined);
+    if (next === undefined) break;
+    target = { processInstanceKey: BigInt(next) };
+  }
+  return NO_RUN;
+}
+
+async function sendOnce(
+  request: SendToRunRequest,
+  processInstanceKey: bigint,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<{ readonly result: Result; readonly holderKey?: bigint }> {
+  const result = await submitCommand(
+    processInstanceKey > 0n ? sendByKey : sendById,
+    { ...request, processInstanceKey },
+    context,
+    requester,
+  );
+  return isProblem(result) || result.key > 0n
+    ? { result }
+    : { ...(await sendOnce(request, -result.key, context, requester)), holderKey: -result.key };
+}
+
+function isMissed(result: Result): boolean {
+  return isProblem(result) && result.code === status.NOT_FOUND;
+}
