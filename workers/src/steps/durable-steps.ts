@@ -123,7 +123,7 @@ export class DurableSteps {
       const replay = this.#replay;
       const counter = this.#counterOf('step', entryName('patch', PATCH_PREFIX + entryName('patch', name)));
       const entry = { kind: 'step', name: counter.name, occurrence: ++counter.count, value: 'true' } as const;
-      if (replay.past.has(entry) || !replay.past.wasPassed())
+      if (replay.past.has(entry) || !replay.past.wasPassed('call'))
         return this.#whenAdmitted(() => replay.request({ id: idOf(entry), isOpen: false, handOver }) || replay.send(entry));
       // It ends at once, so the handler may return in this turn.
       [this.#last, this.#lastTurn] = before;

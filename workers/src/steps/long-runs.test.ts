@@ -96,3 +96,18 @@ test('an open call does not start again under a new name', async () => {
   );
   expect(end).toMatchObject(incident(/'pay-2'.*'pay-1'/));
 });
+
+test('a patch is false before a call that is still open', async () => {
+  let runs = 0;
+  const end = await runHandler(
+    async (_job, ctx) => {
+      const asked = ctx.step('ask', () => 1);
+      const name = ++runs > 1 && (await ctx.patched('renamed')) ? 'new' : 'old';
+      await Promise.race([ctx.call(name, { job: 'pay' }), asked.then(() => ctx.step('again', () => 2))]);
+      return { name };
+    },
+    {},
+    { strict: true },
+  );
+  expect(end).toEqual({ kind: 'complete', variables: { name: 'old' } });
+});

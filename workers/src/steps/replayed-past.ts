@@ -59,7 +59,7 @@ export class ReplayedPast {
   }
 
   /** Whether an earlier run has gone on from where the handler is now. */
-  wasPassed(kind?: Identity['kind']): boolean {
+  wasPassed(kind: Identity['kind']): boolean {
     return this.#ahead(this.place, kind).next().done !== true;
   }
 
@@ -118,7 +118,7 @@ export class ReplayedPast {
   }
 
   /** `kind` is that of a new use. A call must not begin beside one that it was renamed from. */
-  *#ahead(place: number, kind: Identity['kind'] | undefined): Generator<JournalEntry> {
+  *#ahead(place: number, kind: Identity['kind']): Generator<JournalEntry> {
     if (place < this.#length - 1) for (const [position, entry] of this.#unasked) if (position > place) yield entry;
     if (kind === 'call' || this.#isOpenAhead) yield* this.#open.values();
   }
