@@ -104,6 +104,7 @@ export const chineseJobs = {
   'Times of this span that had started or were waiting: {n}': '此时间段内已启动或正在等待的时间点：{n}',
   Tenant: '租户',
   Active: '活动',
+  'unread message': '未读消息',
   backoff: '退避',
   'It goes on without it at {time}.': '若到 {time} 仍未收到，则继续执行。',
   'A limit may apply, but it cannot be shown: {refusal}': '可能设有限制，但无法显示：{refusal}',

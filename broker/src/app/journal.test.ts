@@ -1,4 +1,5 @@
 /** The journal on each way to a partition, with its bytes as a worker reads them. */
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +10,15 @@ import { status } from '@grpc/grpc-js';
 import { createClient } from '@millrace/client';
 import type { ActivatedJob } from '@millrace/proto/gateway';
 import type { Outcome } from '@millrace/proto/v1/job_stream';
-import { type DeepPartial, JournalService, JournalState, type NewEntry, WriteJournalRequest } from '@millrace/proto/v1/journal';
+import {
+  type DeepPartial,
+  FanOutsService,
+  JournalService,
+  JournalState,
+  type NewEntry,
+  WriteJournalRequest,
+} from '@millrace/proto/v1/journal';
+import { GetRunJournalRequest, RunsService, SendToRunRequest } from '@millrace/proto/v1/runs';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Fleet } from '../../../test/cluster/fleet.ts';
 import { inProcess } from '../../../test/cluster/in-process.ts';
@@ -160,6 +169,17 @@ test('a malformed entry is refused', { timeout }, async () => {
     { step: { value: '{' } },
     { sleep: {} },
     { call: {} },
+    { step: {}, undo: {} },
+    { receive: { names: [] } },
+    // The job is no run.
+    { receive: { names: ['a'] } },
+    { restart: {} },
+    { undo: {} },
+    { callAll: {} },
+    { callAll: { call: { jobType: 'a' }, total: 1, inputs: ['1'] } },
+    { callAll: { call: { jobType: 'a' }, inputs: ['{}'] } },
+    { callAll: { call: { jobType: 'a' }, concurrency: 1_001 } },
+    { call: { jobType: 'a', tags: { values: ['no tag'] } } },
     { call: { jobType: 'a', attempts: -1 } },
     { call: { processId: 'missing' } },
     { call: { processId: 'malformed', variables: '[]' } },
@@ -172,8 +192,8 @@ test('a worker calls only the processes that it may start in the tenant of its j
   const [own, folder, hash] = [new Fleet(inProcess()), mkdtempSync(join(tmpdir(), 'millrace-journal-')), await hashPassword('secret')];
   onTestFinished(() => own.stop().then(() => rmSync(folder, { recursive: true })));
   const rules = [
-    { who: ['admin'], may: ['deploy', 'operate', 'work'] },
-    { who: ['stranger'], may: ['work'], tenants: ['b'] },
+    { who: ['admin'], may: ['deploy', 'operate', 'work', 'read'] },
+    { who: ['stranger'], may: ['work', 'read'], tenants: ['b'] },
     { who: ['owner'], may: ['work'] },
     { who: ['owner'], may: ['operate'], processes: ['allowed'], tenants: ['a'] },
     { who: ['owner'], may: ['operate'], processes: ['elsewhere'], tenants: ['b'] },
@@ -195,4 +215,22 @@ test('a worker calls only the processes that it may start in the tenant of its j
   expect(await write(stranger, job, [{ step: {} }])).toBe('NOT_FOUND');
   const statuses = await Promise.all(called.map((processId) => write(owner, job, [{ name: processId, call: { processId } }])));
   expect(statuses).toEqual(['OK', 'PERMISSION_DENIED', 'PERMISSION_DENIED']);
+
+  const none = [{ callAll: { call: { jobType: 'child' } } }];
+  expect([await write(owner, job, none), await write(admin, job, none)]).toEqual(['PERMISSION_DENIED', 'OK']);
+  const ref = { key: BigInt((await client.enqueue('child', {}, { tenantId: 'a' })).key) };
+  const start = { ref: { type: 'child', id: 'a', tenantId: 'a' }, orEnqueue: {} };
+  const tried = (who: ProtocolWorker) =>
+    Promise.all([
+      ...[job.jobLeaseToken ?? '', ''].map((leaseToken) =>
+        who.call(FanOutsService.readOutcomes, { jobKey: job.key, leaseToken, fanOut: 2, offset: 0 }),
+      ),
+      who.call(RunsService.getRunJournal, GetRunJournalRequest.fromPartial({ ref })),
+      ...[{ ref }, start].map((request) => who.call(RunsService.sendToRun, SendToRunRequest.fromPartial({ ...request, name: 'a' }))),
+    ]);
+  expect(await Promise.all([admin, stranger, owner].map(tried))).toEqual([
+    ['OK', 'OK', 'OK', 'OK', 'OK'],
+    ['NOT_FOUND', 'NOT_FOUND', 'NOT_FOUND', 'PERMISSION_DENIED', 'PERMISSION_DENIED'],
+    ['OK', 'PERMISSION_DENIED', 'PERMISSION_DENIED', 'NOT_FOUND', 'PERMISSION_DENIED'],
+  ]);
 });

@@ -1,9 +1,11 @@
-/** `millrace enqueue` and `millrace result`. */
+/** `millrace enqueue`, `millrace send` and `millrace result`. */
+
 import { type Duration, type EnqueueOptions, stringifyJson } from '@millrace/client';
 import { jsonObject, keyOf, positiveNumber, wholeNumber } from './arguments.ts';
 import type { ClientCommand, CommandCall } from './client-command.ts';
 import { print, printResult } from './output.ts';
 import { listOf, RUN_FLAGS, runOptionsOf } from './run-flags.ts';
+import { refOf } from './runs-command.ts';
 
 const TIMEOUT = ['--timeout <duration>', 'how long to wait for the result; default 1m'] as const;
 
@@ -28,6 +30,14 @@ async function enqueue(call: CommandCall): Promise<boolean> {
   });
   if (options.isSet('result')) return await printOutcome(call, run.key);
   printResult({ key: run.key, repeated: run.repeated }, json);
+  return true;
+}
+
+async function send(call: CommandCall): Promise<boolean> {
+  const { client, positional, options, json } = call;
+  const input = options.text('orEnqueue');
+  const orEnqueue = input === undefined ? undefined : { ...jsonObject(input, '--or-enqueue') };
+  printResult(await client.runs.send(refOf(call), positional[0] ?? '', jsonObject(options.text('data'), '--data'), { orEnqueue }), json);
   return true;
 }
 
@@ -62,6 +72,18 @@ export const enqueueCommands: readonly ClientCommand[] = [
       TIMEOUT,
     ],
     run: enqueue,
+  },
+  {
+    name: 'send',
+    description: 'add a message to the mailbox of a run',
+    arguments: '<name> [key]',
+    options: [
+      ['--job <type>', 'with --id: the job type of the run, in place of a key'],
+      ['--id <id>', 'with --job: the id of the run'],
+      ['--data <json>', 'a JSON object, or @FILE with one'],
+      ['--or-enqueue <json>', 'with --id: start the run with this input if none is open'],
+    ],
+    run: send,
   },
   {
     name: 'result',

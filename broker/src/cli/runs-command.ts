@@ -17,7 +17,8 @@ const PROGRESS_MS = 5_000;
 const ONE = ['key', 'job', 'id'];
 const MANY = ['job', 'queue', 'state', 'tags', 'before'];
 
-function refOf({ positional: [, key], options }: CommandCall): RunRef {
+/** The key is the second argument. */
+export function refOf({ positional: [, key], options }: CommandCall): RunRef {
   const [job, id] = [options.text('job'), options.text('id')];
   if (key !== undefined && (job ?? id) === undefined) return keyOf(key);
   if (key === undefined && job !== undefined && id !== undefined) return { job, id };

@@ -62,7 +62,11 @@ function fits({ verb, states }: Action, run: Run): boolean {
 /** Offers the finished steps of the first run, if all are of one type. */
 async function stepFields({ takesStep }: Action, [first, ...others]: readonly Run[]): Promise<readonly Field[]> {
   if (!takesStep || first === undefined || others.some(({ type }) => type !== first.type)) return [];
-  const filter = { processInstanceKey: first.processInstanceKey, state: { $notIn: ['OPEN', 'WITHDRAWN'] } } as const;
+  const filter = {
+    processInstanceKey: first.processInstanceKey,
+    state: { $notIn: ['OPEN', 'WITHDRAWN'] },
+    order: { $exists: true },
+  } as const;
   const { items } = await search('journalEntries', { filter, page: { limit: STEPS_MAX } });
   if (items.length === 0) return [];
   const steps = [...new Set(items.map(({ name }) => name))].map((name) => ({ value: name, label: name }));

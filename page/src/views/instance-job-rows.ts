@@ -1,4 +1,5 @@
 /** The rows of a timeline, and those of one job: its attempts, and the steps, sleeps, waits and calls in them. */
+import { hasForm } from '../../../broker/src/core/protocol/entry-values.ts';
 import type { Item } from '../api.ts';
 import type { Text } from '../chinese.ts';
 import { labelled } from '../parts/json.tsx';
@@ -126,7 +127,9 @@ function entryNote({ state, kind, value, dueDate, target, correlationKey }: Entr
   if (state === 'COMPLETED') return labelled(value ?? '');
   if (state !== 'OPEN') return state === 'FAILED' ? '' : t(ENTRY_STATES[state]);
   const until = dueDate === null ? '' : t('until {time}', { time: clock(dueDate) });
-  return [kind === 'WAIT' ? `${target} (${correlationKey})` : target, until].filter(Boolean).join(', ');
+  return [kind === 'WAIT' && !hasForm({ correlationKey }, 'RECEIVE') ? `${target} (${correlationKey})` : target, until]
+    .filter(Boolean)
+    .join(', ');
 }
 
 /** The sleeps between the tries of a step. Such a one has the step's name, and follows its failure. */
@@ -145,11 +148,12 @@ function entryRow(entry: Entry, isBackoff: boolean): TimelineRow {
   const { entryKey, name, occurrence, kind, state, failureType, failureCode, failureMessage } = entry;
   const span = spanOf(entry.startTime, entry.endTime);
   const ofStep = state === 'FAILED' ? 'failed' : 'running';
+  const word = hasForm(entry, 'MESSAGE') ? 'unread message' : ENTRY_WORDS[kind];
   const ofPause = isBackoff ? 'backoff' : 'sleeping';
   return {
     id: entryKey,
     name: occurrence === 1 ? name : `${name} #${occurrence}`,
-    what: t(isBackoff ? 'backoff' : ENTRY_WORDS[kind]),
+    what: t(isBackoff ? 'backoff' : word),
     state: ENTRY_STATES[state],
     ...span,
     segments: [{ kind: kind === 'STEP' ? ofStep : ofPause, ...span }],

@@ -1,6 +1,8 @@
 /** All that is known of one row of a timeline, and the progress and the log of a job. */
+
 import { type ComponentChildren, Fragment, type JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { hasForm } from '../../../broker/src/core/protocol/entry-values.ts';
 import { link } from '../address.ts';
 import { type Item, search } from '../api.ts';
 import type { Text } from '../chinese.ts';
@@ -140,7 +142,9 @@ function EntryFacts({ entry }: { readonly entry: Item<'journalEntries'> }): JSX.
   return (
     <>
       <Fact name="Message">{entry.kind === 'WAIT' && entry.target}</Fact>
-      <Fact name="Correlation key">{entry.correlationKey}</Fact>
+      <Fact name="Correlation key">
+        {entry.kind === 'WAIT' && !hasForm(entry, 'RECEIVE') && !hasForm(entry, 'MESSAGE') && entry.correlationKey}
+      </Fact>
       <Fact name="Due">{entry.dueDate && clock(entry.dueDate)}</Fact>
       <Fact name="Result">{hasResult && entry.value && <Json text={entry.value} isCut={entry.isValueCut} isIndented />}</Fact>
     </>

@@ -75,7 +75,7 @@ function JobAt({
           ? t('Sleeps at {element} since {time} ({age}).', { ...facts, element: entry?.name ?? facts.element })
           : t('Backs off at {element} since {time} ({age}).', facts)}
       </b>{' '}
-      {due && entry?.kind !== 'WAIT' && t('It continues at {time}.', { time: clock(due) })}
+      {due && (entry?.kind ?? 'SLEEP') === 'SLEEP' && t('It continues at {time}.', { time: clock(due) })}
     </>
   );
 }

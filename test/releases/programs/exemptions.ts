@@ -140,4 +140,9 @@ export const exemptions: readonly Exemption[] = [
         `workers/src/testing/fault-gateway/faults.test.ts > source ${source} unanswered completion: close returns within its deadline`,
     ),
   },
+  {
+    until: '323d9dbb',
+    reason: 'It expects no warning for a name that repeats without a key, and for a step that is added in the replayed past.',
+    tests: ['', '/replay'].map((part) => `millrace.dev/clients/go/worker > TestJobsStepsAndSchedules${part}`),
+  },
 ];

@@ -1,5 +1,7 @@
 /** The part of `millrace show` about the journals of an instance's jobs. */
+
 import type { Client, JobState, JournalEntryState, ProcessInstance } from '@millrace/client';
+import { hasForm } from '../../core/protocol/entry-values.ts';
 import { wellFormed } from '../../core/protocol/text-encoding.ts';
 import { print, printTable } from '../output.ts';
 import { firstPage, ownItems } from './first-page.ts';
@@ -41,11 +43,14 @@ export function parkedReason({ type }: JobState, [first, ...others]: readonly [J
   return `the job ${type} is parked at '${first.name}', which ${awaitedText(first)}${more}`;
 }
 
-function awaitedText({ kind, target, correlationKey, dueDate, calledInstanceKey }: JournalEntryState): string {
+function awaitedText(entry: JournalEntryState): string {
+  const { kind, target, correlationKey, dueDate, calledInstanceKey } = entry;
   const until = dueDate === null ? '' : ` until ${clockTime(dueDate)}`;
   if (kind === 'SLEEP') return `sleeps${until}`;
+  if (hasForm(entry, 'RECEIVE')) return `waits for ${target} from 'millrace send'${until}`;
+  if (hasForm(entry, 'FAN_OUT')) return `waits for all its calls of ${target}`;
   if (kind === 'WAIT') return `waits for message ${target} with correlation key '${correlationKey}'${until}`;
-  return `waits for ${target}, key ${calledInstanceKey}`;
+  return `waits for ${target}, key ${calledInstanceKey}${until}`;
 }
 
 /** Prints a table for each job that has a journal. */
@@ -66,7 +71,13 @@ export function printJournals(jobs: readonly JobState[], entries: readonly Journ
 function rowOf(entry: JournalEntryState): string[] {
   const { name, occurrence, kind, startTime, endTime } = entry;
   const took = span((endTime === null ? Date.now() : Date.parse(endTime)) - Date.parse(startTime));
-  return [occurrence === 1 ? name : `${name} #${occurrence}`, kind.toLowerCase(), clockTime(startTime), took, outcomeText(entry)];
+  return [
+    occurrence === 1 ? name : `${name} #${occurrence}`,
+    hasForm(entry, 'MESSAGE') ? 'unread message' : kind.toLowerCase(),
+    clockTime(startTime),
+    took,
+    outcomeText(entry),
+  ];
 }
 
 function outcomeText(entry: JournalEntryState): string {
@@ -74,6 +85,8 @@ function outcomeText(entry: JournalEntryState): string {
   if (state === 'OPEN') return awaitedText(entry);
   if (state === 'TIMED_OUT') return 'timed out';
   if (state === 'WITHDRAWN') return 'ended with its job';
+  if (hasForm(entry, 'UNDO')) return 'steps with an undo follow';
+  if (hasForm(entry, 'UNDOING')) return 'the run ends, and its steps are undone';
   const text = state === 'FAILED' ? `failed: ${[failureType, failureCode, failureMessage].filter(Boolean).join(': ')}` : (value ?? '');
   return text.length <= TEXT_LENGTH_MAX ? text : `${wellFormed(text.slice(0, TEXT_LENGTH_MAX))}…`;
 }

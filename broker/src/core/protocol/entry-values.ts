@@ -6,6 +6,10 @@ export function markOf(form: EntryForm): string {
   return `millrace:${form.toLowerCase().replace('_', '-')}`;
 }
 
+export function hasForm({ correlationKey }: { readonly correlationKey: string | null }, form: EntryForm): boolean {
+  return correlationKey === markOf(form);
+}
+
 /** The value of a message, and of the receive that takes it. */
 export function messageValue(name: string, data: string): string {
   return `{"name":${JSON.stringify(name)},"data":${data}}`;

@@ -6,14 +6,14 @@ import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { job } from '../../protocol/values/job.ts';
-import { inputOfUnread, restartRun } from '../enqueue/restart.ts';
 import { keepResult } from '../enqueue/result.ts';
+import { passMailbox, unreadInput } from '../enqueue/send.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
 import { activationProblem, completeAdHocJob } from '../lifecycle/ad-hoc.ts';
 import { nextAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attempt-numbers.ts';
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
-import { contextOf, type ElementContext, failure } from '../lifecycle/element-context.ts';
+import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
@@ -71,12 +71,14 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
         )
       : undefined;
   if (unknown !== undefined) return rejection('INVALID_ARGUMENT', unknown);
-  if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value) || beginsAnew(context, command, row)) return undefined;
+  if (dropsOutcome(p, command, row) || holdOutcome(context, command, row.value)) return undefined;
   withdrawEntries(p, command.key);
+  const unread = unreadInput(p, command.key, row.value);
   const completed = job.codec.copy(row.value);
   completed.variables = variables;
   completed.result = result;
   p.answer(p.emitWhole('JOB', 'COMPLETED', command.key, completed));
+  if (unread !== undefined) passMailbox(p, row.value.processInstanceKey, unread);
   if (row.value.jobKind === 'EXECUTION_LISTENER') {
     completeListener(p, row, variables);
     return undefined;
@@ -91,13 +93,6 @@ function completeJob(p: Processing, command: Command): Rejection | undefined {
   storeTrigger(context, context.element, variables);
   if (row.value.lostLeasesMax >= 0) letResultPass(context, variables);
   return undefined;
-}
-
-/** Restarts a run that has unread messages, and returns true, if one of them would have started a run. */
-function beginsAnew(context: ElementContext, { key }: Command, { value }: JobRow): boolean {
-  const input = inputOfUnread(context.p, key, value);
-  if (input !== undefined) context.p.answer(restartRun(context, key, value, input, true));
-  return input !== undefined;
 }
 
 /** Answers a result or an error, and returns true, if its run must be undone. */

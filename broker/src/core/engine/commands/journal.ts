@@ -108,7 +108,7 @@ function refuseForm({ p, instance }: ElementContext, jobKey: number, { form, nam
 function restart(context: ElementContext, { key, value: { known } }: Command, input: string): Answer {
   const { p } = context;
   putBack(p, p.state.journals.of(key).settledAfter(known));
-  restartRun(context, key, (p.state.jobs.get(key) as JobRow).value, input, false);
+  restartRun(context, key, (p.state.jobs.get(key) as JobRow).value, input);
   return PARKED;
 }
 
@@ -228,8 +228,9 @@ function park(p: Processing, command: Command): Answer | Rejection | 'stays' {
   if (settledCount > known) return answer;
   if (openCount === 0)
     return rejection('INVALID_ARGUMENT', 'Expected an open sleep, wait or call for a job that is parked, but nothing would ever resume it');
-  if (mayStay(p, command, value)) return 'stays';
   const retries = renewedRetries(value);
+  // The worker learns of renewed attempts only with the next activation.
+  if (retries === value.retries && mayStay(p, command, value)) return 'stays';
   if (retries > value.retries) p.emitWhole('JOB', 'RETRIES_UPDATED', key, { ...value, retries });
   p.emitWhole('JOB', 'PARKED', key, { ...value, retries, deadline: -1, lostLeases: 0 });
   return { ...answer, isParked: true };

@@ -12,7 +12,7 @@ import { answerRepeat } from '../lifecycle/answers.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
 import { unpackOutcomes } from '../lifecycle/fan-out.ts';
 import { storeMessage } from '../lifecycle/mailbox.ts';
-import { redirectMessage, redirectRequest } from '../lifecycle/routing.ts';
+import { decides, redirectMessage, redirectRequest } from '../lifecycle/routing.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
@@ -49,7 +49,8 @@ export function startHere(p: Processing, value: Creation, isBlocked: boolean): C
   return refused ?? start(p, value, isBlocked);
 }
 
-function start(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
+/** Only the successor of a run can start where its id does not belong, and then holds none. */
+export function start(p: Processing, value: Creation, isBlocked: boolean): Command | Rejection {
   const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
   if (isProblem(row)) return row;
@@ -57,7 +58,7 @@ function start(p: Processing, value: Creation, isBlocked: boolean): Command | Re
   if (crowded !== undefined) return crowded;
   // The runs of a sequence share the hold of the first.
   const first = isInSequence(value) ? p.state.creations.get(p.state.creations.firstOfSequence(value) ?? -1)?.value : undefined;
-  const holdsId = id !== '' && options.debounceMs === 0 && first === undefined;
+  const holdsId = id !== '' && options.debounceMs === 0 && first === undefined && decides(p, id);
   if (holdsId && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',

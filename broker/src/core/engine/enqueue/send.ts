@@ -1,4 +1,5 @@
 /** Adds the message of RUN SEND to the mailbox of a run, which it may have to start. */
+
 import { messageValue } from '../../protocol/entry-values.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
@@ -10,10 +11,11 @@ import { deliverMessages, storeMessage } from '../lifecycle/mailbox.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import type { JobRow } from '../state/jobs.ts';
-import { startHere } from './enqueue.ts';
+import { start, startHere } from './enqueue.ts';
 import { creationWith, holderOf } from './held-ids.ts';
 import { lineOfId } from './lines.ts';
-import { isUndoing, type OpenRun, openRun, waitsForTurn } from './open-run.ts';
+import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
+import { hasReceived } from './restart.ts';
 import { hasStayed } from './taken-id.ts';
 
 type Asked = Value<'RUN'>;
@@ -73,4 +75,39 @@ export function enqueueAndSend(p: Processing, asked: Asked): Rejection | undefin
     lineOfId(p, asked).length > 0,
   );
   return isProblem<Rejection>(created) ? created : sendTo(p, asked, openRun(p, created.value.processInstanceKey) as OpenRun, true);
+}
+
+/**
+ * The input of the oldest unread message that would have started a run, if this one had completed before it came. A run that has
+ * taken none does not count those that it has inherited, whose keys are below its own. That ends the chain.
+ */
+export function unreadInput(p: Processing, jobKey: number, job: Value<'JOB'>): string | undefined {
+  const { journals } = p.state;
+  const mailbox = journals.mailboxOf(job.processInstanceKey);
+  if (mailbox.size === 0) return undefined;
+  return journals.entries.get(mailbox.firstWithInput(hasReceived(p, jobKey, job) ? 0 : job.processInstanceKey) ?? -1)?.value.keptValue;
+}
+
+/** Gives the messages of a run whose job has completed to the next run with its id, which it starts if there is none. */
+export function passMailbox(p: Processing, processInstanceKey: number, input: string): void {
+  const creation = p.state.creations.get(processInstanceKey)?.value;
+  const next = creation && (recipientAmong(p, openRunsWith(p, creation)) ?? startSuccessor(p, creation, input));
+  if (next === undefined) return;
+  const { key, tenantId, bpmnProcessId } = next.instance;
+  p.emit('RUN', 'INHERITED', key, { processInstanceKey, tenantId, bpmnProcessId, jobKey: next.jobKey });
+  deliverMessages(p, next.jobKey, next.job?.state === 'PARKED');
+}
+
+function startSuccessor(p: Processing, before: Value<'PROCESS_INSTANCE_CREATION'>, variables: string): OpenRun | undefined {
+  const enqueued = {
+    ...before.enqueued,
+    idScope: before.bpmnProcessId,
+    runKey: -1n,
+    ifExists: 'AFTER',
+    delayMs: 0,
+    debounceMs: 0,
+    atMs: -1,
+  } as const;
+  const created = start(p, { ...creationWith(before), variables, tags: before.tags, enqueued }, lineOfId(p, before).length > 0);
+  return isProblem<Rejection>(created) ? undefined : openRun(p, created.value.processInstanceKey);
 }

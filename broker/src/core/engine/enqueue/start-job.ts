@@ -77,7 +77,7 @@ function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunSt
 export function runOptionsOf(options: JobOptions, id: string): RunOptions {
   if (id === '' && hasRunDefaults(options)) return runOptions.initial;
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
-  return { id, attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue, renewedIn: 1, isForMessages: false };
+  return { id, attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue, renewedIn: 1, hasReceived: false };
 }
 
 /** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */

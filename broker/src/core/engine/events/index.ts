@@ -18,7 +18,7 @@ import { fleetEvents } from './fleet.ts';
 import { instanceMoveEvents } from './instance-move.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
 import { jobLimitEvents, jobLimitKeyEvents, jobPermitEvents } from './job-limit.ts';
-import { journalEntryEvents } from './journal.ts';
+import { inheritMailbox, journalEntryEvents } from './journal.ts';
 import { fleetDeliveryEvents, linkedClusterEvents } from './linked-cluster.ts';
 import {
   messageEvents,
@@ -108,6 +108,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     ANSWERED: noStateChange,
     LINKED: noStateChange,
     FAILED: noStateChange,
+    INHERITED: inheritMailbox,
     RESTARTED: noStateChange,
     SENT: (state, record) => state.enqueueRequests.rememberSent(record),
   },

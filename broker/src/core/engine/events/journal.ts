@@ -1,5 +1,7 @@
 /** Appliers of the entries of journals. */
+
 import type { RecordOf } from '../../protocol/record.ts';
+import type { EntryRow } from '../state/journals.ts';
 import type { State } from '../state/state.ts';
 import type { Appliers } from './applier.ts';
 
@@ -23,6 +25,18 @@ export const journalEntryEvents: Appliers<'JOURNAL_ENTRY'> = {
     if (value.form !== 'PLAIN') state.sizes.note(value.processInstanceKey);
   },
 };
+
+/** Applies RUN INHERITED. The messages keep their keys, and so their order. */
+export function inheritMailbox({ elements, jobs, journals }: State, { key: processInstanceKey, value: run }: RecordOf<'RUN'>): void {
+  elements.require(run.processInstanceKey);
+  const owner = { processInstanceKey, jobKey: run.jobKey, elementInstanceKey: jobs.get(run.jobKey)?.value.elementInstanceKey ?? -1 };
+  const messages = journals
+    .mailboxOf(run.processInstanceKey)
+    .keys()
+    .map((key) => [key, journals.entries.get(key) as EntryRow] as const);
+  journals.removeMailbox(run.processInstanceKey);
+  for (const [key, { value }] of messages) journals.entries.put(key, { value: { ...value, ...owner } });
+}
 
 function putEntry(state: State, { key, value }: RecordOf<'JOURNAL_ENTRY'>): void {
   state.elements.require(value.processInstanceKey);

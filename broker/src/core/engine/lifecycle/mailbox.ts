@@ -7,8 +7,8 @@ import { entryOfJob, overflowOf, settleEntry } from './journal.ts';
 
 /** Workers round the duration of a step, ms. */
 const ROUNDING_MS = 2;
-/** Of the steps in which a codec keeps the name of another entry: docs/reference/codec-format.md. */
-const NAME_HOLDER = 1_000_000;
+/** From this occurrence on, a step is a note of a codec or an SDK about another entry. */
+const NOTE_OCCURRENCE = 1_000_000;
 const LOST_MESSAGE = 'The handler went on from another result while this receive was open. Await a receive alone, or in a race.';
 
 /** `members` say whose it is, and have its value. */
@@ -67,7 +67,7 @@ function winnerOver(p: Processing, { jobKey, openedAfter }: Entry): Entry | unde
     const { kind, form, name } = entry;
     const isMark =
       form === 'UNDO' ||
-      entry.occurrence === NAME_HOLDER ||
+      entry.occurrence >= NOTE_OCCURRENCE ||
       name.startsWith('millrace:') ||
       (form === 'RECEIVE' && entry.failureType === LOST);
     if (entry.isFailed && entry.value === '{"retried":true}') retried.add(name);

@@ -46,14 +46,14 @@ export const runOptions = shape({
   queue: text(),
   /** The last attempt that has added work to the journal. Attempts and backoff count from there. */
   renewedIn: int(1),
-  /** The run had completed, and has begun anew for its unread messages. */
-  isForMessages: flag(),
+  /** The run has taken a message before one of its restarts. */
+  hasReceived: flag(),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'isForMessages'>): boolean {
+export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived'>): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&

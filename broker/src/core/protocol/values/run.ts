@@ -35,7 +35,7 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
  * RUN: GET, CANCEL and RETRY name a run by their key or by its id, and get ANSWERED, which is not written. FREE frees an id if the run
  * `otherKey` holds it. LINK and LINKED say that a run which has ended goes on as `otherKey`. ADVANCE lets the next run of a line begin.
  * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
- * answered like GET. RESTARTED follows the creation of its next job.
+ * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
  */
 export const run = valueType({
   number: 247,
@@ -54,6 +54,7 @@ export const run = valueType({
     SENT: 10,
     GET_JOURNAL: 11,
     RESTARTED: 12,
+    INHERITED: 13,
   },
   fields: {
     processInstanceKey: key(),

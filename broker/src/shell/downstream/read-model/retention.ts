@@ -121,13 +121,13 @@ function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean
   return true;
 }
 
-/** Marks the run that would otherwise become the newest with the id of one of these. */
+/** Marks the run that would otherwise become the newest with the id of one of these. A called run has only its caller's id. */
 function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement {
   return change(
     `INSERT INTO run (key, instance, superseded) SELECT key, key, 1 FROM instance WHERE key IN (
       SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key
         AND +o.definition = i.definition AND +o.root IS NULL AND +o.ended IS NOT NULL ORDER BY o.key DESC LIMIT 1)
-      FROM instance i WHERE ${isAmong(dialect, 'i.key')})
+      FROM instance i WHERE ${isAmong(dialect, 'i.key')} AND +i.root IS NULL)
     ON CONFLICT (key) DO UPDATE SET superseded = 1`,
     [JSON.stringify(keys)],
   );

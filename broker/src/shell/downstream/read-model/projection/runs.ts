@@ -1,5 +1,6 @@
 /** Projects what a run has beyond its instance and its job. Nothing is written for one with the default options. */
 
+import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
@@ -40,6 +41,8 @@ const FORGOTTEN = [
   ['job', isForgotten('+key')],
 ] as const;
 
+const INHERIT = `UPDATE journal_entry SET instance = ?1, job = ${FIRST_JOB} WHERE instance = ?2 AND place IS NULL AND correlation = ?3`;
+
 export const runs: Projection<'RUN'> = {
   FAILED(tables, { key, value, timestampMs }) {
     tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + Math.max(value.keepMs, KEEP_MS_MIN) });
@@ -51,6 +54,7 @@ export const runs: Projection<'RUN'> = {
   RESTARTED(tables, { key }) {
     for (const [table, condition] of FORGOTTEN) tables.add(change(`DELETE FROM ${table} WHERE instance = ?1 AND ${condition}`, [key]));
   },
+  INHERITED: (tables, { key, value }) => tables.add(change(INHERIT, [key, value.processInstanceKey, markOf('MESSAGE')])),
   LINKED(tables, { key, value }) {
     needTable(tables);
     tables.add(change(LINK, [String(value.otherKey), key]));

@@ -1,7 +1,7 @@
 /** What the retry of a run that has ended takes over from the history: entries, outcomes and messages. */
 import { EntryKind, FanOut, type JournalEntry } from '@millrace/proto/v1/journal';
 import { entriesBefore, isNamed, withoutFinalFailures } from '../../../../core/engine/enqueue/kept-entries.ts';
-import { markOf } from '../../../../core/protocol/entry-values.ts';
+import { hasForm } from '../../../../core/protocol/entry-values.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { ENTRY_KINDS, type EntryForm, keptEntry } from '../../../../core/protocol/values/journal.ts';
@@ -11,11 +11,10 @@ import { type Refusal, refuse } from '../refusal.ts';
 type Stored = Item<'journalEntries'>;
 type Timeless = Omit<Stored, 'startTime' | 'endTime'>;
 
-const has = (entry: Timeless, form: EntryForm): boolean => entry.correlationKey === markOf(form);
 const cannot = (problem: string): Refusal => refuse(status.FAILED_PRECONDITION, problem);
 
 export function wasUndone(entries: readonly Stored[]): boolean {
-  return entries.some((entry) => has(entry, 'UNDOING'));
+  return entries.some((entry) => hasForm(entry, 'UNDOING'));
 }
 
 /** The entries that stay, and then the messages of the mailbox, which have the occurrence 0. */
@@ -28,8 +27,8 @@ export function journalOf(run: Item<'runs'>, entries: readonly Stored[], fromSte
   if (isProblem<Refusal>(kept)) return kept;
   const staying = new Set(kept.map(({ entryKey }) => entryKey));
   const messages = [
-    ...settled.filter((entry) => has(entry, 'RECEIVE') && entry.state === 'COMPLETED' && !staying.has(entry.entryKey)),
-    ...entries.filter((entry) => has(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
+    ...settled.filter((entry) => hasForm(entry, 'RECEIVE') && entry.state === 'COMPLETED' && !staying.has(entry.entryKey)),
+    ...entries.filter((entry) => hasForm(entry, 'MESSAGE')).sort((one, other) => Number(BigInt(one.entryKey) - BigInt(other.entryKey))),
   ];
   return refuseIncomplete(kept, messages) ?? [...kept.map(wireEntry), ...messages.map((entry) => ({ ...wireEntry(entry), occurrence: 0 }))];
 }
@@ -38,7 +37,7 @@ function keptOf(own: readonly Stored[], settled: readonly Stored[], fromStep: st
   if (wasUndone(own))
     return fromStep === '' ? [] : cannot('Expected steps to go on from, but those of the run were undone: retry it without a step');
   const isSettled = ({ name, occurrence }: Stored): boolean => settled.some((one) => one.name === name && one.occurrence === occurrence);
-  const stopped = own.find((entry) => has(entry, 'FAN_OUT') && entry.order === null && !isSettled(entry));
+  const stopped = own.find((entry) => hasForm(entry, 'FAN_OUT') && entry.order === null && !isSettled(entry));
   if (stopped !== undefined && fromStep === '')
     return cannot(
       `Expected the outcomes of '${stopped.name}', but the run ended before its last child: retry from that step to run all its children again`,
@@ -61,7 +60,7 @@ function refuseIncomplete(kept: readonly Timeless[], messages: readonly Stored[]
     return cannot(
       `Expected the whole result of the step '${cut.name}', but the history keeps long ones only of failed runs: retry from that step`,
     );
-  const fanOut = kept.find((entry) => has(entry, 'FAN_OUT') && !entry.value?.startsWith('['));
+  const fanOut = kept.find((entry) => hasForm(entry, 'FAN_OUT') && !entry.value?.startsWith('['));
   if (fanOut !== undefined)
     return cannot(
       `Expected the outcomes of '${fanOut.name}', but the history keeps only those of small fan-outs in failed runs: retry from that step to run all its children again`,
@@ -86,8 +85,8 @@ function wireEntry(entry: Timeless): JournalEntry {
         ? { type: entry.failureType ?? '', message: entry.failureMessage ?? '', code: entry.failureCode ?? '' }
         : undefined,
     // An UndoEntry and a receive have it as false, which tells them from a step and a wait.
-    hasUndo: has(entry, 'UNDO') || has(entry, 'RECEIVE') ? false : has(entry, 'UNDOABLE') || undefined,
-    fanOut: has(entry, 'FAN_OUT') ? FanOut.create() : undefined,
+    hasUndo: hasForm(entry, 'UNDO') || hasForm(entry, 'RECEIVE') ? false : hasForm(entry, 'UNDOABLE') || undefined,
+    fanOut: hasForm(entry, 'FAN_OUT') ? FanOut.create() : undefined,
   };
 }
 
