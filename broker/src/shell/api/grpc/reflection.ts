@@ -53,6 +53,7 @@ interface LoadedMethod {
 /** The service millrace.v1.JobStream is in millrace/v1/job_stream.proto. */
 function fileOf(service: string): string {
   if (service === 'gateway_protocol.Gateway') return 'gateway/gateway.proto';
+  if (service === 'millrace.v1.FanOuts') return 'millrace/v1/journal.proto';
   return `${service
     .replace(/(?<=[a-z])[A-Z]/g, '_$&')
     .replaceAll('.', '/')
