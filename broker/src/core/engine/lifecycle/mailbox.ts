@@ -9,7 +9,9 @@ import { entryOfJob, overflowOf, settleEntry } from './journal.ts';
 const ROUNDING_MS = 2;
 /** From this occurrence on, a step is a note of a codec or an SDK about another entry. */
 const NOTE_OCCURRENCE = 1_000_000;
-const LOST_MESSAGE = 'The handler went on from another result while this receive was open. Await a receive alone, or in a race.';
+const LOST_MESSAGE =
+  'The handler began something else after another result, so this receive counts as the loser of a race, and has taken no message. ' +
+  'Receive several names in one call, or catch this and receive again.';
 
 /** `members` say whose it is, and have its value. */
 export function storeMessage(p: Processing, key: number, members: Partial<Entry>): void {
