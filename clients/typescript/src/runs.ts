@@ -6,7 +6,7 @@ import type { JobKey, ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { Variables } from './variables.ts';
 
-/** `waiting` is for a worker, a limit, or the run before it; `sleeping` is in `ctx.sleep`, `ctx.waitFor` or `ctx.call`. */
+/** `waiting` is for a worker, a limit, or the run before it; `sleeping` is in `ctx.sleep`, `ctx.waitFor`, `ctx.receive` or `ctx.call`. */
 export type RunState = 'delayed' | 'waiting' | 'running' | 'sleeping' | 'retrying' | 'completed' | 'failed' | 'canceled';
 
 /** A key that a run has or had, an object with that key, or its job and id. Of several runs with one id, the newest is meant. */

@@ -5,8 +5,8 @@ import { builtIn, type Conversion, type Interceptor } from '../interceptor.ts';
 import { clients, codecs, concealed, withTexts, withVariables } from '../job-codec.ts';
 import { type Outcome, outcomeOfError } from '../outcome.ts';
 
-/** `declared`: see `openJob`. */
-export function codecInterceptor(codec: VariableCodec, declared: readonly string[] | undefined): Interceptor {
+/** `declared`: see `openJob`. `isSent`: the outcome leaves the process, so its texts may be sealed. */
+export function codecInterceptor(codec: VariableCodec, declared: readonly string[] | undefined, isSent = true): Interceptor {
   const convert: Conversion = async (job, scope) => {
     const own = scope?.codec as JobCodec;
     codecs.set(job, own);
@@ -30,7 +30,7 @@ export function codecInterceptor(codec: VariableCodec, declared: readonly string
       // The variables come first, since the journal is sealed for their subject.
       const refusal = (await convert(job, scope)) ?? (await scope?.readJournal?.());
       if (refusal) return refusal;
-      return withTexts(await encoded(await next(ctx), own), (text) => concealed(text, own));
+      return withTexts(await encoded(await next(ctx), own), (text) => (isSent ? concealed(text, own) : own.redact(text)));
     },
     convert,
   );

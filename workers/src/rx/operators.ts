@@ -30,14 +30,10 @@ async function work<V, C extends object, O>(
   watchOf(leased)?.begin();
   let ending: Outcome = outcome.giveBack();
   const run = pipelineRunOf(ctx);
-  const result = (): Promise<unknown> =>
-    new Promise((resolve, reject) => {
-      if (run) run.onStepsEnd = () => resolve(outcome.giveBack());
-      Promise.resolve(settle(handler(job, ctx as WithDurableCalls<C> & JobContext), ctx)).then(resolve, reject);
-    });
+  const call = async (): Promise<unknown> => settle(handler(job, ctx as WithDurableCalls<C> & JobContext), ctx);
   try {
     // A job that was lost while it waited for its turn may be with another worker.
-    if (!peekSignal(ctx).aborted) ending = outcomeOfValue(await result(), job);
+    if (!peekSignal(ctx).aborted) ending = outcomeOfValue(await (run ? run.withSteps(call) : call()), job);
   } catch (error) {
     ending = run?.outcomeOfThrow(error) ?? outcomeOfError(error);
   }

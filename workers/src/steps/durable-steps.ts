@@ -300,6 +300,7 @@ export class DurableSteps {
         if (undo) this.#replay.announceUndo();
         return this.#replay.waitsOpened()?.then(run) ?? run();
       };
+      if (undo) past.noteUndoable(step);
       if (undo)
         this.#replay.undoing?.note(step, (value) => {
           const undoing: StepCode = (running) => undo(this.#valueOf({ name: counter.name, value }), running);

@@ -89,7 +89,7 @@ export function waitOf(name: string, options: WaitOptions | undefined): Opening 
 
 /** The name of its entry does not depend on the order of the names. */
 export function receiveOf(given: string | readonly string[], options: ReceiveOptions = {}): readonly [name: string, opening: Opening] {
-  checkNames('options of receive', options, { timeout: true });
+  checkNames('options of receive', options, { timeout: true, key: true });
   const names = [...new Set([given].flat())];
   if (names.length === 0 || names.some((name) => typeof name !== 'string' || name === ''))
     throw new TypeError("Expected the name of a message or a list of names, such as ['cancel', 'upgrade']");

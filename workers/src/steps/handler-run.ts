@@ -38,6 +38,9 @@ export const noSteps: StepMembers = {
 /** Marks the handler that emits the jobs of an RxJS pipeline. */
 export const pipelineKey: unique symbol = Symbol.for('millrace.pipeline');
 
+/** What an operator settles a job with whose steps have ended. It is no result of the handler, which may stand still. */
+const STEPS_ENDED: Outcome = outcome.giveBack();
+
 /** By a member of the context, which survives `{ ...ctx }`. */
 const pipelineRuns = new WeakMap<object, HandlerRun>();
 
@@ -62,8 +65,8 @@ export class HandlerRun {
   #handlerEnd: Outcome['kind'] | undefined;
   /** Gets the outcome of a handler that waits or has used steps. Only the first call counts. */
   onEnd: (end: Outcome) => void = ignore;
-  /** The handler of a parked job never returns. So in a pipeline, only an operator that listens here can offer steps. */
-  onStepsEnd: (() => void) | undefined;
+  /** Undefined in a pipeline, until {@link withSteps} is called. */
+  #onStepsEnd: (() => void) | undefined;
 
   constructor(job: Job, ctx: JobContext, scope: AttemptScope, isPipeline: boolean) {
     this.#job = job;
@@ -86,7 +89,7 @@ export class HandlerRun {
       patched: (name) => this.#use()?.patched(name) ?? never(),
     };
     if (isPipeline) pipelineRuns.set(this.#members.sleep, this);
-    else this.onStepsEnd = ignore;
+    else this.#onStepsEnd = ignore;
     if (scope.isReplay) this.#watch = new CheckpointWatch(job);
     this.#earlier = scope.latestRun;
     scope.latestRun = this;
@@ -101,6 +104,11 @@ export class HandlerRun {
   /** Whether the handler does what no earlier run has done. Undefined before its first step. */
   get isPastJournal(): boolean | undefined {
     return this.#replay?.isPastJournal;
+  }
+
+  /** Undefined before its first step. */
+  get past(): Replay['past'] | undefined {
+    return this.#replay?.past;
   }
 
   get hasSteps(): boolean {
@@ -148,6 +156,7 @@ export class HandlerRun {
 
   /** Returns the outcome, which is final unless the handler has used steps. */
   returned(value: unknown): Outcome {
+    if (value === STEPS_ENDED) return STEPS_ENDED;
     const end = outcomeOfValue(value, this.#job);
     return this.#ended(this.#steps?.outcomeOfReturn(end) ?? end);
   }
@@ -155,6 +164,21 @@ export class HandlerRun {
   /** Like {@link returned}. */
   threw(error: unknown): Outcome {
     return this.#ended(this.outcomeOfThrow(error));
+  }
+
+  /** Calls the handler of a pipeline. That of a parked job never returns, and would block an operator that awaited it directly. */
+  withSteps(handler: () => Promise<unknown>): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      let hasEnded = false;
+      this.#onStepsEnd = () => {
+        hasEnded = true;
+        resolve(STEPS_ENDED);
+      };
+      handler().then(
+        (value) => (hasEnded ? this.returned(value) : resolve(value)),
+        (error: Error) => (hasEnded ? this.threw(error) : reject(error)),
+      );
+    });
   }
 
   outcomeOfThrow(error: unknown): Outcome {
@@ -188,10 +212,10 @@ export class HandlerRun {
   /** Undefined: this run may begin nothing any more. */
   #use(): DurableSteps | undefined {
     const scope = this.#scope;
-    if (!this.onStepsEnd) throw new NonRetryable('In an RxJS pipeline, only the handlers of mergeJobs and groupByKey have durable steps');
+    if (!this.#onStepsEnd) throw new NonRetryable('In an RxJS pipeline, only the handlers of mergeJobs and groupByKey have durable steps');
     const end = (last: Outcome): void => {
       this.onEnd(last);
-      this.onStepsEnd?.();
+      this.#onStepsEnd?.();
     };
     if (this.#handlerEnd === 'complete')
       this.#ctx.log.warn('step not run: the handler has returned without awaiting it', { code: 'worker-step-dropped' });

@@ -129,7 +129,7 @@ export class Journal {
       this.isUndoing ||= isUndoing;
       this.isRunOver ||= isUndoing;
       this.parkDelayMs = Math.max(this.parkDelayMs, parkDelayMs);
-      if (this.#parts.codec) this.#reading = this.#decodeAndAdd(settled, this.#parts.codec).then(() => this.onChange());
+      if (this.#parts.codec) this.#reading = this.#decodeAndAdd(settled, this.#parts.codec, open).then(() => this.onChange());
       else for (const entry of settled) this.#add(entry);
     } catch (error) {
       this.refusal ??= new NonRetryable(`Expected a journal in the header ${JOURNAL_HEADER}, but it cannot be read: ${messageOf(error)}`);
@@ -194,12 +194,14 @@ export class Journal {
   }
 
   /** A handler must find its values ready: a wait between two entries would change the winner of a race. Never rejects. */
-  async #decodeAndAdd(entries: readonly JournalEntry[], codec: JobCodec): Promise<void> {
+  async #decodeAndAdd(entries: readonly JournalEntry[], codec: JobCodec, open?: readonly JournalEntry[]): Promise<void> {
     try {
       const decoded: JournalEntry[] = [];
       for (const entry of entries) if (!this.#positions.has(idOf(entry))) decoded.push(await codec.decodeEntry(entry));
       for (const entry of decoded) this.#add(entry);
       codec.continueJournal?.();
+      // Their sealed names are in the settled entries.
+      if (open) this.open = await Promise.all(open.map((entry) => codec.decodeEntry(entry)));
     } catch (error) {
       this.refusal ??= codecFailure(codec, error);
     }

@@ -93,6 +93,8 @@ test('checkReplay names the run that a deployment stops, and that run goes on wi
   expect(await checkReplay(broker.client, job, version('added'))).toEqual({ checked: 2, departures });
   for (const fee of ['none', 'patched'])
     expect(await checkReplay(broker.client, job, version(fee))).toEqual({ checked: 2, departures: [] });
+  const { departures: removals } = await checkReplay(broker.client, job, () => {});
+  expect(removals.map(({ problem }) => /undo of|open wait/.exec(problem)?.[0]).sort()).toEqual(['open wait', 'undo of']);
   deployed = 'added';
   await broker.advance('30d');
   expect(await broker.client.runs.get(key)).toMatchObject({ state: 'failed', hasIncident: true });

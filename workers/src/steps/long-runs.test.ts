@@ -111,3 +111,42 @@ test('a patch is false before a call that is still open', async () => {
   );
   expect(end).toEqual({ kind: 'complete', variables: { name: 'old' } });
 });
+
+test('an undo sees the variable that has got the result of its step', async () => {
+  const undone: unknown[] = [];
+  await runHandler(
+    async (_job, ctx) => {
+      const hold: string = await ctx.step('hold', () => 'held', { undo: (): number => undone.push(hold) });
+      throw new Error('failed');
+    },
+    {},
+    { undo: true },
+  );
+  expect(undone).toEqual(['held']);
+});
+
+test('a patch can be removed while its step has not run yet', async () => {
+  let runs = 0;
+  const end = await runHandler(
+    async (_job, ctx) => {
+      if (++runs > 1 || (await ctx.patched('fee'))) await ctx.step('fee', () => 1);
+    },
+    {},
+    { strict: true },
+  );
+  expect([end, runs]).toEqual([{ kind: 'complete' }, 2]);
+});
+
+test.each([
+  [false, { kind: 'complete' }],
+  [true, incident(/loser of a race/)],
+])('two receives end as on a broker; a step between them: %s', async (hasStep, expected) => {
+  const end = await runHandler(
+    async (_job, ctx) => {
+      await Promise.all(['a', 'b'].map((name) => ctx.receive(name).then(() => hasStep && ctx.step(name, () => true))));
+    },
+    {},
+    { steps: { mailbox: [{ name: 'a' }, { name: 'b' }] } },
+  );
+  expect(end).toMatchObject(expected);
+});

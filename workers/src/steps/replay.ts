@@ -325,14 +325,15 @@ export class Replay {
 
   #goOnUndoing(undoing: Undoing): void {
     if (undoing.hasBegun || this.#journal.writing) return;
-    if (undoing.isReady) {
+    // An undo may use any variable of the handler, also the one that gets the result of its step.
+    if (this.#ready.length > 0) this.#handOver();
+    else if (undoing.isReady) {
       this.running += 1;
       void undoing.run(this.#scope, this.stepSignal).then((end) => {
         this.#ending ??= end;
         this.stepEnded(undefined);
       });
-    } else if (this.#ready.length > 0) this.#handOver();
-    else if (this.#waiting.size > 0) this.#cancelTimer = this.#scope.timing.after(STUCK_MS_MAX, () => this.end(undoing.refusal()));
+    } else if (this.#waiting.size > 0) this.#cancelTimer = this.#scope.timing.after(STUCK_MS_MAX, () => this.end(undoing.refusal()));
   }
 
   #takeSettled(): void {

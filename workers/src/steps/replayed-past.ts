@@ -15,6 +15,8 @@ export class ReplayedPast {
   readonly #unasked = new Map<number, JournalEntry>();
   /** The open entries that it has not asked for, by id. */
   readonly #open = new Map<string, JournalEntry>();
+  /** The ids of the steps that it has asked for with an undo. */
+  readonly #undoable = new Set<string>();
   readonly #isOpenAhead: boolean;
   readonly #length: number;
   #families: ReadonlySet<string> | undefined;
@@ -54,6 +56,17 @@ export class ReplayedPast {
     }
   }
 
+  noteUndoable(step: Identity): void {
+    if (this.has(step)) this.#undoable.add(idOf(step));
+  }
+
+  /** What the run still needs, although the handler has not asked for it: an undo, or an entry that it waits for. */
+  leftOver(): string | undefined {
+    const step = this.#journal.settled.find((entry) => entry.hasUndo && !this.#undoable.has(idOf(entry)));
+    const [open] = this.#open.values();
+    return step ? `the undo of the step '${step.name}'` : open && `the open ${open.kind} '${open.name}'`;
+  }
+
   noteAsked(position: number): void {
     this.#unasked.delete(position);
   }
@@ -66,7 +79,8 @@ export class ReplayedPast {
   /** For a new use that was made at `place`: the entry with which an earlier run went on instead. Undefined if the use fits. */
   departureOf(use: Identity, place: number): JournalEntry | undefined {
     const ahead = [...this.#ahead(place, use.kind)];
-    if (ahead.length === 0) return undefined;
+    // A patch has no effect, and may have been removed from the code.
+    if (ahead.every(({ name }) => name.startsWith(PATCH_PREFIX))) return undefined;
     const { key } = splitName(use.name);
     this.#families ??= new Set([...this.#journal.settled, ...this.#journal.open].map(familyOf));
     const isFurtherRound = (key !== undefined || use.occurrence > 1) && this.#families.has(familyOf(use));

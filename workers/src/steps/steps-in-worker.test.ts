@@ -235,12 +235,14 @@ test('batches and the own operators of a pipeline refuse steps', async () => {
 test('the handler of a pipeline has steps, and a parked job frees its key', async () => {
   const { timing, gateway, commands } = setUp();
   const effects: string[] = [];
+  let runs = 0;
   for (const _ of [1, 2]) gateway.add('a');
   const subscription = fromPoll({ id: 'default', gateway }, 'a', { timing, log: silentLogger, steps: 'strict' })
     .pipe(
       groupByKey(
         () => 'same',
         async (_job, ctx) => {
+          runs += 1;
           await ctx.step('hold', () => effects.push('hold'));
           await ctx.sleep('rest', '1s');
           await ctx.step('ship', () => (effects.push('ship') === 3 ? Promise.reject(new Error('busy')) : 0));
@@ -250,7 +252,7 @@ test('the handler of a pipeline has steps, and a parked job frees its key', asyn
     .subscribe();
   await timing.advance(60_000);
   subscription.unsubscribe();
-  expect(effects).toEqual(['hold', 'hold', 'ship', 'ship', 'ship']);
+  expect([runs, effects]).toEqual([5, ['hold', 'hold', 'ship', 'ship', 'ship']]);
   expect(commands()).toMatchObject([{ message: expect.stringMatching(/Step 'ship' failed/) }, { kind: 'complete' }, { kind: 'complete' }]);
 });
 

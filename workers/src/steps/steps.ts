@@ -49,6 +49,8 @@ export interface WaitOptions extends KeyOption {
 
 /** How long a handler waits for its mailbox. */
 export interface ReceiveOptions {
+  /** It has no effect: messages come in their order, so a receive needs no key. */
+  readonly key?: KeyOption['key'];
   /** Longest wait; 0 only takes a message that is there. Default: no limit. */
   readonly timeout?: Duration;
 }
@@ -155,7 +157,7 @@ export interface DurableCalls extends Steps {
   readonly receive: {
     <Data = Variables, Name extends string = string>(
       names: Name | readonly Name[],
-      options?: { readonly timeout?: undefined },
+      options?: KeyOption & { readonly timeout?: undefined },
     ): Promise<Mail<Data, Name>>;
     <Data = Variables, Name extends string = string>(
       names: Name | readonly Name[],

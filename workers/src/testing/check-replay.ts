@@ -12,6 +12,7 @@ import type { Variables } from '../job.ts';
 import { copyOfJob } from '../job-copy.ts';
 import { outcomeOfError } from '../outcome.ts';
 import type { Journal, JournalParts } from '../steps/journal.ts';
+import { ReplayedPast } from '../steps/replayed-past.ts';
 import { StepRules } from '../steps/step-rules.ts';
 import type { DurableContext } from '../steps/steps.ts';
 import { realTiming, within } from '../timing.ts';
@@ -30,7 +31,7 @@ export interface CheckReplayOptions extends Pick<RunHandlerOptions, 'use' | 'cod
 export interface ReplayReport {
   /** The open runs that have a journal. */
   readonly checked: number;
-  /** Those that a strict worker would stop, or whose replay fails. */
+  /** Those that a strict worker would stop, whose replay fails, or whose undo or open entry is gone from the code. */
   readonly departures: readonly (Pick<RunSummary, 'key' | 'id'> & { readonly problem: string })[];
 }
 
@@ -48,7 +49,7 @@ export async function checkReplay<V = Variables, C extends object = DurableConte
   { use = [], codec, timeout = '1m' }: CheckReplayOptions = {},
 ): Promise<ReplayReport> {
   const input = typeof job === 'string' ? undefined : job.input;
-  const interceptors = [...(codec ? [codecInterceptor(codec, input && [])] : []), ...use, ...(input ? [validation({ input })] : [])];
+  const interceptors = [...(codec ? [codecInterceptor(codec, input && [], false)] : []), ...use, ...(input ? [validation({ input })] : [])];
   const work = compose(interceptors, (given, ctx) => settle((handler as unknown as Handler)(given, ctx), ctx));
   const departures: ReplayReport['departures'][number][] = [];
   let checked = 0;
@@ -62,9 +63,15 @@ export async function checkReplay<V = Variables, C extends object = DurableConte
     const end = (await within(realTiming, durationMs(timeout), working))
       ? await working
       : outcomeOfError(new Error('The replay has not ended within the timeout'));
-    if (end.kind === 'fail' || end.kind === 'error') departures.push({ key: run.key, id: run.id, problem: end.message });
+    const problem = end.kind === 'fail' || end.kind === 'error' ? end.message : removalIn(scope);
+    if (problem !== undefined) departures.push({ key: run.key, id: run.id, problem });
   }
   return { checked, departures };
+}
+
+function removalIn(scope: AttemptScope): string | undefined {
+  const missing = (scope.latestRun?.past ?? new ReplayedPast(scope.openJournal(), true)).leftOver();
+  return missing && `The handler does not have ${missing} any more, which this run needs. Guard the removal with ctx.patched`;
 }
 
 function unlessEnded(error: unknown): undefined {

@@ -13,7 +13,7 @@ import { BpmnError } from '../errors.ts';
 import { GatewayError } from '../gateway.ts';
 import type { Variables } from '../job.ts';
 import { idOf, JOURNAL_HEADER } from '../steps/journal.ts';
-import { journalFailureOf } from '../steps/step-failed.ts';
+import { journalFailureOf, retryMarkOf } from '../steps/step-failed.ts';
 
 const WIRE_KINDS: Readonly<Record<JournalEntry['kind'], EntryKind>> = {
   step: EntryKind.ENTRY_KIND_STEP,
@@ -67,6 +67,12 @@ type Key = Pick<JournalEntry, 'kind' | 'name' | 'occurrence'>;
 type End = Omit<JournalEntry, keyof Key>;
 type Call = Extract<NewJournalEntry, { readonly kind: 'call' }>;
 
+const LOST = {
+  type: 'Lost',
+  code: '',
+  message: 'This receive counts as the loser of a race. Receive several names in one call, or catch this and receive again',
+};
+
 const failedBy = (error: unknown): End => ({
   value: BpmnError.is(error) ? encodeVariables(error.variables) : '',
   failure: journalFailureOf(error),
@@ -86,6 +92,11 @@ export class MemoryJournal {
   readonly #mailbox: NonNullable<StepAnswers['mailbox']>[number][];
   /** The inputs of each fan-out that have come, by the id of its entry. */
   readonly #inputs = new Map<string, readonly string[]>();
+  /** The open receives, with the first result that has come before their message. */
+  readonly #receives = new Map<
+    Key,
+    { readonly names: readonly string[]; overtaken?: { readonly position: number; readonly atMs: number } }
+  >();
   readonly #outcomes: End[][] = [];
   /** The JSON text of the input with which the run begins anew. */
   restartsWith: string | undefined;
@@ -145,6 +156,8 @@ export class MemoryJournal {
     this.#bytes = bytes;
     this.settleDue();
     for (const entry of added) this.#add(entry);
+    for (const entry of added) this.#loseRaces(entry, known);
+    this.#deliver(park && known === this.#settled.length);
     this.#parkDelayMs = Math.max(this.#parkDelayMs, resumeWithParkDelayMs);
     if (resumeWithParkDelayMs > 0) this.#wake();
     const settled = this.#settled.slice(known);
@@ -176,7 +189,7 @@ export class MemoryJournal {
       if (durationMs === 0) this.#settle(key, { value: '' });
     } else {
       this.#open.set(key, nowMs + (entry.timeoutMs ?? Number.POSITIVE_INFINITY));
-      if (entry.names) this.#receive(key, entry.names);
+      if (entry.names) this.#receives.set(key, { names: entry.names });
       else if (onWait)
         this.#await(key, async () => {
           const variables = await onWait({ name, message: entry.messageName, correlationKey: entry.correlationKey });
@@ -185,9 +198,19 @@ export class MemoryJournal {
     }
   }
 
-  #receive(key: Key, names: readonly string[]): void {
-    const at = this.#mailbox.findIndex(({ name }) => names.includes(name));
-    if (at >= 0) this.#settle(key, { value: encodeVariables({ data: {}, ...this.#mailbox.splice(at, 1)[0] }) });
+  /** Gives a message to a receive that nothing has overtaken, or to any if the handler knows all results and still waits. */
+  #deliver(isIdle: boolean): void {
+    for (const [key, { names, overtaken }] of this.#receives) {
+      const at = overtaken && !isIdle ? -1 : this.#mailbox.findIndex(({ name }) => names.includes(name));
+      if (at >= 0) return this.#settle(key, { value: encodeVariables({ data: {}, ...this.#mailbox.splice(at, 1)[0] }) });
+    }
+  }
+
+  /** The handler has begun an entry after the first `known` had settled. */
+  #loseRaces(begun: NewJournalEntry, known: number): void {
+    const beganAtMs = this.#now() - (begun.kind === 'step' ? (begun.durationMs ?? 0) : 0);
+    for (const [key, { overtaken }] of this.#receives)
+      if (overtaken && overtaken.position < known && overtaken.atMs <= beganAtMs + 1) this.#settle(key, { value: '', failure: LOST });
   }
 
   #addCall(key: Key, { name, jobType: job, processId: process, variables, restarts, all, timeoutMs }: Call): void {
@@ -218,7 +241,15 @@ export class MemoryJournal {
 
   #settle(key: Key, end: End): void {
     if (!this.#open.delete(key)) return;
-    this.#settled.push({ ...key, ...end });
+    const position = this.#settled.push({ ...key, ...end }) - 1;
+    this.#receives.delete(key);
+    if (
+      end.failure !== LOST &&
+      !key.name.startsWith('millrace:') &&
+      retryMarkOf(end) !== true &&
+      retryMarkOf(this.#settled[position - 1] ?? end) !== true
+    )
+      for (const receive of this.#receives.values()) receive.overtaken ??= { position, atMs: this.#now() };
     this.#wake();
   }
 
