@@ -22,6 +22,7 @@ const parts = {
   deletions: ['test:deletions'],
   lint: ['lint:clients', '--', '--strict', '--full'],
   languages: ['test:clients', '--', '--strict', '--full'],
+  'step-bugs': ['test:steps', '--', '--planted'],
   outbox: ['try-outbox'],
   releases: ['test:releases'],
 };

@@ -1,11 +1,12 @@
 /** `npm run try-proxy`: runs the conformance scenarios of our SDKs through a proxy with two clusters. See the README above. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { createClient } from '@millrace/client';
 import { clusterOfKey } from '../../../broker/src/core/protocol/key.ts';
 import { type RunOptions, runScenarios, type ScenarioResult, scenarios } from '../../../conformance/src/index.ts';
+import { commandOf, LANGUAGES } from '../../languages/conformance-workers.ts';
 import { startFleet } from '../runner/our-fleet.ts';
 import { PROCESS_ID } from './real-jobs.ts';
 import { type Relay, startRelay } from './relay.ts';
@@ -15,18 +16,6 @@ const CLUSTERS = 2;
 const ALONE = ['lease-ended-waiting', 'backlog', 'many-slots', 'slow-jobs-idle-nobody'];
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** For each SDK, a file that `npm run test:clients` builds, and the command line that uses it. */
-const programs: Readonly<Record<string, readonly [built: string, command: (built: string) => string]>> = {
-  typescript: ['conformance/clients/millrace-worker.mjs', (built) => `node ${built}`],
-  go: ['.cache/clients/go/worker', (built) => built],
-  java: [
-    'clients/java/client/target',
-    (built) => `java -cp "${built}/classes:${built}/test-classes:$(cat ${built}/classpath)" dev.millrace.ConformanceWorker`,
-  ],
-  python: ['.cache/clients/python/test/bin/python', (built) => `${built} conformance/clients/millrace_worker.py`],
-  rust: ['.cache/clients/rust/worker', (built) => built],
-};
-
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -35,15 +24,14 @@ const { values, positionals } = parseArgs({
     parallel: { type: 'string', default: '4' },
   },
 });
-const languages = positionals.length > 0 ? positionals : Object.keys(programs);
-expectOneOf(languages, Object.keys(programs));
+const languages = positionals.length > 0 ? positionals : LANGUAGES;
 expectOneOf(values.mode, ['zeebe', 'job-stream']);
 expectOneOf(
   values.scenario,
   scenarios.map(({ name }) => name),
 );
 if (!/^[1-9]\d*$/.test(values.parallel)) complain(`Expected --parallel to be a whole number from 1, but it is '${values.parallel}'`);
-const commands = languages.map((language) => [language, commandOf(language)] as const);
+const commands = languages.map((language) => [language, commandOf(language, complain)] as const);
 
 const fleet = await startFleet('system', CLUSTERS);
 try {
@@ -89,13 +77,6 @@ async function run(language: string, command: string, mode: string): Promise<boo
     `${language}, ${mode}: ${count('pass')} passed, ${count('fail')} failed, ${count('not asked')} not asked; jobs: ${jobs.join(', ')}\n`,
   );
   return count('fail') === 0 && failures.size === 0;
-}
-
-function commandOf(language: string): string {
-  const [built = '', command] = programs[language] ?? [];
-  if (command === undefined || !existsSync(join(root, built)))
-    complain(`Expected ${built}, but it is not built: run npm run test:clients -- ${language}`);
-  return command(built);
 }
 
 function expectOneOf(given: readonly string[], known: readonly string[]): void {

@@ -82,8 +82,8 @@ export function allowedStops({ isStrict, hasKeys, versions, edits }: EditedProgr
   const isSafe = edits.slice(0, deployed).every((edit) => SAFE_EDITS.some((safe) => safe === edit));
   const hasCleanUp = versions.flat().some(({ actions }) => actions.some(({ kind }) => kind === 'cleaned up'));
   return [
-    ...(isStrict && !isSafe ? [/ctx\.patched/] : []),
+    ...(isStrict && !isSafe ? [/patched/i] : []),
     ...(isStrict && !hasKeys ? [/without a key/] : []),
-    ...(!isStrict && hasCleanUp ? [/The failure is in the journal/] : []),
+    ...(!isStrict && hasCleanUp ? [/failure is in the journal/] : []),
   ];
 }

@@ -1,0 +1,24 @@
+/** How the conformance worker of each SDK is started. */
+import { existsSync } from 'node:fs';
+
+/** For each SDK, a file that `npm run test:clients` builds, and the command line that uses it. */
+const programs: Readonly<Record<string, readonly [built: string, command: (built: string) => string]>> = {
+  typescript: ['conformance/clients/millrace-worker.mjs', (built) => `node ${built}`],
+  go: ['.cache/clients/go/worker', (built) => built],
+  java: [
+    'clients/java/client/target',
+    (built) => `java -cp "${built}/classes:${built}/test-classes:$(cat ${built}/classpath)" dev.millrace.ConformanceWorker`,
+  ],
+  python: ['.cache/clients/python/test/bin/python', (built) => `${built} conformance/clients/millrace_worker.py`],
+  rust: ['.cache/clients/rust/worker', (built) => built],
+};
+
+export const LANGUAGES = Object.keys(programs);
+
+/** A line for a shell at the top of the repository. `complain` gets the problem if there is no such worker. */
+export function commandOf(language: string, complain: (problem: string) => never): string {
+  const [built, command] = programs[language] ?? complain(`Expected one of ${LANGUAGES.join(', ')}, but got '${language}'`);
+  if (!existsSync(new URL(`../../${built}`, import.meta.url)))
+    complain(`Expected ${built}, but it is not built: run npm run test:clients -- ${language}`);
+  return command(built);
+}

@@ -1,0 +1,73 @@
+/** A run whose handler reads its plan from a file, so that writing the file is a deployment. */
+import { ok } from 'node:assert';
+import { randomUUID } from 'node:crypto';
+import { renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Run, RunState } from '@millrace/client';
+import type { Child, Stage } from './stage.ts';
+import type { WorkerProcess } from './worker-process.ts';
+
+/** Actions as in docs/conformance.md. */
+export type Plan = readonly object[];
+/** `failed` is only a run that has ended. */
+export type Standing = RunState | 'incident';
+
+export interface RunSettings {
+  readonly attempts?: number;
+  readonly onExhausted?: 'fail';
+}
+
+/** A run that has not got there by then hangs. */
+const WAIT_MS_MAX = 120_000;
+const POLL_MS_MIN = 100;
+const POLL_MS_MAX = 1_000;
+const FINAL: readonly Standing[] = ['completed', 'canceled', 'failed', 'incident'];
+
+export const standingOf = ({ state, hasIncident }: Run): Standing => (hasIncident ? 'incident' : state);
+export const isFinal = (run: Run): boolean => FINAL.includes(standingOf(run));
+
+export class PlannedRun {
+  readonly ref: { readonly job: string; readonly id: string };
+  readonly variables: { readonly do: 'plan'; readonly planFile: string };
+  readonly worker: WorkerProcess;
+  readonly #stage: Stage;
+
+  constructor(stage: Stage, worker: WorkerProcess, child: Child) {
+    const id = `run-${randomUUID()}`;
+    this.ref = { job: worker.type, id };
+    this.variables = { do: 'plan', planFile: join(stage.folder, `${id}.json`) };
+    this.worker = worker;
+    this.#stage = stage;
+    stage.children.set(id, child);
+  }
+
+  deploy(plan: Plan): void {
+    const { planFile } = this.variables;
+    writeFileSync(`${planFile}.new`, JSON.stringify(plan));
+    renameSync(`${planFile}.new`, planFile);
+  }
+
+  async enqueue(settings: RunSettings = {}): Promise<void> {
+    const { job, id } = this.ref;
+    await this.#stage.client.enqueue(job, this.variables, { id, tags: [id], backoff: { from: 10, to: 10 }, ...settings });
+  }
+
+  async get(): Promise<Run> {
+    const run = await this.#stage.client.runs.get(this.ref);
+    ok(run, 'Expected the run to exist, but the broker does not have it');
+    return run;
+  }
+
+  /** Throws as soon as the run cannot get there any more. */
+  async until(what: string, isReached: (run: Run) => boolean): Promise<Run> {
+    const endMs = Date.now() + WAIT_MS_MAX;
+    for (let pauseMs = POLL_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, POLL_MS_MAX)) {
+      await sleep(pauseMs);
+      const run = await this.get();
+      if (isReached(run)) return run;
+      this.worker.checkAlive();
+      ok(!isFinal(run) && Date.now() < endMs, `Expected ${what}, but the state is '${standingOf(run)}'. ${run.error ?? ''}`);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+/** What all runs under test share: a real broker, the server for their effects, and a worker for the jobs that they call. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createClient } from '@millrace/client';
+import { silentLogger, worker } from '@millrace/worker';
+import { type BrokerProcess, startBrokerProcess } from '../../broker-process.ts';
+import { EffectServer } from './effect-server.ts';
+import { LEASE_MS, WorkerProcess, type WorkerSettings } from './worker-process.ts';
+
+export const CHILD_TYPE = 'child';
+const CHILDREN_MAX = 256;
+
+/** Does the work of a called job, and gets its variable `name`. */
+export type Child = (name: string) => unknown;
+
+export class Stage {
+  readonly effects = new EffectServer();
+  /** By the tag of the caller, which called jobs inherit. */
+  readonly children = new Map<string, Child>();
+  readonly folder: string;
+  readonly client;
+  readonly #broker: BrokerProcess;
+  readonly #childWorker;
+  readonly #workers = new Map<string, WorkerProcess>();
+
+  static async open(): Promise<Stage> {
+    const folder = mkdtempSync(join(tmpdir(), 'millrace-steps-'));
+    const stage = new Stage(folder, await startBrokerProcess(join(folder, 'data'), ['--rest-port', '0']));
+    await stage.effects.listen();
+    return stage;
+  }
+
+  constructor(folder: string, broker: BrokerProcess) {
+    this.folder = folder;
+    this.#broker = broker;
+    this.client = createClient({ address: broker.gateway, restAddress: `http://${broker.rest}`, env: {}, deadline: '2m' });
+    this.#childWorker = worker({ address: broker.gateway, max: CHILDREN_MAX, lease: LEASE_MS, log: silentLogger })
+      .task<{ name: string }>(CHILD_TYPE, async ({ run, variables: { name } }) => {
+        await this.children.get(run?.tags[0] ?? '')?.(name);
+        return { done: name };
+      })
+      .run();
+    process.once('exit', () => void this.killWorkers());
+  }
+
+  /** Runs with equal settings share a process, unless they name an owner. It may not be started yet. */
+  workerOf(command: string, settings: WorkerSettings, owner = ''): WorkerProcess {
+    const id = JSON.stringify([command, settings, owner]);
+    const found = this.#workers.get(id) ?? new WorkerProcess(command, this.#broker.gateway, settings);
+    this.#workers.set(id, found);
+    return found;
+  }
+
+  async killWorkers(): Promise<void> {
+    await Promise.all([...this.#workers.values()].map((one) => one.kill()));
+    this.#workers.clear();
+  }
+
+  async close(): Promise<void> {
+    await this.killWorkers();
+    await this.#childWorker.drain({ deadline: 0 });
+    await this.client.close();
+    await this.#broker.kill();
+    this.effects.close();
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,133 @@
+# The handler begins new steps, sleeps, waits and calls.
+- case: a key is part of the name and of the idempotency key
+  event: step ends
+  next: running
+  plan: [{ step: pay, key: 'Zoë:[😀]' }, { sleep: rest, key: a, ms: 10 }, { wait: reply, key: a, ms: 10 }, { call: mail, key: a }]
+  expect:
+    state: completed
+    effects: pay[Zoë:[😀]]:1, child mail
+    journal: step pay[Zoë:[😀]]:1, sleep rest[a]:1, wait reply[a]:1, call mail[a]:1
+
+- case: steps of one name run side by side with keys
+  event: step ends
+  next: running
+  answers: { 'pay[a]:1': [hold] }
+  plan: [all: [[{ step: pay, key: a }], [{ step: pay, key: b }, step: next]]]
+  events: [await: next:1, release: 'pay[a]:1']
+  expect: { state: completed, effectsInAnyOrder: 'pay[a]:1, pay[b]:1, next:1', journalHas: 'step pay[b]:1, step pay[a]:1' }
+
+- case: a step repeats without a key
+  event: check refuses
+  next: ending
+  run: { onExhausted: fail }
+  plan: [step: pay, catch: [[step: pay], [step: fallback]]]
+  expect: { state: incident, error: without a key, effects: pay:1 }
+
+- case: a call repeats without a key
+  event: check refuses
+  next: ending
+  plan: [call: mail, call: mail]
+  expect: { state: incident, error: without a key, effects: child mail }
+
+- case: a repeated name counts on, with one warning
+  event: step ends
+  next: running
+  steps: default
+  worker: { timeoutMs: 3600000 } # Other cases use up this warning in the usual worker.
+  plan: [step: repeated, step: repeated, step: repeated]
+  expect: { state: completed, effects: 'repeated:1, repeated:2, repeated:3', warnings: [without a key] }
+
+- case: a bad name is no matter of the replay, and fails the run for good
+  event: check refuses
+  next: ending
+  run: { onExhausted: fail }
+  plan: [step: '']
+  expect: { state: failed, effects: '' }
+
+- case: tries share an idempotency key, and use no attempt of the run
+  event: step ends
+  next: running
+  run: { attempts: 1 }
+  answers: { 'pay:1': [503, 503] }
+  plan: [{ step: pay, attempts: 3 }]
+  expect:
+    state: completed
+    effects: pay:1, pay:1, pay:1
+    journal: step pay:1 failed retried, sleep pay:1, step pay:2 failed retried, sleep pay:2, step pay:3
+
+- case: a failure that is not retryable ends the tries
+  event: handler goes on after a failure
+  next: committing
+  answers: { 'pay:1': [410] }
+  plan: [catch: [[{ step: pay, attempts: 3 }], [step: invoice]]]
+  expect: { state: completed, effects: 'pay:1, invoice:1', journal: 'step pay:1 NonRetryable, step invoice:1' }
+
+- case: a step that has timed out does not run later
+  event: handler goes on after a failure
+  next: committing
+  answers: { 'pay:1': [never] }
+  plan: [catch: [[{ step: pay, attempts: 2, timeoutMs: 100 }], [step: invoice]], receive: [go]]
+  events:
+    - await: invoice:1
+    - expect: { state: sleeping }
+    - deploy: [catch: [[{ step: pay, attempts: 2 }], [step: invoice]], receive: [go]]
+    - send: go
+  expect:
+    state: completed
+    effects: invoice:1
+    journal: step pay:1 TimeoutError retried, sleep pay:1, step pay:2 TimeoutError final, step invoice:1, wait receive:go:1
+
+- case: an uncaught failure is not written
+  event: handler ends
+  next: ending
+  steps: both
+  answers: { 'pay:1': [503] }
+  plan: [step: hold, step: pay]
+  expect: { state: completed, effects: 'hold:1, pay:1, pay:1', journal: 'step hold:1, step pay:1' }
+
+- case: a run that completes undoes nothing
+  event: handler ends
+  next: ending
+  answers: { crash: [503] }
+  plan: [step: look, { step: hold, undo: true }, probe: crash, { step: pay, undo: true }]
+  expect: { state: completed, effects: 'look:1, hold:1, pay:1', journal: 'step look:1, step millrace:undo:1, step hold:1, step pay:1' }
+
+- case: the announcement of undos is never ahead
+  event: step ends
+  next: running
+  answers: { 'hold:1': [410] }
+  plan: [{ step: hold, undo: true }]
+  events: [expect: { state: incident, journal: step millrace:undo:1 }, deploy: [step: other], retry]
+  expect: { state: completed, effects: 'hold:1, other:1' }
+
+- case: parking reaches neither catch nor finally
+  event: only open uses
+  next: waiting
+  steps: both
+  plan: [finally: [[catch: [[step: hold, receive: [go], step: use], [step: fallback]]], [step: release]]]
+  events: [expect: { state: sleeping, effects: hold:1 }, send: go]
+  expect: { state: completed, effects: 'hold:1, use:1, release:1' }
+
+- case: a message reaches one branch while a step of another runs
+  event: step ends
+  next: running
+  answers: { 'slow:1': [hold] }
+  plan: [all: [[step: slow], [receive: [go], step: react]]]
+  events: [await: slow:1, send: go, await: react:1, release: slow:1]
+  expect: { state: completed, effects: 'slow:1, react:1' }
+
+- case: a step in flight is written and undone
+  event: run is canceled
+  next: ending
+  answers: { 'hold:1': [hold] }
+  plan: [{ step: hold, undo: true }, step: pay]
+  events: [await: hold:1, cancel, release: hold:1]
+  expect: { state: canceled, effects: 'hold:1, hold:1:undo' }
+
+- case: only the step in flight runs again, with its key
+  event: worker dies
+  next: ended
+  answers: { 'pay:1': [hold] }
+  plan: [step: hold, step: pay]
+  events: [await: pay:1, kill]
+  expect: { state: completed, effects: 'hold:1, pay:1, pay:1', journal: 'step hold:1, step pay:1' }

@@ -1,0 +1,65 @@
+/** A conformance worker as a child process, with a job type of its own. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+
+/** No lease ends because the machine is busy, so a step that runs twice is a fault. */
+export const LEASE_MS = 600_000;
+const SLOTS_DEFAULT = 256;
+const OUTPUT_LENGTH_MAX = 2_000;
+
+export interface WorkerSettings {
+  readonly isStrict: boolean;
+  readonly slots?: number;
+  /** The time-out of its task. */
+  readonly timeoutMs?: number;
+}
+
+export class WorkerProcess {
+  readonly type = `plan-${randomUUID()}`;
+  readonly #env: NodeJS.ProcessEnv;
+  #command: string;
+  #child: ChildProcess | undefined;
+  #output = '';
+
+  constructor(command: string, address: string, { isStrict, slots = SLOTS_DEFAULT, timeoutMs }: WorkerSettings) {
+    this.#command = command;
+    this.#env = {
+      ...process.env,
+      // These two shorten the start of Java and Node.
+      JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
+      NODE_EXTRA_CA_CERTS: '',
+      no_proxy: '127.0.0.1',
+      MILLRACE_CONFORMANCE_ADDRESS: address,
+      MILLRACE_CONFORMANCE_TYPE: this.type,
+      MILLRACE_CONFORMANCE_IDLE_TYPES: '',
+      MILLRACE_CONFORMANCE_MAX: String(slots),
+      MILLRACE_CONFORMANCE_LEASE_MS: String(LEASE_MS),
+      MILLRACE_CONFORMANCE_POLL_MS: '10000',
+      MILLRACE_CONFORMANCE_TIMEOUT_MS: String(timeoutMs ?? ''),
+      MILLRACE_CONFORMANCE_STEPS: isStrict ? 'strict' : '',
+    };
+  }
+
+  /** Does nothing if it has been started. Another command lets another SDK take over the job type. */
+  start(command = this.#command): void {
+    if (this.#child) return;
+    this.#command = command;
+    const child = spawn('sh', ['-c', `exec ${command}`], { cwd: new URL('../../..', import.meta.url), env: this.#env });
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => (this.#output = (this.#output + chunk.toString()).slice(-OUTPUT_LENGTH_MAX)));
+    this.#child = child;
+  }
+
+  /** Throws if it has ended by itself. */
+  checkAlive(): void {
+    const end = this.#child?.exitCode ?? this.#child?.signalCode ?? undefined;
+    if (end !== undefined) throw new Error(`The worker has ended with ${end}: ${this.#output}`);
+  }
+
+  async kill(): Promise<void> {
+    const child = this.#child;
+    this.#child = undefined;
+    if (child?.kill('SIGKILL')) await once(child, 'exit');
+  }
+}

@@ -1,0 +1,97 @@
+/** Keeps the books of what an edited handler does to each item, in any language. It never looks at a journal. */
+import { type Action, type EditedProgram, type Version } from './edited-program.ts';
+import { mix } from './program.ts';
+
+/** What an action does to one item. */
+export const deedOf = ({ effect }: Action, item: number): string => `${effect} of item ${item}`;
+
+/** How many tries of a step fail before one succeeds. */
+export function failuresOf({ kind }: Action, deed: string): number {
+  if (kind === 'both') return 0;
+  return mix(deed) % (kind === 'declined' || kind === 'slow' ? 4 : 2);
+}
+
+export class EffectLedger {
+  readonly #program: EditedProgram;
+  readonly #fail: (problem: string) => void;
+  readonly #done = new Set<string>();
+  /** The handler has acted on the failure of these. */
+  readonly #givenUp = new Set<string>();
+  readonly #tries = new Map<string, number>();
+  readonly #deedsByKey = new Map<string, string>();
+  readonly #keysByDeed = new Map<string, string>();
+  /** The version that first came to each item. */
+  readonly #firstVersions = new Map<number, Version>();
+  #version: Version = [];
+  /** A wrong result that the present run has got. It does harm with the next effect, or at the end. */
+  #wrongResult: string | undefined;
+
+  constructor(program: EditedProgram, fail: (problem: string) => void) {
+    this.#program = program;
+    this.#fail = fail;
+  }
+
+  get hasFinishedARound(): boolean {
+    return this.#firstVersions.has(2);
+  }
+
+  /** The handler runs from its top. */
+  begin(version: Version): void {
+    this.#version = version;
+    this.#wrongResult = undefined;
+  }
+
+  reach(item: number, version: Version): void {
+    if (!this.#firstVersions.has(item)) this.#firstVersions.set(item, version);
+  }
+
+  /** The code of a step begins with this idempotency key. Returns the number of the try, from 1. */
+  noteTry(deed: string, id: string): number {
+    const tries = (this.#tries.get(deed) ?? 0) + 1;
+    this.#tries.set(deed, tries);
+    if ((this.#deedsByKey.get(id) ?? deed) !== deed) this.#fail(`${deed} has the idempotency key of ${this.#deedsByKey.get(id)}`);
+    // Nothing is known of a step that has only failed, so renaming it gives it another key.
+    if ((this.#keysByDeed.get(deed) ?? id) !== id && !this.#program.edits.includes('renaming'))
+      this.#fail(`${deed} has two idempotency keys`);
+    this.#deedsByKey.set(id, deed);
+    this.#keysByDeed.set(deed, id);
+    return tries;
+  }
+
+  noteResult(deed: string, result: unknown): void {
+    if (result !== deed) this.#wrongResult ??= `${deed} gets the result of ${String(result)}`;
+  }
+
+  /** The handler acts on the failure of a deed. */
+  giveUp(deed: string): void {
+    this.#givenUp.add(deed);
+  }
+
+  /** An effect happens. */
+  commit(deed: string): string {
+    if (this.#wrongResult) this.#fail(this.#wrongResult);
+    if (this.#done.has(deed)) this.#fail(`${deed} happens twice`);
+    if (this.#givenUp.has(deed)) this.#fail(`${deed} happens after its fallback`);
+    for (const { items, actions } of this.#version)
+      for (const item of items) {
+        const deeds = actions.map((action) => deedOf(action, item));
+        const later = deeds.includes(deed) && deeds.slice(deeds.indexOf(deed) + 1).find((one) => this.#done.has(one));
+        if (later) this.#fail(`${deed} happens in the past, after ${later}`);
+      }
+    this.#done.add(deed);
+    return deed;
+  }
+
+  /** The run has completed. An item needs each effect that the code has had ever since it came to that item. */
+  checkEnd(): void {
+    if (this.#wrongResult) this.#fail(this.#wrongResult);
+    for (const [index, { items, actions }] of this.#version.entries())
+      for (const item of items)
+        for (const action of actions) {
+          const wasThere = this.#firstVersions.get(item)?.[index]?.actions.some(({ effect }) => effect === action.effect) ?? true;
+          const isDue = wasThere && action.ifPatched !== false && action.kind !== 'sleep' && action.kind !== 'race';
+          const deed = deedOf(action, item);
+          if (isDue && !this.#done.has(deed) && !this.#givenUp.has(deed)) this.#fail(`${deed} is left out`);
+        }
+  }
+}
