@@ -5,6 +5,7 @@ package millrace
 import (
 	"context"
 
+	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/internal/variables"
 )
 
@@ -20,6 +21,9 @@ func (c *Client) encode(ctx context.Context, values any, keys ...string) (string
 
 // encodeFor writes variables. keys go to the broker with them, in plain.
 func (c *Client) encodeFor(ctx context.Context, tenantID string, values any, keys ...string) (text string, err error) {
+	if encoded, isEncoded := values.(hooks.Encoded); isEncoded {
+		return string(encoded), nil
+	}
 	if c.Codec() == nil {
 		text, err = variables.Encode(values)
 	} else {

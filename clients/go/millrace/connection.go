@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/resolver/manual"
+	"millrace.dev/clients/go/internal/hooks"
 )
 
 const (
@@ -176,6 +177,8 @@ func (c *connection) Invoke(ctx context.Context, method string, request, answer 
 	for _, option := range options {
 		if own, ok := option.(callSettings); ok {
 			own.change(&policy)
+		} else if held, ok := option.(hooks.Held); ok {
+			policy.timeout += held.For
 		}
 	}
 	return withRetries(ctx, policy, isRepeatable(method, request), func(ctx context.Context) *Error {

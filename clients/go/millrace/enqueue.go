@@ -22,6 +22,27 @@ const jobsPerCall = 100
 // A Backoff is the wait after a failure. It doubles with each further one, from From to To.
 type Backoff struct{ From, To time.Duration }
 
+// Exhausted says what becomes of a job after its last attempt.
+type Exhausted int
+
+const (
+	// ExhaustedIncident keeps the run open until a person retries or cancels it.
+	ExhaustedIncident Exhausted = iota + 1
+	// ExhaustedFail ends the run as failed: its steps are undone, its id is free, and its caller gets an error.
+	// [Client.Result] then fails with FailedPrecondition. It needs feature level 4.
+	ExhaustedFail
+)
+
+// newerPart is added to the part of a request with an option of feature level 4, so that an older gateway refuses it.
+const newerPart = 1000
+
+func firstPart(wire *millracepb.EnqueueJobRequest) int32 {
+	if wire.Options.GetFailWhenExhausted() {
+		return newerPart
+	}
+	return 0
+}
+
 // JobOptions say how a job is tried. They are stored with it, and hold for every worker.
 type JobOptions struct {
 	// Attempts is the number of attempts before an incident. Default: 20.
@@ -30,6 +51,8 @@ type JobOptions struct {
 	Backoff Backoff
 	// Priority: jobs of a type with a higher number are activated first. Default: 0.
 	Priority int32
+	// OnExhausted has the default ExhaustedIncident, except in worker.CallAll.
+	OnExhausted Exhausted
 }
 
 // An EnqueueRequest is a job that needs no deployment.
@@ -134,6 +157,9 @@ func (o JobOptions) wire() *millracepb.JobOptions {
 		return nil
 	}
 	wire := &millracepb.JobOptions{Priority: o.Priority}
+	if o.OnExhausted == ExhaustedFail {
+		wire.FailWhenExhausted = proto.Bool(true)
+	}
 	if o.Attempts != 0 {
 		wire.Attempts = &o.Attempts
 	}
@@ -151,7 +177,7 @@ func (o JobOptions) wire() *millracepb.JobOptions {
 func (c *Client) enqueueOne(ctx context.Context, wire *millracepb.EnqueueJobRequest, isUnwritten bool) (Run, error) {
 	renew := func() {
 		if isUnwritten {
-			wire.RequestId, wire.RequestPart = rand.Text(), 0
+			wire.RequestId, wire.RequestPart = rand.Text(), firstPart(wire)
 		}
 	}
 	renew()
@@ -168,7 +194,7 @@ func (c *Client) enqueueOne(ctx context.Context, wire *millracepb.EnqueueJobRequ
 func (c *Client) enqueueGroup(ctx context.Context, group []*millracepb.EnqueueJobRequest) []EnqueueResult {
 	requestID, isUnwritten := rand.Text(), true
 	for index, item := range group {
-		item.RequestId, item.RequestPart = requestID, int32(index)
+		item.RequestId, item.RequestPart = requestID, firstPart(item)+int32(index)
 	}
 	answer, err := millracepb.NewJobsClient(c.connection).EnqueueJobs(ctx, &millracepb.EnqueueJobsRequest{Items: group},
 		onFailure(func(failure *Error) { isUnwritten = isUnwritten && failure.isUnwritten() }))

@@ -136,6 +136,9 @@ func settingsFrom(wire *millracepb.ScheduleSettings) ScheduleSettings {
 			Backoff: Backoff{From: duration(options.GetBackoffFromMs()), To: duration(options.GetBackoffToMs())},
 		},
 	}
+	if options.GetFailWhenExhausted() {
+		settings.JobOptions.OnExhausted = ExhaustedFail
+	}
 	if text := wire.GetVariables(); text != "" {
 		settings.Variables = json.RawMessage(text)
 	}

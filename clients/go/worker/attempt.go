@@ -16,9 +16,16 @@ import (
 
 // Interrupted reports whether an error says that an attempt was stopped through no fault of its job:
 // [ErrGone], [ErrLeaseEnded], [ErrClosing] or [ErrParked]. An interceptor does not count, log or repeat
-// such an attempt as a failure. A time-out is a failure.
+// such an attempt as a failure. A time-out is a failure. Inside a handler it is also true for a refused replay.
+//
+// False does not mean that the job has ended, so compensate with [StepUndo]. A handler that asks about a
+// [*StepError] and then leaves it to the next attempt gets a warning, or an incident with [Options.StrictSteps].
 func Interrupted(err error) bool {
-	return errors.Is(err, ErrGone) || errors.Is(err, ErrLeaseEnded) || errors.Is(err, ErrClosing) || errors.Is(err, ErrParked)
+	if failed := (*StepError)(nil); errors.As(err, &failed) && failed != nil && failed.isJudged != nil {
+		failed.isJudged.Store(true)
+	}
+	return errors.Is(err, ErrGone) || errors.Is(err, ErrLeaseEnded) || errors.Is(err, ErrClosing) || errors.Is(err, ErrParked) ||
+		errors.Is(err, errHalted)
 }
 
 // An attempt is the context of one run of a handler. It notes whether the handler can have learnt
@@ -27,6 +34,8 @@ type attempt struct {
 	context.Context
 	// isWatched: the handler has taken the channel, or has derived a context.
 	isWatched atomic.Bool
+	// hasWatcher: a goroutine that the handler has started has done so, outside of a use.
+	hasWatcher atomic.Bool
 	// isTold: the handler was given the reason to stop.
 	isTold atomic.Bool
 	// hasReturned: the handler has returned by itself, before any time-out.
@@ -34,6 +43,7 @@ type attempt struct {
 	// deadline is the time-out; zero without one.
 	deadline time.Time
 	held     *heldJob
+	job      *Job
 	// jobID is empty unless the job has moved.
 	jobID string
 	// steps is nil until the handler makes one.
@@ -42,7 +52,17 @@ type attempt struct {
 
 func (a *attempt) Done() <-chan struct{} {
 	a.isWatched.Store(true)
+	if !isOnLane() {
+		a.hasWatcher.Store(true)
+	}
 	return a.Context.Done()
+}
+
+// forgetWatcher follows a use, which has taken the channel itself.
+func (a *attempt) forgetWatcher(u *use) {
+	if u.lane == nil {
+		a.hasWatcher.Store(false)
+	}
 }
 
 func (a *attempt) Err() error {
@@ -109,7 +129,7 @@ func (t *task) attempting(handler Handler) Handler {
 		if lost := held.beginAttempt(a); lost != nil {
 			return nil, lost
 		}
-		job.attempt, a.held, a.jobID = a, held, job.id
+		job.attempt, a.held, a.job, a.jobID = a, held, job, job.id
 		if t.timeout > 0 {
 			return held.runTimed(a, handler, job)
 		}

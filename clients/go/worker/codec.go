@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"millrace.dev/clients/go/internal/cluster"
 	"millrace.dev/clients/go/internal/variables"
@@ -21,7 +22,7 @@ type jobCodec struct {
 
 // valueFailure raises an incident, unless a store has failed that may answer the next time.
 func valueFailure(err error) error {
-	if variables.MayPass(err) {
+	if err == errReplay || variables.MayPass(err) {
 		return err
 	}
 	return Permanent(err)
@@ -126,20 +127,20 @@ func (r *stepRun) encodeResult(value any) (string, error) {
 	return variables.EncodeValue(value)
 }
 
-// encodeCall writes the input of a call. That of a settled one is not sent, so a replay does not store it again.
-func (r *stepRun) encodeCall(name string, input any) (string, error) {
+// inputEncoder returns what writes the inputs of the next call of this name. The codec stores none that will not be sent.
+func (r *stepRun) inputEncoder(name string) func(input any) (string, error) {
 	j := r.journal
-	j.mu.Lock()
-	_ = j.readHeader() // begin refuses a journal that cannot be read.
-	_, isSettled := j.positions[entryKey{callKind, name, r.counts[entryKey{kind: callKind, name: name}] + 1}]
-	j.mu.Unlock()
-	switch {
-	case j.held.codec == nil:
-		return variables.Encode(input)
-	case isSettled:
-		return "", nil
+	if j.held.codec == nil {
+		return variables.Encode
 	}
-	return j.held.codec.EncodeCall(r.ctx, input)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	key := r.next(callKind, name)
+	// begin refuses a journal that cannot be read.
+	if r.readJournal() == nil && (j.position(key) >= 0 || slices.Contains(r.past.open, key) || r.state == stateUndoing || r.task.isDry) {
+		return func(any) (string, error) { return "", nil }
+	}
+	return func(input any) (string, error) { return j.held.codec.EncodeCall(r.ctx, input) }
 }
 
 // opened returns the value of an entry that is handed over. Its branch of a race is at work meanwhile, so

@@ -46,13 +46,13 @@ func (f *failureLog) write(held *heldJob, fail *millracepb.FailOutcome, cause er
 	count.hidden = 0
 	f.mu.Unlock()
 	level := slog.LevelWarn
-	if fail.Retries == 0 {
+	if fail.Retries <= 0 {
 		level = slog.LevelError
 	}
 	wire := held.wire
 	fields := []any{"code", "worker-job-failed", "type", held.task.jobType, "jobKey", wire.Key,
 		"processInstanceKey", wire.ProcessInstanceKey, "processId", wire.BpmnProcessId, "elementId", wire.ElementId,
-		"retriesLeft", fail.Retries, "failuresNotShown", hidden, "error", cause}
+		"retriesLeft", max(0, fail.Retries), "failuresNotShown", hidden, "error", cause}
 	if !hasStoredBackoff(wire) {
 		fields = append(fields, "nextTryInMs", fail.BackoffMs)
 	}

@@ -115,7 +115,7 @@ func (j *Job) Lease() time.Time {
 // ExtendLease sets the lease to end so long from now, for work that cannot be aborted later. After the
 // attempt has ended it returns the reason. For a Job that a test has made, it does nothing.
 func (j *Job) ExtendLease(ctx context.Context, lease time.Duration) error {
-	if j.held == nil {
+	if j.held == nil || j.held.task.isDry {
 		return nil
 	}
 	if err := j.refusal(false); err != nil {

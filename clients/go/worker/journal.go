@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -37,6 +38,10 @@ type entryKey struct {
 	occurrence uint32
 }
 
+func keyOf(entry *millracepb.JournalEntry) entryKey {
+	return entryKey{entry.Kind, entry.Name, entry.Occurrence}
+}
+
 func (k entryKey) String() string {
 	return fmt.Sprintf("the %s %q", strings.ToLower(strings.TrimPrefix(k.kind.String(), "ENTRY_KIND_")), k.name)
 }
@@ -51,8 +56,28 @@ type journal struct {
 	settled   []*millracepb.JournalEntry
 	positions map[entryKey]int
 	parkDelay time.Duration
+	// open are the calls that were open at the delivery.
+	open []entryKey
+	// isOfRun: the job is no task of a process.
+	isUndoing, isOfRun bool
 	// delivery is the latest one whose header was read.
 	delivery *gatewaypb.ActivatedJob
+}
+
+// position returns that of a settled entry, or -1.
+func (j *journal) position(key entryKey) int {
+	if position, isSettled := j.positions[key]; isSettled {
+		return position
+	}
+	return -1
+}
+
+// entry returns a settled entry, or nil.
+func (j *journal) entry(key entryKey) *millracepb.JournalEntry {
+	if position := j.position(key); position >= 0 {
+		return j.settled[position]
+	}
+	return nil
 }
 
 // readHeader adds what the latest delivery of the job has brought.
@@ -72,6 +97,14 @@ func (j *journal) readHeader() error {
 	if err = j.add(state.Settled); err != nil {
 		return err
 	}
+	j.open = nil
+	for _, entry := range state.Open.GetEntries() {
+		if err = j.held.reveal(entry); err != nil {
+			return err
+		}
+		j.open = append(j.open, keyOf(entry))
+	}
+	j.isUndoing, j.isOfRun = state.GetUndoing(), strings.Contains(delivery.CustomHeaders, backoffHeader)
 	if j.held.codec != nil && strings.Contains(delivery.CustomHeaders, journalHeader) {
 		j.held.codec.ContinueJournal()
 	}
@@ -81,7 +114,7 @@ func (j *journal) readHeader() error {
 
 func (j *journal) add(entries []*millracepb.JournalEntry) error {
 	for _, entry := range entries {
-		key := entryKey{entry.Kind, entry.Name, entry.Occurrence}
+		key := keyOf(entry)
 		if _, isKnown := j.positions[key]; isKnown {
 			continue
 		}
@@ -120,7 +153,7 @@ func (j *journal) write(ctx context.Context, request *millracepb.WriteJournalReq
 			answer, err = h.session.writeJournal(ctx, delivery, part)
 			return err
 		})
-		if err != nil {
+		if err != nil || answer.Parked {
 			break
 		}
 	}
@@ -145,22 +178,37 @@ func partsOf(request *millracepb.WriteJournalRequest) []*millracepb.WriteJournal
 			part, size = &millracepb.WriteJournalRequest{Known: request.Known}, 0
 		}
 		part.Entries, size = append(part.Entries, entry), size+more
+		if entry.CallAll != nil {
+			// A request has one part of a fan-out.
+			size = partBytesMax
+		}
 	}
-	part.Park = request.Park
+	part.Park, part.StayMs = request.Park, request.StayMs
 	return append(parts, part)
 }
 
 func (s *session) writeJournal(ctx context.Context, delivery *gatewaypb.ActivatedJob, request *millracepb.WriteJournalRequest) (*millracepb.WriteJournalResponse, error) {
 	request.JobKey, request.LeaseToken = delivery.Key, delivery.GetJobLeaseToken()
+	var answer *millracepb.WriteJournalResponse
+	held := hooks.Held{For: time.Duration(request.GetStayMs()) * time.Millisecond}
+	err := s.untilAnswered(ctx, func() (err error) {
+		answer, err = s.journals.WriteJournal(ctx, request, millrace.WithoutRetry(), held)
+		return err
+	})
+	return answer, err
+}
+
+// untilAnswered repeats a call until the broker takes or refuses it, or the context ends.
+func (s *session) untilAnswered(ctx context.Context, send func() error) error {
 	for failures := 1; ; failures++ {
-		answer, err := s.journals.WriteJournal(ctx, request, millrace.WithoutRetry())
+		err := send()
 		if err == nil {
-			return answer, nil
+			return nil
 		}
 		known := asError(err)
 		if ctx.Err() != nil || s.commands.Err() != nil || known.Code == millrace.NotFound || known.Code == millrace.Unimplemented ||
 			known.IsTooLarge() || (concernsOneCall(known) && known.Code != millrace.Canceled) {
-			return nil, err
+			return err
 		}
 		pause(ctx, backoffAfter(failures, known.Unsent))
 	}

@@ -5,6 +5,7 @@ package worker
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/internal/variables"
@@ -36,8 +37,14 @@ func (c *jobCodec) hide(ctx context.Context, entry *millracepb.NewEntry) ([]*mil
 	if wait != nil {
 		wait.MessageName = cmp.Or(wait.MessageName, entry.Name)
 	}
-	if err := c.PrepareEntry(ctx, entry.Name, wait.GetMessageName(), wait.GetCorrelationKey(), step.GetFailure().GetCode()); err != nil {
+	keys := slices.Concat([]string{wait.GetMessageName(), wait.GetCorrelationKey(), step.GetFailure().GetCode()},
+		entry.Receive.GetNames(), cmp.Or(entry.GetCall(), entry.CallAll.GetCall()).GetTags().GetValues())
+	if err := c.PrepareEntry(ctx, entry.Name, keys...); err != nil {
 		return nil, err
+	}
+	if entry.Undo != nil || entry.Restart != nil {
+		// The broker knows these names.
+		return []*millracepb.NewEntry{entry}, nil
 	}
 	if step != nil {
 		texts, err := c.HideStep(ctx, variables.Entry{Name: entry.Name, Value: step.Value, Message: step.Failure.GetMessage()})

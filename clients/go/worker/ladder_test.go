@@ -22,10 +22,11 @@ import (
 // A rig is a worker for the job type of one test, at a broker that the tests share.
 type rig struct {
 	*testing.T
-	ctx    context.Context
-	broker *millracetest.Broker
-	client *millrace.Client
-	worker *worker.Worker
+	ctx     context.Context
+	broker  *millracetest.Broker
+	client  *millrace.Client
+	worker  *worker.Worker
+	options worker.Options
 	// tap sees each call of the client, and makes it with send.
 	tap   func(request any, send func() error) error
 	parks atomic.Int32
@@ -79,7 +80,8 @@ func newRig(t *testing.T, broker *millracetest.Broker) *rig {
 		}
 	}
 	r.client = client
-	r.worker = worker.New(client, worker.Options{Logger: slog.New(slog.NewTextHandler(r, nil)), Interceptors: []worker.Interceptor{countParks}})
+	r.options = worker.Options{Logger: slog.New(slog.NewTextHandler(r, nil)), Interceptors: []worker.Interceptor{countParks}}
+	r.worker = worker.New(client, r.options)
 	return r
 }
 
@@ -161,7 +163,7 @@ func is(value any) values { return values{"is": value} }
 func TestJobsStepsAndSchedules(t *testing.T) {
 	broker := startBroker(t)
 	tests := map[string]func(*rig){"jobs": testJobs, "attempts": testAttempts, "reports": testReports, "schedules": testSchedules}
-	for _, all := range []map[string]func(*rig){tests, stepTests, misuseTests()} {
+	for _, all := range []map[string]func(*rig){tests, stepTests, misuseTests(), habitTests, runTests} {
 		for name, test := range all {
 			t.Run(name, func(t *testing.T) { test(newRig(t, broker)) })
 		}

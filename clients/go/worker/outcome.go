@@ -119,6 +119,9 @@ func (t *task) failureOf(job *gatewaypb.ActivatedJob, err error) *outcome {
 	if wait == 0 && (t.hasOwnBackoff || fail.Retries >= job.Retries || !hasStoredBackoff(job)) {
 		wait = t.backoff(int(fail.Retries))
 	}
+	if fail.Retries == 0 && errors.As(err, new(checkError)) {
+		fail.Retries = incidentRetries
+	}
 	if fail.Retries > 0 {
 		fail.BackoffMs = max(0, wait.Milliseconds())
 	}

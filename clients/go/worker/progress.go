@@ -19,7 +19,8 @@ const progressTimeout = 10 * time.Second
 
 // Progress saves a checkpoint: variables local to the element, which the next attempt of the job finds
 // among its own. It returns when the broker has them, after 10 s at most. It still works when the
-// context of the handler has ended with [ErrClosing] or at its timeout.
+// context of the handler has ended with [ErrClosing] or at its timeout. With [Options.StrictSteps], a
+// checkpoint after the first step is saved only while a step runs.
 //
 // A failure is logged as worker-progress-failed, so a handler may ignore the error. After the attempt
 // has ended, the error is the reason. For a Job that a test has made, Progress does nothing.
@@ -38,7 +39,7 @@ func (j *Job) Progress(values any) error {
 func (j *Job) saveProgress(values any) error {
 	h := j.held
 	text, err := variables.Encode(values)
-	if err != nil || text == "" {
+	if err != nil || text == "" || !j.admitsCheckpoint(text) {
 		return err
 	}
 	// One at a time, so that an older checkpoint never overwrites a newer one.

@@ -9,16 +9,8 @@ import (
 // raceKey finds the branch of a race in a context.
 type raceKey struct{}
 
-// A raceBranch belongs to the mutex of the journal.
-type raceBranch struct {
-	// races counts the inner ones that it waits for.
-	races int
-	// goroutine runs it, and is set before its code begins.
-	goroutine string
-}
-
-func branchOf(ctx context.Context) *raceBranch {
-	branch, _ := ctx.Value(raceKey{}).(*raceBranch)
+func branchOf(ctx context.Context) *lane {
+	branch, _ := ctx.Value(raceKey{}).(*lane)
 	return branch
 }
 
@@ -38,11 +30,15 @@ func Race(ctx context.Context, branches ...func(ctx context.Context) error) (win
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	added, err := r.enterRace(ctx, len(branches))
+	outer := branchOf(ctx)
+	if outer == nil && isOnLane() {
+		outer = &r.root
+	}
+	added, err := r.enterRace(ctx, outer, len(branches))
 	if err != nil {
 		return -1, err
 	}
-	defer r.leaveRace(branchOf(ctx), added)
+	defer r.leaveRace(outer, added)
 	type ending struct {
 		index int
 		err   error
@@ -51,7 +47,7 @@ func Race(ctx context.Context, branches ...func(ctx context.Context) error) (win
 	for index, branch := range branches {
 		own := context.WithValue(ctx, raceKey{}, added[index])
 		go func() {
-			added[index].goroutine, _ = caller()
+			defer markLane()()
 			err := errors.New("a branch of a race called runtime.Goexit")
 			defer func() { endings <- ending{index, err} }()
 			_, err = guarded(func(ctx context.Context, _ *Job) (any, error) { return nil, branch(ctx) })(own, &Job{})
@@ -63,38 +59,36 @@ func Race(ctx context.Context, branches ...func(ctx context.Context) error) (win
 	return first.index, first.err
 }
 
-func (r *stepRun) enterRace(ctx context.Context, count int) ([]*raceBranch, error) {
+func (r *stepRun) enterRace(ctx context.Context, outer *lane, count int) ([]*lane, error) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
 	if r.parked != nil {
-		r.wentOn()
+		r.wentOn(r.laneOf(ctx))
 	}
 	if err := r.problem(ctx); err != nil {
 		return nil, err
 	}
-	added := make([]*raceBranch, count)
+	isForked := r.laneOf(ctx).hasNoOrder()
+	added := make([]*lane, count)
 	for index := range added {
-		added[index] = new(raceBranch)
+		added[index] = &lane{ctx: ctx, isForked: isForked}
 		r.branches[added[index]] = true
 	}
-	if outer := branchOf(ctx); outer != nil {
+	if outer != nil {
 		outer.races++
 	}
 	return added, nil
 }
 
-func (r *stepRun) leaveRace(outer *raceBranch, added []*raceBranch) {
+func (r *stepRun) leaveRace(outer *lane, added []*lane) {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	if r.parked != nil {
-		goroutine, _ := caller()
-		r.told[goroutine] = true
-	}
 	for _, branch := range added {
 		delete(r.branches, branch)
 	}
 	if outer != nil {
 		outer.races--
+		outer.isTold = r.parked != nil
 	}
 	r.activeAt = time.Now()
 	r.advance()

@@ -30,11 +30,14 @@ type session struct {
 	jobStream millracepb.JobStreamClient
 	attempts  millracepb.AttemptsClient
 	journals  millracepb.JournalClient
+	fanOuts   millracepb.FanOutsClient
 	reports   millracepb.ProgressClient
 	log       *slog.Logger
 	health    *health
 	pool      *pool
 	failures  failureLog
+	// replaysEachStep is set by the test kit.
+	replaysEachStep bool
 
 	// demand ends when the worker stops: it then asks for no more jobs.
 	demand context.Context

@@ -4,32 +4,20 @@
 package worker
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"millrace.dev/clients/go/gatewaypb"
+	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/millracepb"
 )
 
+// askMin and askMax bound the time until open entries are asked for again.
 const (
-	// idleAfter is the silence after which a handler counts as idle: Go does not say when all its
-	// goroutines wait.
-	idleAfter = 10 * time.Millisecond
-	// goroutinesIdleAfter is the same for a handler that has made uses in goroutines of its own.
-	goroutinesIdleAfter = time.Second
-	// askMin and askMax bound the time until open entries are asked for again.
 	askMin = 10 * time.Millisecond
 	askMax = time.Second
-	// parkDelayMargin is added to the park delay of a job that was parked too early.
-	parkDelayMargin = 100 * time.Millisecond
-	parkDelayMax    = time.Hour
 )
 
-// errReplay ends a run as a shutdown does, so its job is given back.
-var errReplay = fmt.Errorf("the journal differs from what this run has seen, so the job is given back as when %w", ErrClosing)
-
-// advance does all that can be done now.
+// advance does all that can be done now, and sets the timer for the rest.
 func (r *stepRun) advance() {
 	if r.timer != nil {
 		r.timer.Stop()
@@ -37,28 +25,58 @@ func (r *stepRun) advance() {
 	if r.ctx.Err() != nil {
 		return
 	}
-	if r.stop == nil && !r.isParking {
+	r.dueAt = time.Time{}
+	switch {
+	case r.isReading:
+	case r.state == stateUndoing:
+		r.advanceUndoing()
+	case r.state != stateReplaying && r.state != stateRunning:
+	case r.task.isDry:
+		r.advanceDry()
+	default:
 		r.handOver()
+		r.admit()
 		r.beginSteps()
 	}
 	switch {
 	case r.isWriting:
 	case len(r.results) > 0:
 		r.write(nil, false)
-	case r.stop == nil:
+	case r.state < stateUndoing && !r.task.isDry:
 		r.writeWhenDue()
-	case r.drained != nil && len(r.running) == 0:
+	case r.drained != nil && r.runningSteps == 0:
 		close(r.drained)
 		r.drained = nil
+	}
+	if !r.dueAt.IsZero() {
+		r.timer = time.AfterFunc(time.Until(r.dueAt), func() {
+			r.journal.mu.Lock()
+			defer r.journal.mu.Unlock()
+			r.advance()
+		})
+	}
+}
+
+// isDue reports whether a time has come. If not, the run advances then.
+func (r *stepRun) isDue(at time.Time) bool {
+	if !time.Now().Before(at) {
+		return true
+	}
+	r.advanceAt(at)
+	return false
+}
+
+func (r *stepRun) advanceAt(at time.Time) {
+	if r.dueAt.IsZero() || at.Before(r.dueAt) {
+		r.dueAt = at
 	}
 }
 
 // live returns the pending uses that the handler still wants.
 func (r *stepRun) live() []*use {
 	return slices.DeleteFunc(slices.Clone(r.pending), func(u *use) bool {
-		// A step that has begun gets its result after a deadline, too.
-		err := u.ctx.Err()
-		return err != nil && !(u.hasBegun && isDeadline(err))
+		// A step that has begun gets its result after the end of its context, too.
+		return u.ctx.Err() != nil && (!u.hasBegun || u.hasLostRace())
 	})
 }
 
@@ -67,7 +85,7 @@ func (r *stepRun) isRacing(live []*use) bool {
 	if len(r.branches) == 0 {
 		return false
 	}
-	waits := map[*raceBranch]bool{}
+	waits := map[*lane]bool{}
 	for _, u := range live {
 		waits[branchOf(u.ctx)] = true
 	}
@@ -79,14 +97,6 @@ func (r *stepRun) isRacing(live []*use) bool {
 	return false
 }
 
-// position returns that of a use in the journal, or -1.
-func (r *stepRun) position(key entryKey) int {
-	if position, isSettled := r.journal.positions[key]; isSettled {
-		return position
-	}
-	return -1
-}
-
 // handOver gives uses their results in the order of the journal, and then failures that are not written.
 // In a race only one branch works at a time.
 func (r *stepRun) handOver() {
@@ -94,23 +104,26 @@ func (r *stepRun) handOver() {
 	isRacing := r.isRacing(live)
 	ready := slices.DeleteFunc(slices.Clone(live), func(u *use) bool {
 		// A step whose code runs has nobody who waits, and one that the handler makes after a failure follows its write.
-		return r.position(u.key) < 0 || (u.hasBegun && u.entry == nil) || (len(r.failures) > 0 && !u.hasBegun && !u.isSent)
+		return r.journal.position(u.key) < 0 || (u.hasBegun && u.entry == nil) || (len(r.failures) > 0 && !u.hasBegun && !u.isSent)
 	})
-	slices.SortFunc(ready, func(a, b *use) int { return r.position(a.key) - r.position(b.key) })
+	slices.SortFunc(ready, func(a, b *use) int { return r.journal.position(a.key) - r.journal.position(b.key) })
 	if !r.isWriting && len(r.results) == 0 {
 		for _, u := range live {
-			if u.isFailing && r.position(u.key) < 0 {
+			if u.isFailing && r.journal.position(u.key) < 0 {
 				ready = append(ready, u)
 			}
 		}
 	}
 	for _, u := range ready {
-		if u.isInRace && isRacing {
+		if (u.isInRace && isRacing) || r.isReading || r.endsCheck(u) || (r.isReplayedFailure(u) && !r.isTurnOf(u)) {
 			continue
 		}
-		if position := r.position(u.key); position >= 0 {
-			u.result = r.journal.settled[position]
+		if position := r.journal.position(u.key); position >= 0 {
+			u.result, r.isReading = r.journal.settled[position], u.entry.GetCallAll() != nil
+			r.hasEffects = r.hasEffects || (u.result.Failure == nil && (u.step != nil || u.key.kind == callKind))
+			r.past.reach(u, position)
 			if position == len(r.journal.settled)-1 {
+				r.enter(stateRunning)
 				r.isLive.Store(true)
 			}
 		} else {
@@ -126,7 +139,23 @@ func (r *stepRun) handOver() {
 	}
 }
 
+// isReplayedFailure reports whether a goroutine of the handler's own is to get a failure from the past.
+func (r *stepRun) isReplayedFailure(u *use) bool {
+	entry := r.journal.entry(u.key)
+	return u.lane == nil && entry.GetFailure() != nil && entry.Value != retriedMark && r.past.has(u.key) && !r.endsCheck(u)
+}
+
+// isTurnOf lets the other goroutines come as far as they had before such a failure. An errgroup keeps its first error, and cancels them.
+func (r *stepRun) isTurnOf(u *use) bool {
+	place, silence := r.past.forkPlace, idleAfter
+	if _, isAhead := r.past.ahead(&place, anyEntry, false); isAhead && place < r.journal.position(u.key) {
+		silence = doubtIdleAfter
+	}
+	return r.isDue(r.activeAt.Add(silence))
+}
+
 func (r *stepRun) noteFailure(u *use, live []*use) {
+	r.past.reach(u, len(r.journal.settled))
 	step := u.entry.GetStep()
 	u.result = &millracepb.JournalEntry{Value: step.Value, Failure: step.Failure}
 	r.failures = append(r.failures, u)
@@ -139,61 +168,78 @@ func (r *stepRun) noteFailure(u *use, live []*use) {
 
 // beginSteps lets steps run. A step may cause the message of an earlier wait, so that is confirmed first.
 func (r *stepRun) beginSteps() {
-	if len(r.failures) > 0 {
+	live := r.live()
+	if r.stop != nil || len(r.failures) > 0 || slices.ContainsFunc(live, r.isReplayedFailure) {
 		return
 	}
-	live := r.live()
 	isRacing := r.isRacing(live)
-	isUnconfirmed := func(u *use) bool { return u.key.kind == waitKind && !u.isSent && r.position(u.key) < 0 }
+	isUnconfirmed := func(u *use) bool { return u.key.kind == waitKind && !u.isSent && r.journal.position(u.key) < 0 }
 	// The branches of a race begin in any order, so each of their waits counts as an earlier one.
 	raceWaits := isRacing || slices.ContainsFunc(live, func(u *use) bool { return u.isInRace && isUnconfirmed(u) })
 	for _, u := range live {
 		if isUnconfirmed(u) {
 			return
 		}
-		if u.key.kind != stepKind || u.hasBegun || r.position(u.key) >= 0 || (u.isInRace && raceWaits) {
+		if u.key.kind != stepKind || u.hasBegun || u.isHeld || r.journal.position(u.key) >= 0 || (u.isInRace && raceWaits) {
 			continue
 		}
-		if r.journal.held.session.demand.Err() != nil {
+		switch s := r.journal.held.session; {
+		case s.demand.Err() != nil:
 			_ = r.end(ErrClosing)
 			return
+		case s.replaysEachStep && r.hasRunStep && !slices.ContainsFunc(live, func(u *use) bool { return u.hasBegun }):
+			_ = r.end(errReplay)
+			return
+		case u.role == patchRole:
+			u.hasBegun, r.results = true, append(r.results, u.entry)
+		case u.step.undo == nil || r.announceUndos():
+			r.beginCode(u)
 		}
-		u.hasBegun, r.running[u.goroutine] = true, true
-		r.isLive.Store(true)
-		u.wake <- struct{}{}
 	}
+}
+
+func (r *stepRun) beginCode(u *use) {
+	u.hasBegun = true
+	if u.lane != nil {
+		u.lane.isInStep = true
+	}
+	r.runningSteps++
+	r.enter(stateRunning)
+	r.isLive.Store(true)
+	u.wake <- struct{}{}
 }
 
 // writeWhenDue writes failures that the handler has caught, sends open entries, parks the job or asks for
 // news. If none of that is due, it sets the timer.
 func (r *stepRun) writeWhenDue() {
 	live := r.live()
-	var unsent []*use
-	hasOpen, hasSteps, hasNew := false, len(r.running) > 0, false
+	var unsent, restarts []*use
+	hasOpen, isBusy, hasNew := false, r.runningSteps > 0 || r.isReading, false
 	for _, u := range live {
-		isOpen := u.key.kind != stepKind && r.position(u.key) < 0
-		hasOpen, hasSteps, hasNew = hasOpen || isOpen, hasSteps || !isOpen, hasNew || !(u.hasBegun || u.isSent)
-		if isOpen && !u.isSent {
+		isOpen := u.key.kind != stepKind && r.journal.position(u.key) < 0 && !u.isHeld
+		hasOpen, isBusy, hasNew = hasOpen || isOpen, isBusy || !isOpen || u.expires, hasNew || !(u.hasBegun || u.isSent)
+		if isOpen && u.entry.Restart != nil {
+			// It would cut running steps off, so it waits as parking does.
+			restarts = append(restarts, u)
+		} else if isOpen && !u.isSent {
 			unsent = append(unsent, u)
 		}
 	}
-	now, idleAt := time.Now(), r.activeAt.Add(idleAfter)
-	parkAt := r.activeAt.Add(max(idleAfter, r.journal.parkDelay))
-	if r.hasGoroutines {
-		parkAt = latest(parkAt, r.activeAt.Add(goroutinesIdleAfter))
-	}
-	mayPark := hasOpen && !hasSteps && !r.isRacing(live)
+	now, idleAt, parkAt := time.Now(), r.activeAt.Add(idleAfter), r.activeAt.Add(r.parkDelay(live))
+	mayPark := hasOpen && !isBusy && !r.isRacing(live)
 	isParkDue := mayPark && !now.Before(parkAt)
 	switch {
 	case len(r.failures) > 0 && (isParkDue || (hasNew && !now.Before(idleAt))):
 		for _, u := range r.failures {
 			r.results = append(r.results, u.entry)
 		}
+		r.enter(stateCommitting)
 		r.write(nil, false)
 	case len(r.failures) > 0 && hasNew:
 		r.advanceAt(idleAt)
 	case isParkDue:
-		r.write(unsent, true)
+		r.warnOfRisk(live)
+		r.write(append(unsent, restarts...), true)
 	case mayPark && parkAt.Equal(idleAt):
 		// So a sleep in sequential code is one write.
 		r.advanceAt(parkAt)
@@ -208,21 +254,19 @@ func (r *stepRun) writeWhenDue() {
 	}
 }
 
-func (r *stepRun) advanceAt(at time.Time) {
-	r.timer = time.AfterFunc(time.Until(at), func() {
-		r.journal.mu.Lock()
-		defer r.journal.mu.Unlock()
-		r.advance()
-	})
-}
-
 // write sends the results that wait, and the entries of open uses.
 func (r *stepRun) write(open []*use, parks bool) {
 	request := &millracepb.WriteJournalRequest{Known: uint32(len(r.journal.settled)), Entries: r.results, Park: parks}
 	for _, u := range open {
-		request.Entries = append(request.Entries, u.entry)
+		request.Entries = append(append(request.Entries, u.parts...), u.entry)
 	}
-	r.results, r.isWriting, r.isParking = nil, true, parks
+	if parks {
+		r.enter(stateWaiting)
+		if stayMs := r.stay().Milliseconds(); stayMs > 0 {
+			request.StayMs = proto.Uint32(uint32(stayMs))
+		}
+	}
+	r.results, r.isWriting = nil, true
 	go r.send(request, open, r.activeAt)
 }
 
@@ -232,18 +276,26 @@ func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, act
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	defer r.advance()
-	r.isWriting, r.isParking = false, false
-	if err == nil && answer.Parked && r.park(delivery) {
-		if r.activeAt != activeAt {
-			r.resume()
+	r.isWriting = false
+	r.enter(stateRunning)
+	if err == nil && answer.Parked {
+		isFinal := !request.Park || slices.ContainsFunc(open, func(u *use) bool { return u.entry.Restart != nil })
+		if r.park(delivery, isFinal) {
+			if r.activeAt != activeAt {
+				r.parked.idleAt = activeAt
+				r.resume()
+			}
+			return
 		}
-		return
+		if isFinal {
+			err = errReplay
+		}
 	}
 	if err == nil {
 		err = j.add(answer.Settled)
 	}
 	if err == nil {
-		err = j.readHeader()
+		err = r.readJournal()
 	}
 	if err != nil {
 		if r.ctx.Err() == nil {
@@ -265,51 +317,14 @@ func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, act
 // checkFailures ends the run if a replay would not see the written failures as this run has.
 func (r *stepRun) checkFailures() {
 	r.failures = slices.DeleteFunc(r.failures, func(u *use) bool {
-		position := r.position(u.key)
-		isEarlier := func(rival entryKey) bool { return r.position(rival) >= 0 && r.position(rival) < position }
-		if position >= 0 && (r.journal.settled[position].Failure == nil || slices.ContainsFunc(u.rivals, isEarlier)) {
+		position := r.journal.position(u.key)
+		isEarlier := func(rival entryKey) bool {
+			return r.journal.position(rival) >= 0 && r.journal.position(rival) < position
+		}
+		written := r.journal.entry(u.key)
+		if position >= 0 && (written.Failure == nil || written.Value == retriedMark || slices.ContainsFunc(u.rivals, isEarlier)) {
 			_ = r.end(errReplay)
 		}
 		return position >= 0
-	})
-}
-
-// park ends the run, unless the job has woken and come again already.
-func (r *stepRun) park(delivery *gatewaypb.ActivatedJob) bool {
-	h := r.journal.held
-	h.session.mu.Lock()
-	defer h.session.mu.Unlock()
-	if h.delivery() != delivery {
-		return false
-	}
-	r.parked, r.told = delivery, map[string]bool{}
-	for _, u := range r.pending {
-		r.told[u.goroutine] = true
-	}
-	_ = r.end(ErrParked)
-	h.abort(ErrParked)
-	return true
-}
-
-// wentOn deals with a use after the parking: its goroutine has ignored the error, or was at work.
-func (r *stepRun) wentOn() {
-	if goroutine, _ := caller(); r.told[goroutine] {
-		r.warnOfCaughtPark()
-	} else {
-		r.resume()
-	}
-}
-
-func (r *stepRun) resume() {
-	r.resumeOnce.Do(func() {
-		idle := max(time.Since(r.activeAt), r.journal.parkDelay)
-		go r.journal.held.resume(r.parked, min(2*idle+parkDelayMargin, parkDelayMax))
-	})
-}
-
-func (r *stepRun) warnOfCaughtPark() {
-	h := r.journal.held
-	r.warnOnce.Do(func() {
-		h.session.log.Warn("handler has ignored ErrParked: return it. Its outcome is dropped", "code", "worker-park-caught", "type", h.task.jobType, "jobKey", h.wire.Key)
 	})
 }

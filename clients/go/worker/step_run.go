@@ -3,23 +3,17 @@
 package worker
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
-	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/millracepb"
 )
-
-// nameMax is the longest name of a use, in characters.
-const nameMax = 256
 
 type (
 	// attemptKey finds the attempt in the context of a handler.
@@ -28,19 +22,43 @@ type (
 	stepKey struct{}
 )
 
+// A role says which checks apply to a use.
+type role int
+
+const (
+	plainRole role = iota
+	// sequelRole continues a step of the journal, so it cannot depart: a further try, the pause before it, or a rerun.
+	sequelRole
+	patchRole
+	receiveRole
+)
+
 // A use is one call of a step, sleep, wait or call.
 type use struct {
-	key entryKey
-	ctx context.Context
-	// goroutine made the use; empty if its entry had settled before.
-	goroutine string
-	isInRace  bool
-	// entry is what the broker gets. A step has one when its code has ended.
+	// counted has the name that the handler gave. key differs from it for a rerun.
+	counted, key entryKey
+	role         role
+	ctx          context.Context
+	// lane is nil in a goroutine that the handler has started.
+	lane     *lane
+	isInRace bool
+	// hasOwnCancel: the handler has derived a context for it that can end, as errgroup.WithContext does.
+	hasOwnCancel bool
+	// step is nil unless the use is a try of one. isPause: it is the sleep between two tries.
+	step    *stepCall
+	isPause bool
+	// entry is what the broker gets. A step has one when its code has ended. parts precede that of a large fan-out.
 	entry *millracepb.NewEntry
+	parts []*millracepb.NewEntry
+	// isHeld: it is new, and not known to fit. The searches for entries ahead of it go on behind place and barePlace.
+	isHeld           bool
+	place, barePlace int
 	// hasBegun: the code of a step may run. isSent: the broker has confirmed an open entry.
 	hasBegun, isSent bool
 	// isFailing: the step has failed, and that is not written unless the handler goes on.
 	isFailing bool
+	// expires: the job is not parked, so that the deadline of ctx can end this wait.
+	expires bool
 	// wake tells a step to begin, and a use that it has its result.
 	wake   chan struct{}
 	result *millracepb.JournalEntry
@@ -52,47 +70,60 @@ type use struct {
 // A stepRun exists from the first use of a run. Its fields belong to the mutex of the journal.
 type stepRun struct {
 	journal *journal
+	attempt *attempt
+	task    *task
 	jobID   string
 	ctx     context.Context
 	cancel  context.CancelFunc
 	// isLive: the handler does not repeat what an earlier run has done. It needs no lock.
 	isLive atomic.Bool
+	// isWary: the handler may have decided by something that a replay lacks, so any worker refuses a departure. It needs no lock.
+	isWary atomic.Bool
 
-	counts map[entryKey]uint32
+	state stepState
+	// past is nil until the journal is read. hasDeparted: a worker that is not strict has gone on all the same.
+	past        *replayedPast
+	hasDeparted bool
+	watch       checkpointWatch
+	counts      map[entryKey]uint32
 	// pending are the uses that are not handed over, in the order in which they were made.
 	pending []*use
 	// openWaits are the names of the waits that were not handed over. One that is dropped stays open in the broker.
 	openWaits map[string]bool
-	// running has the goroutines that run the code of a step.
-	running map[string]bool
+	// runningSteps run their code. isReading: a fan-out reads its outcomes.
+	runningSteps int
+	isReading    bool
 	// results wait for the next write. failures are handed over, and not written.
 	results  []*millracepb.NewEntry
 	failures []*use
-	// branches are those of the races that are under way. hasGoroutines: a use was made in a goroutine of the handler's own.
-	branches      map[*raceBranch]bool
+	// thrown are the failures of steps as the handler got them.
+	thrown []thrownFailure
+	// hasEffects: the handler has got the result of a step or call. hasRunStep: a step of this run has ended.
+	hasEffects, hasRunStep bool
+	root                   lane
+	// branches are those of the races that are under way. hasGoroutines: a new use was made in a goroutine of the handler's own.
+	branches      map[*lane]bool
 	hasGoroutines bool
-	// isParking: the write under way may park the job, so all uses wait for its answer.
-	isWriting, isParking bool
-	// activeAt is when the handler was last seen to work, and askAt when open entries are asked for again.
-	activeAt, askAt time.Time
-	timer           *time.Timer
+	// hasDeadline: the handler has given a use a deadline. expired is the last wait that one has ended.
+	hasDeadline bool
+	expired     *use
+	isWriting   bool
+	// activeAt is when the handler was last seen to work, askAt when open entries are asked for again, and dueAt when the timer ends.
+	activeAt, askAt, dueAt time.Time
+	timer                  *time.Timer
+	undos                  undos
 
-	// stop is why no use begins or is handed over any more. stopped is closed with it.
-	stop    error
-	stopped chan struct{}
+	// stop is why no use begins or is handed over any more. stopped is closed with it. haltedBy replaces it in the outcome.
+	stop, haltedBy error
+	stopped        chan struct{}
 	// drained is made when the handler has ended, and closed when nothing is left to write.
 	drained chan struct{}
-	// parked is the delivery that was parked, and told are the goroutines that know it.
-	parked               *gatewaypb.ActivatedJob
-	told                 map[string]bool
-	warnOnce, resumeOnce sync.Once
+	// parked is nil until the job is.
+	parked *parking
 }
 
-var (
-	// noSteps takes the place of the steps of a handler that has returned without any.
-	noSteps     = new(stepRun)
-	errReturned = errors.New("the handler has returned, so it can make no further step")
-)
+// noSteps takes the place of the steps of a handler that has returned without any.
+var noSteps = new(stepRun)
 
 // runOf returns the steps of the handler that has this context.
 func runOf(ctx context.Context) (*stepRun, error) {
@@ -100,35 +131,31 @@ func runOf(ctx context.Context) (*stepRun, error) {
 	if a == nil {
 		return nil, Permanent(errors.New("expected the context that a worker has given to a handler, but got another. In a test, use millracetest"))
 	}
-	if a.steps.Load() == nil {
-		a.held.journal.CompareAndSwap(nil, &journal{held: a.held, positions: map[entryKey]int{}})
-		r := &stepRun{
-			journal: a.held.journal.Load(), jobID: (&Job{Key: a.held.wire.Key, id: a.jobID}).ID(),
-			counts: map[entryKey]uint32{}, openWaits: map[string]bool{}, running: map[string]bool{},
-			branches: map[*raceBranch]bool{}, stopped: make(chan struct{}),
-		}
-		r.ctx, r.cancel = context.WithCancel(a.Context)
-		if !a.steps.CompareAndSwap(nil, r) {
-			r.cancel()
-		}
-	}
-	if r := a.steps.Load(); r != noSteps {
+	if r := a.run(); r != noSteps {
 		return r, nil
 	}
 	a.held.warnOfDroppedStep()
 	return nil, errReturned
 }
 
-func (h *heldJob) warnOfDroppedStep() {
-	h.session.log.Warn("step made after its handler had returned", "code", "worker-step-dropped", "type", h.task.jobType, "jobKey", h.wire.Key)
+func (a *attempt) run() *stepRun {
+	if a.steps.Load() == nil {
+		a.held.journal.CompareAndSwap(nil, &journal{held: a.held, positions: map[entryKey]int{}})
+		r := &stepRun{
+			journal: a.held.journal.Load(), attempt: a, task: a.held.task, jobID: (&Job{Key: a.held.wire.Key, id: a.jobID}).ID(),
+			counts: map[entryKey]uint32{}, openWaits: map[string]bool{}, root: lane{ctx: a.Context},
+			branches: map[*lane]bool{}, stopped: make(chan struct{}),
+		}
+		r.ctx, r.cancel = context.WithCancel(a.Context)
+		if !a.steps.CompareAndSwap(nil, r) {
+			r.cancel()
+		}
+	}
+	return a.steps.Load()
 }
 
-// caller names the calling goroutine, and says whether it is that of the handler. A context cannot tell:
-// goroutines share it.
-func caller() (goroutine string, isHandler bool) {
-	stack := debug.Stack()
-	name, _, _ := bytes.Cut(stack, []byte(" ["))
-	return string(name), bytes.Contains(stack, []byte("worker.(*attempt).runHandler("))
+func (h *heldJob) warnOfDroppedStep() {
+	h.session.log.Warn("step made after its handler had returned", "code", "worker-step-dropped", "type", h.task.jobType, "jobKey", h.wire.Key)
 }
 
 func refuseIn(ctx context.Context, problem error) error {
@@ -137,22 +164,6 @@ func refuseIn(ctx context.Context, problem error) error {
 		return err
 	}
 	return r.refuse(problem)
-}
-
-// refuse ends the run with an incident, whatever the handler returns. A store that has failed costs only a retry.
-func (r *stepRun) refuse(problem error) error {
-	r.journal.mu.Lock()
-	defer r.journal.mu.Unlock()
-	return r.end(valueFailure(problem))
-}
-
-// end stops the run, and returns the first reason for that.
-func (r *stepRun) end(reason error) error {
-	if r.stop == nil {
-		r.stop = reason
-		close(r.stopped)
-	}
-	return r.stop
 }
 
 // problem returns why a use with this context cannot go on, or nil.
@@ -166,61 +177,109 @@ func (r *stepRun) problem(ctx context.Context) error {
 	return context.Cause(r.ctx)
 }
 
-// begin makes a use. entry is nil for a step.
-func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name string, entry *millracepb.NewEntry) (*use, error) {
+// readJournal takes in the latest delivery. It fails with errReplay if the run was canceled under its handler.
+func (r *stepRun) readJournal() error {
+	j := r.journal
+	if err := j.readHeader(); err != nil {
+		return err
+	}
+	if r.past == nil {
+		r.past = pastOf(j)
+		if j.isUndoing {
+			r.enter(stateUndoing)
+			r.undos.expect(j)
+		}
+	}
+	if r.state < stateUndoing && (j.isUndoing || j.position(undoingKey) >= 0) {
+		return errReplay
+	}
+	return nil
+}
+
+// next returns the key that the next use of this kind and name gets.
+func (r *stepRun) next(kind millracepb.EntryKind, name string) entryKey {
+	return entryKey{kind, name, r.counts[entryKey{kind: kind, name: name}] + 1}
+}
+
+// begin makes a use. The caller gives it its role, and its entry or step.
+func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name string, u *use) error {
 	j := r.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	u.ctx, u.lane, u.isInRace, u.wake = ctx, r.laneOf(ctx), branchOf(ctx) != nil, make(chan struct{}, 1)
+	u.hasOwnCancel = u.lane != nil && ctx.Done() != nil && ctx.Done() != u.lane.ctx.Done()
 	if r.parked != nil {
-		r.wentOn()
+		r.wentOn(u.lane)
 	} else if r.stop == errReturned && ctx.Err() == nil {
 		j.held.warnOfDroppedStep()
 	}
+	if r.stop != nil || r.ctx.Err() != nil {
+		return r.problem(ctx)
+	}
+	if err := r.readJournal(); err != nil {
+		return r.end(valueFailure(err))
+	}
+	defer r.advance()
+	// Also with a context that has ended: an earlier run may have come here before that.
+	r.identify(u, r.next(kind, name))
 	if err := r.problem(ctx); err != nil {
-		return nil, err
+		return err
 	}
-	if err := j.readHeader(); err != nil {
-		return nil, r.end(valueFailure(err))
-	}
-	all := entryKey{kind: kind, name: name}
-	r.counts[all]++
-	u := &use{key: entryKey{kind, name, r.counts[all]}, ctx: ctx, entry: entry, isInRace: branchOf(ctx) != nil, wake: make(chan struct{}, 1)}
-	if entry != nil {
-		entry.Occurrence = u.key.occurrence
-	}
-	if _, isSettled := j.positions[u.key]; !isSettled {
-		var isHandler bool
-		u.goroutine, isHandler = caller()
-		isBranch := u.isInRace && branchOf(ctx).goroutine == u.goroutine
-		r.hasGoroutines = r.hasGoroutines || !(isHandler || isBranch)
-	}
+	r.counts[entryKey{kind: kind, name: name}]++
+	r.hasGoroutines = r.hasGoroutines || (u.lane == nil && j.position(u.key) < 0)
 	if err := r.misuse(u); err != nil {
-		return nil, r.end(Permanent(err))
+		return r.end(Permanent(err))
 	}
-	if kind == waitKind {
+	if kind == waitKind && u.role != receiveRole {
 		r.openWaits[name] = true
 	}
+	if err := r.checkDeadline(u); err != nil {
+		return err
+	}
+	if err := r.check(u); err != nil {
+		return err
+	}
 	r.pending, r.activeAt = append(r.pending, u), time.Now()
-	r.advance()
-	return u, nil
+	return nil
+}
+
+// identify finds the entry of a use.
+func (r *stepRun) identify(u *use, counted entryKey) {
+	u.counted, u.key = counted, counted
+	if u.step != nil {
+		if u.step.id == "" {
+			u.step.id = fmt.Sprintf("%s:%s:%d", r.jobID, counted.name, counted.occurrence)
+		}
+		if u.key = r.past.latestOf(counted); u.key != counted {
+			u.role = sequelRole
+		}
+		r.undos.note(u, r.journal.position(u.key))
+	}
+	u.isSent = r.past.ask(u.key)
+	for _, entry := range append(u.parts, u.entry) {
+		if entry != nil {
+			entry.Name, entry.Occurrence = counted.name, counted.occurrence
+		}
+	}
 }
 
 func (r *stepRun) misuse(u *use) error {
-	h, name := r.journal.held, u.key.name
+	h, key, name := r.journal.held, u.counted, u.counted.name
 	isTwin := func(other *use) bool {
-		return other.key.kind == u.key.kind && other.key.name == name && other.ctx.Err() == nil
+		return other.key.kind == key.kind && other.counted.name == name && other.ctx.Err() == nil
 	}
 	switch {
-	case h.delivery().GetJobLeaseToken() == "" || time.Now().UnixMilli() < h.session.noJournalUntil.Load():
+	case !r.task.isDry && (h.delivery().GetJobLeaseToken() == "" || time.Now().UnixMilli() < h.session.noJournalUntil.Load()):
 		return errNoJournal
-	case name == "" || !utf8.ValidString(name) || utf8.RuneCountInString(name) > nameMax:
+	case name == "" || name == patchPrefix || !utf8.ValidString(name) || utf8.RuneCountInString(name) > nameMax:
 		return fmt.Errorf("expected a name of 1 to %d characters in UTF-8, but got %.300q", nameMax, name)
-	case u.ctx.Value(stepKey{}) != nil || r.running[u.goroutine]:
-		return fmt.Errorf("expected %s in the handler, but it is inside a step. Move it out of that step", u.key)
+	case u.ctx.Value(stepKey{}) != nil || (u.lane != nil && u.lane.isInStep):
+		return fmt.Errorf("expected %s in the handler, but it is inside a step. Move it out of that step", key)
+	case u.role == patchRole || u.role == receiveRole:
 	case slices.ContainsFunc(r.pending, isTwin):
-		return fmt.Errorf("expected %s once at a time, but two are under way. Give each a name of its own", u.key)
-	case u.key.kind == waitKind && r.openWaits[name]:
-		return fmt.Errorf("expected %s to get the next message, but an earlier wait of that name was dropped and would take it. Use Wait.Timeout in place of a race or a deadline", u.key)
+		return fmt.Errorf("expected %s once at a time, but two are under way. Give each a name of its own, as with worker.Key", key)
+	case key.kind == waitKind && r.openWaits[name]:
+		return fmt.Errorf("expected %s to get the next message, but an earlier wait of that name was dropped and would take it. Use Wait.Timeout in place of a race or a deadline", key)
 	}
 	return nil
 }
@@ -240,9 +299,19 @@ func (r *stepRun) await(ctx context.Context, u *use) error {
 		<-u.wake
 		return nil
 	}
+	if r.parked != nil {
+		r.unlocked(func() { time.Sleep(time.Until(r.parked.toldAt)) })
+	}
+	r.noteExpiry(u)
 	r.drop(u)
 	r.advance()
 	return r.problem(ctx)
+}
+
+func (r *stepRun) unlocked(wait func()) {
+	r.journal.mu.Unlock()
+	defer r.journal.mu.Lock()
+	wait()
 }
 
 func (r *stepRun) drop(u *use) {
@@ -250,62 +319,24 @@ func (r *stepRun) drop(u *use) {
 	r.activeAt = time.Now()
 }
 
-// step gets the result of one try of a step: from the journal, or else from its code.
-func (r *stepRun) step(u *use, hasTries bool, code func(context.Context) (any, error)) error {
-	if err := r.await(u.ctx, u); err != nil || u.result != nil {
-		return err
-	}
-	r.runCode(u, hasTries, code)
-	if isDeadline(u.ctx.Err()) {
-		// The handler has limited the time of the step, and what the code made of that is its result.
-		return r.await(context.WithoutCancel(u.ctx), u)
-	}
-	return r.await(u.ctx, u)
-}
-
-func (r *stepRun) runCode(u *use, hasTries bool, code func(context.Context) (any, error)) {
-	var entry *millracepb.StepEntry
-	var cause, refusal error
-	// Deferred, because the code may panic.
-	defer func() {
-		r.journal.mu.Lock()
-		defer r.journal.mu.Unlock()
-		defer r.advance()
-		delete(r.running, u.goroutine)
-		isDropped := errors.Is(u.ctx.Err(), context.Canceled)
-		if entry == nil || (cause != nil && isDropped) {
-			r.drop(u)
-			return
-		}
-		if refusal != nil {
-			_ = r.end(valueFailure(fmt.Errorf("the result of %s cannot be stored: %w", u.key, refusal)))
-			return
-		}
-		u.entry = &millracepb.NewEntry{Name: u.key.name, Occurrence: u.key.occurrence, Kind: &millracepb.NewEntry_Step{Step: entry}}
-		u.cause, u.isFailing = cause, cause != nil && !(hasTries && mayTryAgain(entry.Failure))
-		if !u.isFailing {
-			r.results = append(r.results, u.entry)
-		}
-	}()
-	ctx, cancel := context.WithCancel(context.WithValue(u.ctx, stepKey{}, true))
-	defer cancel()
-	defer context.AfterFunc(r.ctx, cancel)()
-	beganAt := time.Now()
-	result, err := code(ctx)
-	cause = explainNil(err)
-	entry, refusal = r.stepEntryOf(result, cause)
-	entry.DurationMs = time.Since(beganAt).Milliseconds()
-}
-
-// runHandler calls the handler, and ends its steps. caller knows its name.
+// runHandler calls the handler, and ends its steps.
 func (a *attempt) runHandler(handler Handler, job *Job) (result any, err error) {
+	defer markLane()()
 	hasReturned := false
 	defer func() {
-		if a.steps.CompareAndSwap(nil, noSteps) {
+		// A journal may have steps to undo, although the handler has made none.
+		if !job.hasJournal && a.steps.CompareAndSwap(nil, noSteps) {
 			return
 		}
-		if err = a.steps.Load().finish(hasReturned && err == nil, err); err != nil {
+		reason := recover()
+		if reason != nil {
+			err = fmt.Errorf("panic: %v", reason)
+		}
+		if err = a.run().finish(hasReturned && err == nil, explainNil(err)); err != nil {
 			result = nil
+		}
+		if reason != nil && !errors.As(err, new(checkError)) {
+			panic(reason)
 		}
 	}()
 	result, err = handler(a, job)
@@ -318,33 +349,23 @@ func (r *stepRun) finish(hasResult bool, err error) error {
 	j, h := r.journal, r.journal.held
 	defer r.cancel()
 	j.mu.Lock()
-	wasParked := r.parked != nil
-	if index := slices.IndexFunc(r.pending, func(u *use) bool { return u.ctx.Err() == nil }); hasResult && index >= 0 {
-		_ = r.end(Permanent(fmt.Errorf("expected the handler to wait for %s, but it has returned. Wait for its goroutine, cancel its context, or use worker.Race", r.pending[index].key)))
-	}
-	_ = r.end(errReturned)
-	if hasResult {
-		// They have lost a race.
-		clear(r.running)
-		r.results = nil
-	}
-	drained := make(chan struct{})
-	r.drained = drained
-	r.advance()
-	j.mu.Unlock()
-	select {
-	case <-drained:
-	case <-r.ctx.Done():
-	}
-	j.mu.Lock()
 	defer j.mu.Unlock()
+	defer r.enter(stateEnded)
+	wasParked := r.parked != nil
+	r.checkReturn(hasResult, err)
+	_ = r.end(errReturned)
+	if hasResult && !errors.Is(r.stop, ErrClosing) {
+		// They have lost a race.
+		r.runningSteps, r.results = 0, nil
+	}
+	r.drain()
+	if r.stop == errReturned && !isResult(err) && !r.task.isDry {
+		r.markReruns(err)
+		wasParked = r.parkAtExpiry(err)
+	}
 	switch {
 	case r.parked != nil:
-		if !wasParked {
-			r.resume()
-		} else if !errors.Is(explainNil(err), ErrParked) && !errors.Is(explainNil(err), context.Canceled) {
-			r.warnOfCaughtPark()
-		}
+		r.returnedParked(wasParked, err)
 		return ErrParked
 	case errors.Is(r.stop, ErrClosing):
 		h.session.mu.Lock()
@@ -352,7 +373,36 @@ func (r *stepRun) finish(hasResult bool, err error) error {
 		h.abort(ErrClosing)
 		return r.stop
 	case r.stop != errReturned:
-		return r.stop
+		return cmp.Or(r.haltedBy, r.stop)
 	}
 	return r.uncaught(err)
+}
+
+// checkReturn ends a run whose handler should not have returned.
+func (r *stepRun) checkReturn(hasResult bool, err error) {
+	if r.past == nil {
+		_ = r.readJournal() // A handler without steps needs no journal that can be read.
+	}
+	if r.state == stateUndoing {
+		r.awaitUndos(err)
+	}
+	if index := slices.IndexFunc(r.pending, func(u *use) bool { return u.ctx.Err() == nil }); hasResult && index >= 0 {
+		_ = r.end(Permanent(fmt.Errorf("expected the handler to wait for %s, but it has returned. Wait for its goroutine, cancel its context, or use worker.Race", r.pending[index].key)))
+	}
+	if r.stop == nil && (hasResult || errors.As(err, new(*BPMNError))) {
+		_ = r.checkShift()
+	}
+}
+
+// drain waits until no step runs, and nothing is left to write.
+func (r *stepRun) drain() {
+	drained := make(chan struct{})
+	r.drained = drained
+	r.advance()
+	r.unlocked(func() {
+		select {
+		case <-drained:
+		case <-r.ctx.Done():
+		}
+	})
 }

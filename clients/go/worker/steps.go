@@ -3,13 +3,14 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -24,6 +25,10 @@ type StepOption func(*stepSettings)
 type stepSettings struct {
 	attempts int
 	backoff  millrace.Backoff
+	timeout  time.Duration
+	// undo is nil without one. undoType is that of the result which it takes.
+	undo     func(ctx context.Context, id string, decode func(target any) error) error
+	undoType reflect.Type
 }
 
 // StepAttempts tries a step so often before the handler sees its failure. A [Permanent] error and a
@@ -35,15 +40,22 @@ func StepBackoff(from, to time.Duration) StepOption {
 	return func(s *stepSettings) { s.backoff = millrace.Backoff{From: from, To: to} }
 }
 
+// StepTimeout limits each try of a step. After it the context of the code ends, and the try fails with the
+// type "TimeoutError", whatever the code still returns. The code then runs in a goroutine of its own. Default: none.
+func StepTimeout(timeout time.Duration) StepOption {
+	return func(s *stepSettings) { s.timeout = timeout }
+}
+
 // Step runs code and stores its result in the journal of the job. In later runs of the handler it returns
-// that result at once. The result always comes back from JSON, also the first time.
+// that result at once. The result always comes back from JSON, also the first time. One that would lose
+// data on that way, such as an unexported field, raises an incident.
 //
 // The code runs at least once, in the calling goroutine. id is its idempotency key for other systems. Its
 // error becomes a [*StepError], unless it is a [*BPMNError]. Any other error of Step means that this
 // run of the handler, or ctx, has ended: return it.
 //
-// ctx is the context of a handler, or derived from it. The name has 1 to 256 characters. It may repeat
-// in a loop, but not in goroutines that run side by side.
+// ctx is the context of a handler, or derived from it. The name has 1 to 256 characters. In a loop, and in
+// goroutines that run side by side, make it with [Key].
 func Step[T any](ctx context.Context, name string, code func(ctx context.Context, id string) (T, error), options ...StepOption) (result T, err error) {
 	r, err := runOf(ctx)
 	if err != nil {
@@ -56,53 +68,59 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 	if settings.attempts < 1 || settings.backoff.From <= 0 || settings.backoff.To < settings.backoff.From {
 		return result, r.refuse(fmt.Errorf("expected at least 1 attempt and a backoff with 0 < from <= to for the step %q, but got %d and %v", name, settings.attempts, settings.backoff))
 	}
-	id, wait := "", settings.backoff.From
-	for try := 1; ; try++ {
-		u, err := r.begin(ctx, stepKind, name, nil)
-		if err != nil {
-			return result, err
-		}
-		id = cmp.Or(id, fmt.Sprintf("%s:%s:%d", r.jobID, name, u.key.occurrence))
-		hasTries := try < settings.attempts
-		if err := r.step(u, hasTries, func(ctx context.Context) (any, error) { return code(ctx, id) }); err != nil {
-			return result, err
-		}
-		if !hasTries || !mayTryAgain(u.result.Failure) {
-			err := r.decode(u, &result)
-			return result, err
-		}
-		asked := time.Duration(0)
-		if failure := (*Failure)(nil); errors.As(u.cause, &failure) {
-			asked = failure.Backoff
-		}
-		if err := Sleep(ctx, name, max(wait, asked)); err != nil {
-			return result, err
-		}
-		wait += min(wait, settings.backoff.To-wait)
+	if settings.timeout < 0 {
+		return result, r.refuse(fmt.Errorf("expected a timeout above 0 for the step %q, but got %s", name, settings.timeout))
 	}
+	if own := reflect.TypeFor[T](); settings.undo != nil && settings.undoType != own {
+		return result, r.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undoType))
+	}
+	u, err := r.tryAll(ctx, name, &stepCall{
+		stepSettings: settings,
+		code:         func(ctx context.Context, id string) (any, error) { return code(ctx, id) },
+		readBack: func(result any) (string, error) {
+			typed, _ := result.(T) // A nil interface has no type.
+			return variables.ReadBack(typed)
+		},
+	})
+	if err == nil {
+		err = r.decode(u, u.result, &result)
+	}
+	return result, err
+}
+
+// Patched guards a change of the code while runs are open. It is false where the run had passed this place
+// before the change, and otherwise true. Each replay gets the same answer. Goroutines that ask side by side
+// need names of their own, as from [Key]. Its error means that this run of the handler has ended: return it.
+func Patched(ctx context.Context, name string) (bool, error) {
+	u := &use{role: patchRole, entry: stepEntry(entryKey{}, &millracepb.StepEntry{Value: "true"})}
+	isPatched, _, err := awaitEntry[bool](ctx, stepKind, patchPrefix+name, u)
+	return isPatched, err
 }
 
 // Sleep waits by the clock of the broker. The job is parked meanwhile: it holds no slot, and uses no
 // attempt. Return the error, which is usually [ErrParked].
 func Sleep(ctx context.Context, name string, duration time.Duration) error {
-	return sleep(ctx, name, &millracepb.SleepEntry{End: &millracepb.SleepEntry_DurationMs{DurationMs: max(0, duration.Milliseconds())}})
+	_, _, err := awaitEntry[struct{}](ctx, sleepKind, name, &use{entry: sleepFor(duration)})
+	return err
 }
 
 // SleepUntil is [Sleep] until a time.
 func SleepUntil(ctx context.Context, name string, end time.Time) error {
-	return sleep(ctx, name, &millracepb.SleepEntry{End: &millracepb.SleepEntry_UntilMs{UntilMs: max(0, end.UnixMilli())}})
+	sleep := &millracepb.SleepEntry{End: &millracepb.SleepEntry_UntilMs{UntilMs: max(0, end.UnixMilli())}}
+	_, _, err := awaitEntry[struct{}](ctx, sleepKind, name, &use{entry: &millracepb.NewEntry{Kind: &millracepb.NewEntry_Sleep{Sleep: sleep}}})
+	return err
 }
 
-func sleep(ctx context.Context, name string, entry *millracepb.SleepEntry) error {
-	_, _, err := awaitEntry[struct{}](ctx, sleepKind, &millracepb.NewEntry{Name: name, Kind: &millracepb.NewEntry_Sleep{Sleep: entry}})
-	return err
+func sleepFor(duration time.Duration) *millracepb.NewEntry {
+	sleep := &millracepb.SleepEntry{End: &millracepb.SleepEntry_DurationMs{DurationMs: max(0, duration.Milliseconds())}}
+	return &millracepb.NewEntry{Kind: &millracepb.NewEntry_Sleep{Sleep: sleep}}
 }
 
 // A Wait says which message [WaitFor] waits for.
 type Wait struct {
 	// CorrelationKey is that of the message. It is required.
 	CorrelationKey string
-	// Message is the name of the message. Default: the name of the wait.
+	// Message is the name of the message. Default: the name of the wait. Set it if that has a [Key].
 	Message string
 	// Timeout is the longest wait. Default: no limit. Negative: it is over at once.
 	Timeout time.Duration
@@ -114,59 +132,40 @@ func WaitFor[T any](ctx context.Context, name string, wait Wait) (message T, arr
 	if wait.CorrelationKey == "" {
 		return message, false, refuseIn(ctx, fmt.Errorf("expected a correlation key for the wait %q, but it is empty", name))
 	}
-	entry := &millracepb.WaitEntry{MessageName: wait.Message, CorrelationKey: wait.CorrelationKey}
-	if wait.Timeout != 0 {
-		entry.TimeoutMs = proto.Int64(max(0, wait.Timeout.Milliseconds()))
+	entry := &millracepb.WaitEntry{MessageName: wait.Message, CorrelationKey: wait.CorrelationKey, TimeoutMs: optionalMs(wait.Timeout)}
+	return awaitEntry[T](ctx, waitKind, name, &use{entry: &millracepb.NewEntry{Kind: &millracepb.NewEntry_Wait{Wait: entry}}})
+}
+
+// optionalMs returns nil for 0, and 0 for a negative duration.
+func optionalMs(duration time.Duration) *int64 {
+	if duration == 0 {
+		return nil
 	}
-	return awaitEntry[T](ctx, waitKind, &millracepb.NewEntry{Name: name, Kind: &millracepb.NewEntry_Wait{Wait: entry}})
+	return proto.Int64(max(0, duration.Milliseconds()))
 }
 
-// Call enqueues a job, and returns its result. The calling job is parked as in [Sleep]. The error is a
-// [*BPMNError] if the called job ends with one, and a [*StepError] of the type "Canceled" if it is
-// canceled. An incident keeps the caller waiting.
-func Call[In, Out any](ctx context.Context, name string, job millrace.JobDefinition[In, Out], input In) (Out, error) {
-	options := job.Options
-	return callEntry[Out](ctx, name, input, &millracepb.CallEntry{
-		Target: &millracepb.CallEntry_JobType{JobType: job.Type}, Attempts: options.Attempts, Priority: options.Priority,
-		BackoffFromMs: options.Backoff.From.Milliseconds(), BackoffToMs: options.Backoff.To.Milliseconds(),
-	})
-}
-
-// CallProcess is [Call] for the latest version of a process. Its result is the variables at its end.
-func CallProcess[Out any](ctx context.Context, name, processID string, input any) (Out, error) {
-	return callEntry[Out](ctx, name, input, &millracepb.CallEntry{Target: &millracepb.CallEntry_ProcessId{ProcessId: processID}})
-}
-
-func callEntry[Out any](ctx context.Context, name string, input any, entry *millracepb.CallEntry) (result Out, err error) {
+// awaitEntry returns the value of a use that has no code.
+func awaitEntry[T any](ctx context.Context, kind millracepb.EntryKind, name string, u *use) (result T, hasValue bool, err error) {
 	r, err := runOf(ctx)
-	if err != nil {
-		return result, err
-	}
-	if entry.Variables, err = r.encodeCall(name, input); err != nil {
-		return result, r.refuse(fmt.Errorf("call %q: %w", name, err))
-	}
-	result, _, err = awaitEntry[Out](ctx, callKind, &millracepb.NewEntry{Name: name, Kind: &millracepb.NewEntry_Call{Call: entry}})
-	return result, err
-}
-
-// awaitEntry waits until the broker has settled a sleep, wait or call.
-func awaitEntry[T any](ctx context.Context, kind millracepb.EntryKind, entry *millracepb.NewEntry) (result T, hasValue bool, err error) {
-	r, err := runOf(ctx)
-	if err != nil {
-		return result, false, err
-	}
-	if _, err := proto.Marshal(entry); err != nil {
-		return result, false, r.refuse(fmt.Errorf("expected texts in UTF-8 for %q, but %w", entry.Name, err))
-	}
-	u, err := r.begin(ctx, kind, entry.Name, entry)
 	if err == nil {
-		err = r.await(ctx, u)
+		err = r.settle(ctx, kind, name, u)
 	}
-	if err != nil {
-		return result, false, err
+	if err == nil {
+		err = r.decode(u, u.result, &result)
 	}
-	err = r.decode(u, &result)
 	return result, err == nil && u.result.Value != "", err
+}
+
+// settle waits until the broker has settled the entry of a use.
+func (r *stepRun) settle(ctx context.Context, kind millracepb.EntryKind, name string, u *use) error {
+	defer r.attempt.forgetWatcher(u)
+	if _, err := proto.Marshal(u.entry); err != nil {
+		return r.refuse(fmt.Errorf("expected texts in UTF-8 for %q, but %w", name, err))
+	}
+	if err := r.begin(ctx, kind, name, u); err != nil {
+		return err
+	}
+	return r.await(ctx, u)
 }
 
 // HandleJob adds the job type of a definition to a worker, as [Worker.Handle] does.

@@ -57,7 +57,8 @@ func testReplay(r *rig) {
 	until(r.T, "a free slot", func() bool { return r.parks.Load() == 1 && r.worker.Metrics().Held == 0 })
 	r.wake(1, time.Hour)
 	r.expectResult(key, "1")
-	r.equal([]int{r.count("<run>"), r.count("<string>"), r.count("<loop>"), r.count(":loop:20]"), r.count("<added>"), r.count("worker-")}, []int{2, 2, 20, 1, 1, 0})
+	r.equal([]int{r.count("<run>"), r.count("<string>"), r.count("<loop>"), r.count(":loop:20]"), r.count("<added>"), r.count("worker-")}, []int{2, 2, 20, 1, 1, 2})
+	r.equal([]int{r.count("worker-step-repeated"), r.count("worker-replay-departed")}, []int{1, 1})
 }
 
 func testParallel(r *rig) {

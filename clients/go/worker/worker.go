@@ -15,6 +15,7 @@ import (
 
 	"google.golang.org/grpc"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -60,6 +61,10 @@ type Options struct {
 	// MaxLostLeases: a job whose lease ends so often in a row without an outcome gets an incident, as
 	// one does that crashes its workers. Only Millrace counts them. Default: 5. Negative: never.
 	MaxLostLeases int
+	// StrictSteps raises an incident before a step, wait or call that cannot be known to be right: its name
+	// repeats without a [Key], or it is new where the run has passed without [Patched]. Default: it is made,
+	// and the worker warns once.
+	StrictSteps bool
 }
 
 // A TaskOption is a setting of one job type.
@@ -132,6 +137,10 @@ type task struct {
 	lostLeasesMax uint32
 	// hasInterceptors: of its own or of the worker, so the handler may be repeated.
 	hasInterceptors bool
+	// isDry: it belongs to CheckReplay, so nothing is run or written.
+	isStrict, isDry bool
+	// warned has the codes of the warnings about its steps.
+	warned sync.Map
 	// held and requested are jobs now. They belong to the pool.
 	held, requested int
 	// window is set while the job type is a limited member of a stream's pool. It belongs to the pool.
@@ -178,7 +187,7 @@ func (w *Worker) Handle(jobType string, handler Handler, options ...TaskOption) 
 	}
 	t := &task{
 		jobType: jobType, max: w.options.Max, lease: w.options.Lease, maxLifetime: time.Hour, renew: true,
-		backoff: defaultBackoff, metrics: new(taskMetrics),
+		backoff: defaultBackoff, metrics: new(taskMetrics), isStrict: w.options.StrictSteps,
 	}
 	WithMaxLostLeases(w.options.MaxLostLeases)(t)
 	for _, option := range options {
@@ -246,6 +255,7 @@ func (w *Worker) open(ctx context.Context, conn grpc.ClientConnInterface, log *s
 		jobStream: millracepb.NewJobStreamClient(conn),
 		attempts:  millracepb.NewAttemptsClient(conn),
 		journals:  millracepb.NewJournalClient(conn),
+		fanOuts:   millracepb.NewFanOutsClient(conn),
 		reports:   millracepb.NewProgressClient(conn),
 		log:       log,
 		pool:      &pool{max: w.options.Max},
@@ -256,6 +266,7 @@ func (w *Worker) open(ctx context.Context, conn grpc.ClientConnInterface, log *s
 		held:      map[int64]*heldJob{},
 		calls:     map[*openCall]bool{},
 	}
+	s.replaysEachStep = ctx.Value(hooks.ReplayEachStep{}) != nil
 	s.hasJob = sync.NewCond(&s.mu)
 	s.health = newHealth(func(err *millrace.Error) {
 		log.Warn("cluster down", "code", "worker-cluster-down", "problem", err)

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log"
@@ -19,12 +20,13 @@ import (
 )
 
 type wish struct {
-	Do    string   `json:"do"`
-	Ms    int      `json:"ms"`
-	Fail  bool     `json:"fail"`
-	Value any      `json:"value"`
-	Page  *int     `json:"page"`
-	Plan  []action `json:"plan"`
+	Do       string   `json:"do"`
+	Ms       int      `json:"ms"`
+	Fail     bool     `json:"fail"`
+	Value    any      `json:"value"`
+	Page     *int     `json:"page"`
+	Plan     []action `json:"plan"`
+	PlanFile string   `json:"planFile"`
 }
 
 // badText ends inside a letter.
@@ -71,6 +73,12 @@ func handle(ctx context.Context, job *worker.Job, wish wish) (any, error) {
 		}
 		return nil, errors.Join(job.Progress(map[string]any{"page": 1}), errors.New("asked to"))
 	case "plan":
+		if wish.PlanFile != "" {
+			text, err := os.ReadFile(wish.PlanFile)
+			if err := errors.Join(err, json.Unmarshal(text, &wish.Plan)); err != nil {
+				return nil, err
+			}
+		}
 		values, err := follow(ctx, job, wish.Plan)
 		return map[string]any{"value": values}, err
 	case "compute":
@@ -101,6 +109,7 @@ func main() {
 		Lease:        time.Duration(number("LEASE_MS")) * time.Millisecond,
 		LongPoll:     time.Duration(number("POLL_MS")) * time.Millisecond,
 		DrainTimeout: 5 * time.Second,
+		StrictSteps:  os.Getenv("MILLRACE_CONFORMANCE_STEPS") == "strict",
 	}
 	if len(os.Args) > 1 {
 		options.Source = worker.Source(os.Args[1])

@@ -5,8 +5,11 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"sync"
 	"time"
@@ -16,11 +19,17 @@ import (
 )
 
 type action struct {
-	Op, Name, Gate string
-	Ms, Attempts   int
-	Fail, Caught   bool
-	Branches       [][]action
+	Op, Name, Key, Gate, URL, UndoURL, Job      string
+	Ms                                          *int
+	Attempts, TimeoutMs, BackoffMs, Concurrency int
+	Fail, Caught                                bool
+	Names                                       []string
+	Variables                                   json.RawMessage
+	Inputs                                      []json.RawMessage
+	Branches                                    [][]action
 }
+
+func milliseconds(count int) time.Duration { return time.Duration(count) * time.Millisecond }
 
 // follow returns the value of each action.
 func follow(ctx context.Context, job *worker.Job, plan []action) ([]any, error) {
@@ -43,19 +52,54 @@ func follow(ctx context.Context, job *worker.Job, plan []action) ([]any, error) 
 }
 
 func (a action) act(ctx context.Context, job *worker.Job) (any, error) {
-	duration := time.Duration(a.Ms) * time.Millisecond
+	var duration time.Duration
+	if a.Ms != nil {
+		// A timeout of 0 would be none.
+		duration = cmp.Or(milliseconds(*a.Ms), -1)
+	}
+	name := a.Name
+	if a.Key != "" {
+		name = worker.Key(name, a.Key)
+	}
 	switch a.Op {
 	case "step":
-		code := func(ctx context.Context, id string) (string, error) { return id, a.runStep(ctx, job) }
-		return worker.Step(ctx, a.Name, code, worker.StepAttempts(max(1, a.Attempts)))
+		return a.step(ctx, job, name)
 	case "sleep":
-		return nil, worker.Sleep(ctx, a.Name, duration)
+		return nil, worker.Sleep(ctx, name, duration)
 	case "wait":
-		// A timeout of 0 would be none.
-		message, _, err := worker.WaitFor[any](ctx, a.Name, worker.Wait{CorrelationKey: "key", Timeout: cmp.Or(duration, -1)})
+		message, _, err := worker.WaitFor[any](ctx, name, worker.Wait{Message: a.Name, CorrelationKey: "key", Timeout: duration})
 		return message, err
 	case "call":
-		return worker.Call(ctx, a.Name, millrace.JobDefinition[map[string]int, any]{Type: "other"}, map[string]int{"n": 1})
+		if a.Job == "" {
+			a.Job, a.Variables = "other", json.RawMessage(`{"n":1}`)
+		}
+		return worker.Call(ctx, name, millrace.JobDefinition[json.RawMessage, any]{Type: a.Job}, a.Variables)
+	case "callAll":
+		return a.callAll(ctx, name)
+	case "receive":
+		message, arrived, err := worker.Receive[any](ctx, duration, a.Names...)
+		if !arrived {
+			return nil, err
+		}
+		return message, nil
+	case "restart":
+		return nil, worker.Restart(ctx, a.Variables)
+	case "probe":
+		if _, err := get(ctx, a.URL); err != nil {
+			return nil, errors.New(err.Error())
+		}
+	case "patched":
+		return a.patched(ctx, job)
+	case "catch":
+		values, err := follow(ctx, job, a.Branches[0])
+		if !errors.As(err, new(*worker.StepError)) && !errors.As(err, new(*worker.BPMNError)) {
+			return values, err
+		}
+		return follow(ctx, job, a.Branches[1])
+	case "finally":
+		return a.finally(ctx, job)
+	case "loop":
+		return a.loop(ctx, job)
 	case "all":
 		return a.all(ctx, job)
 	case "race":
@@ -77,6 +121,102 @@ func failAtFirst(job *worker.Job) error {
 		return errors.New("asked to")
 	}
 	return nil
+}
+
+func get(ctx context.Context, url string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return "", err
+	}
+	// Package http repeats a GET on a connection that it has used before.
+	request.Close = true
+	answer, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	switch answer.StatusCode {
+	case http.StatusOK:
+		return string(body), err
+	case http.StatusGone:
+		return "", worker.Permanent(errors.New(answer.Status))
+	}
+	return "", errors.New(answer.Status)
+}
+
+func (a action) step(ctx context.Context, job *worker.Job, name string) (any, error) {
+	options := []worker.StepOption{worker.StepAttempts(max(1, a.Attempts)), worker.StepTimeout(milliseconds(a.TimeoutMs))}
+	if a.BackoffMs > 0 {
+		options = append(options, worker.StepBackoff(milliseconds(a.BackoffMs), milliseconds(a.BackoffMs)))
+	}
+	if a.UndoURL != "" {
+		options = append(options, worker.StepUndo(func(ctx context.Context, id, value string) error {
+			_, err := get(ctx, fmt.Sprintf("%s%x/%x", a.UndoURL, id, value))
+			return err
+		}))
+	}
+	return worker.Step(ctx, name, func(ctx context.Context, id string) (string, error) {
+		if a.URL != "" {
+			return get(ctx, fmt.Sprintf("%s%x", a.URL, id))
+		}
+		return id, a.runStep(ctx, job)
+	}, options...)
+}
+
+func (a action) callAll(ctx context.Context, name string) (any, error) {
+	job := millrace.JobDefinition[json.RawMessage, any]{Type: a.Job}
+	results, err := worker.CallAll(ctx, name, job, a.Inputs, worker.CallAllOptions{Concurrency: a.Concurrency})
+	values := make([]map[string]any, len(results))
+	for index, result := range results {
+		if failed := (*worker.StepError)(nil); errors.As(result.Err, &failed) {
+			values[index] = map[string]any{"error": failed.Type}
+		} else if result.Err != nil {
+			values[index] = map[string]any{"error": "BpmnError"}
+		} else {
+			values[index] = map[string]any{"result": result.Value}
+		}
+	}
+	return values, err
+}
+
+func (a action) patched(ctx context.Context, job *worker.Job) (any, error) {
+	isPatched, err := worker.Patched(ctx, a.Name)
+	if err != nil {
+		return nil, err
+	}
+	if isPatched {
+		return follow(ctx, job, a.Branches[0])
+	}
+	return follow(ctx, job, a.Branches[1])
+}
+
+func (a action) finally(ctx context.Context, job *worker.Job) (values any, err error) {
+	defer func() {
+		_, problem := follow(ctx, job, a.Branches[1])
+		err = cmp.Or(problem, err)
+	}()
+	return follow(ctx, job, a.Branches[0])
+}
+
+func (a action) loop(ctx context.Context, job *worker.Job) (any, error) {
+	var saved map[string]json.RawMessage
+	if err := job.Decode(&saved); err != nil {
+		return nil, err
+	}
+	index, rounds := 0, []any{}
+	_ = json.Unmarshal(saved[a.Name], &index) // Without the variable it begins at 0.
+	for ; index < len(a.Branches); index++ {
+		values, err := follow(ctx, job, a.Branches[index])
+		if err == nil {
+			err = job.Progress(map[string]int{a.Name: index + 1})
+		}
+		if err != nil {
+			return nil, err
+		}
+		rounds = append(rounds, values)
+	}
+	return rounds, nil
 }
 
 func (a action) runStep(ctx context.Context, job *worker.Job) error {

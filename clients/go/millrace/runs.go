@@ -1,0 +1,67 @@
+// Commands for one run: an enqueued, scheduled or called job.
+
+package millrace
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+
+	"millrace.dev/clients/go/millracepb"
+)
+
+// A RunRef names a run: by its Key, or by its Type and ID.
+type RunRef struct {
+	Key      int64
+	Type, ID string
+	// TenantID goes with an ID. Default: that of the client.
+	TenantID string
+}
+
+func (c *Client) runRef(ref RunRef) *millracepb.RunRef {
+	wire := &millracepb.RunRef{Key: ref.Key, Type: ref.Type, Id: ref.ID}
+	if ref.Key == 0 {
+		wire.TenantId = c.tenant(ref.TenantID)
+	}
+	return wire
+}
+
+// A SendRequest is a message for the mailbox of a run.
+type SendRequest struct {
+	To RunRef
+	// Name has 1 to 100 characters.
+	Name string
+	// Data is anything that encoding/json writes as an object.
+	Data any
+	// OrEnqueue is started with the type, the id and the tenant of To, unless such a run is open. Default: nothing is started.
+	OrEnqueue *EnqueueRequest
+	// RequestID makes a second call of the program harmless. Default: only the client's own retries are.
+	RequestID string
+}
+
+// SendToRun adds a message to the mailbox of a run, where it stays until the handler takes it with worker.Receive. It returns the key
+// of that run, and whether this call has started it. It needs feature level 4. It fails with NotFound if no such run is open, and
+// with FailedPrecondition if the mailbox is full.
+func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64, enqueued bool, err error) {
+	to := request.To
+	wire := &millracepb.SendToRunRequest{Ref: c.runRef(to), Name: request.Name, RequestId: cmp.Or(request.RequestID, rand.Text())}
+	if wire.Data, err = c.encodeFor(ctx, to.TenantID, request.Data, request.Name, to.ID, request.RequestID); err != nil {
+		return 0, false, err
+	}
+	if request.OrEnqueue != nil {
+		job := *request.OrEnqueue
+		job.Type, job.ID, job.TenantID = to.Type, to.ID, to.TenantID
+		if wire.OrEnqueue, err = c.enqueueRequest(ctx, &job); err != nil {
+			return 0, false, err
+		}
+	}
+	answer, err := millracepb.NewRunsClient(c.connection).SendToRun(ctx, wire)
+	return answer.GetKey(), answer.GetEnqueued(), err
+}
+
+// CancelRun cancels a run and what it has called. Unlike [Client.CancelInstance], it lets a worker undo the steps of the run. It
+// returns false if no such run is open, and needs feature level 4.
+func (c *Client) CancelRun(ctx context.Context, ref RunRef) (canceled bool, err error) {
+	answer, err := millracepb.NewRunsClient(c.connection).CancelRun(ctx, &millracepb.CancelRunRequest{Ref: c.runRef(ref)})
+	return answer.GetRun() != nil, err
+}

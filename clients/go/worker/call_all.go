@@ -1,0 +1,172 @@
+// Fan-outs: one entry for many jobs, whose inputs and outcomes lie outside the limits of the journal.
+
+package worker
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"strings"
+	"time"
+
+	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/variables"
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
+)
+
+const (
+	// partInputsMax is the most inputs in one request.
+	partInputsMax = 5_000
+	// concurrencyMax is the most jobs of a fan-out that can be open at a time.
+	concurrencyMax = 1_000
+)
+
+// CallAllOptions are the settings of [CallAll].
+type CallAllOptions struct {
+	// Concurrency is the most jobs that are open at a time, up to 1,000. Default: 100.
+	Concurrency int
+	// Each has the options of each job. Its Timeout must be 0.
+	Each CallOptions
+}
+
+// A CallResult is the result of one job of [CallAll], or the error that [Call] would return for it.
+type CallResult[Out any] struct {
+	Value Out
+	Err   error
+}
+
+// CallAll calls a job for each input, and returns their results in the order of the inputs when all have ended. The calling job is
+// parked as in [Sleep], and wakes once. Unless its definition says otherwise, a job without further attempts fails for good, and
+// raises no incident. A replay with other inputs, or with another order of them, is refused. It needs feature level 4.
+func CallAll[In, Out any](
+	ctx context.Context, name string, job millrace.JobDefinition[In, Out], inputs []In, options CallAllOptions,
+) ([]CallResult[Out], error) {
+	r, err := runOf(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if options.Concurrency < 0 || options.Concurrency > concurrencyMax || options.Each.Timeout != 0 {
+		return nil, r.refuse(fmt.Errorf("expected a concurrency of at most %d and no timeout for the call %q, but got %d and %s",
+			concurrencyMax, name, options.Concurrency, options.Each.Timeout))
+	}
+	texts, encode := make([]string, len(inputs)), r.inputEncoder(name)
+	for index, input := range inputs {
+		text, err := encode(input)
+		if err != nil {
+			return nil, r.refuse(fmt.Errorf("input %d of the call %q: %w", index, name, err))
+		}
+		texts[index] = cmp.Or(text, "{}")
+	}
+	job.Options.OnExhausted = cmp.Or(job.Options.OnExhausted, millrace.ExhaustedFail)
+	u := r.fanOut(options.Each.entry(job.Type, job.Options), texts, options.Concurrency)
+	if err := r.settle(ctx, callKind, name, u); err != nil {
+		return nil, err
+	}
+	outcomes, err := r.outcomesOf(u)
+	if err != nil {
+		return nil, err
+	}
+	results := make([]CallResult[Out], len(inputs))
+	for index, one := range outcomes {
+		err := r.decode(u, one, &results[index].Value)
+		if err != nil && !errors.As(err, new(*StepError)) && !isResult(err) {
+			return nil, err
+		}
+		results[index].Err = err
+	}
+	return results, nil
+}
+
+func (r *stepRun) fanOut(call *millracepb.CallEntry, inputs []string, concurrency int) *use {
+	digest := uint32(0)
+	if r.journal.held.codec == nil {
+		digest = digestOf(inputs)
+	}
+	u := &use{}
+	for from := 0; ; {
+		to, size := from, 0
+		for ; to < min(len(inputs), from+partInputsMax) && (to == from || size+len(inputs[to]) <= partBytesMax); to++ {
+			size += len(inputs[to])
+		}
+		u.entry = &millracepb.NewEntry{CallAll: &millracepb.CallAllEntry{
+			Call: call, Total: uint32(len(inputs)), Offset: uint32(from), Inputs: inputs[from:to], Concurrency: uint32(concurrency), Digest: digest,
+		}}
+		if to == len(inputs) {
+			return u
+		}
+		u.parts, from = append(u.parts, u.entry), to
+	}
+}
+
+// plainSeparators undoes the escapes that only Go writes.
+var plainSeparators = strings.NewReplacer(`\\`, `\\`, `\u2028`, "\u2028", `\u2029`, "\u2029")
+
+// digestOf is the same in all languages: the CRC-32 of one line of compact JSON with sorted keys for each input.
+func digestOf(inputs []string) (digest uint32) {
+	var line strings.Builder
+	encoder := json.NewEncoder(&line)
+	encoder.SetEscapeHTML(false)
+	for _, text := range inputs {
+		var tree any
+		line.Reset()
+		_ = variables.Decode(text, &tree) // Encode has written it.
+		_ = encoder.Encode(tree)
+		digest = crc32.Update(digest, crc32.IEEETable, []byte(plainSeparators.Replace(line.String())))
+	}
+	return digest
+}
+
+// outcomesOf reads those of a fan-out that is handed over. The run stands still meanwhile.
+func (r *stepRun) outcomesOf(u *use) (outcomes []*millracepb.JournalEntry, err error) {
+	wanted, stored := u.entry.CallAll, u.result.FanOut
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	defer func() {
+		r.isReading, r.activeAt = false, time.Now()
+		r.advance()
+	}()
+	if u.result.Failure != nil {
+		r.unlocked(func() { err = r.decode(u, u.result, nil) })
+		return nil, err
+	}
+	if stored == nil || stored.Total != wanted.Total || (stored.Digest != wanted.Digest && stored.Digest != 0 && wanted.Digest != 0) {
+		return nil, r.halt(checkFailure("the worker refused %s. Its inputs are not the %d of the first run, so results would go to the wrong "+
+			"items. Get them from a step, sort those of a map, and guard a change with worker.Patched", u.key, stored.GetTotal()))
+	}
+	r.unlocked(func() { outcomes, err = r.journal.held.readOutcomes(r.ctx, stored) })
+	if err != nil && r.ctx.Err() == nil {
+		_ = r.end(valueFailure(fmt.Errorf("the outcomes of %s cannot be read: %w", u.key, err)))
+	}
+	return outcomes, r.problem(r.ctx)
+}
+
+func (h *heldJob) readOutcomes(ctx context.Context, stored *millracepb.FanOut) (all []*millracepb.JournalEntry, err error) {
+	for total := int(stored.Total); len(all) < total; {
+		var page *millracepb.ReadOutcomesResponse
+		err := h.fenced(func(delivery *gatewaypb.ActivatedJob) error {
+			request := &millracepb.ReadOutcomesRequest{
+				JobKey: delivery.Key, LeaseToken: delivery.GetJobLeaseToken(), FanOut: stored.Number, Offset: uint32(len(all)),
+			}
+			return h.session.untilAnswered(ctx, func() (err error) {
+				page, err = h.session.fanOuts.ReadOutcomes(ctx, request, millrace.WithoutRetry())
+				return err
+			})
+		})
+		if err != nil {
+			return nil, err
+		}
+		if all = append(all, page.Outcomes...); len(page.Outcomes) == 0 || len(all) > total {
+			return nil, fmt.Errorf("expected %d, but the broker has sent %d", total, len(all))
+		}
+		for _, one := range page.Outcomes {
+			if err := h.reveal(one); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,127 @@
+// The jobs and processes that a handler starts.
+
+package worker
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/internal/hooks"
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
+)
+
+// CallOptions add to the options of a job's definition. They need feature level 4. For an id or a debounce, use [Enqueue].
+type CallOptions struct {
+	// Timeout cancels the job after so long. The call then fails with a [*StepError] of the type "TimeoutError". Default: none.
+	Timeout time.Duration
+	// Delay and At say when workers get the job. The later time counts. Default: at once.
+	Delay time.Duration
+	At    time.Time
+	// Queue names the runs with which it shares a limit and a suspension. Default: none.
+	Queue string
+	// Tags are added to those of the caller.
+	Tags []string
+	// KeepCompleted and KeepFailed are how long the history keeps the run. Default: as the broker does. Negative: not at all.
+	KeepCompleted, KeepFailed time.Duration
+}
+
+func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.CallEntry {
+	entry := &millracepb.CallEntry{
+		TimeoutMs: optionalMs(o.Timeout), DelayMs: optionalMs(o.Delay),
+		KeepCompletedMs: optionalMs(o.KeepCompleted), KeepFailedMs: optionalMs(o.KeepFailed),
+	}
+	if !o.At.IsZero() {
+		entry.AtMs = proto.Int64(max(0, o.At.UnixMilli()))
+	}
+	if o.Queue != "" {
+		entry.Queue = &o.Queue
+	}
+	if len(o.Tags) > 0 {
+		entry.Tags = &millracepb.CallTags{Values: o.Tags}
+	}
+	if job.OnExhausted != 0 {
+		entry.FailWhenExhausted = proto.Bool(job.OnExhausted == millrace.ExhaustedFail)
+	}
+	// All fields so far are of feature level 4, and an older gateway would ignore them.
+	if proto.Size(entry) > 0 {
+		entry.NewerJobType = &jobType
+	} else {
+		entry.Target = &millracepb.CallEntry_JobType{JobType: jobType}
+	}
+	entry.Attempts, entry.Priority = job.Attempts, job.Priority
+	entry.BackoffFromMs, entry.BackoffToMs = job.Backoff.From.Milliseconds(), job.Backoff.To.Milliseconds()
+	return entry
+}
+
+// Call enqueues a job, and returns its result. The calling job is parked as in [Sleep]. The error is a
+// [*BPMNError] if the called job ends with one, and a [*StepError] of the type "Canceled" if it is
+// canceled, or "Failed" if it fails for good. An incident keeps the caller waiting.
+func Call[In, Out any](ctx context.Context, name string, job millrace.JobDefinition[In, Out], input In) (Out, error) {
+	return CallWith(ctx, name, job, input, CallOptions{})
+}
+
+// CallWith is [Call] with options.
+func CallWith[In, Out any](
+	ctx context.Context, name string, job millrace.JobDefinition[In, Out], input In, options CallOptions,
+) (Out, error) {
+	return callEntry[Out](ctx, name, input, options.entry(job.Type, job.Options))
+}
+
+// CallProcess is [Call] for the latest version of a process. Its result is the variables at its end.
+func CallProcess[Out any](ctx context.Context, name, processID string, input any) (Out, error) {
+	return callEntry[Out](ctx, name, input, &millracepb.CallEntry{Target: &millracepb.CallEntry_ProcessId{ProcessId: processID}})
+}
+
+func callEntry[Out any](ctx context.Context, name string, input any, entry *millracepb.CallEntry) (result Out, err error) {
+	r, err := runOf(ctx)
+	if err != nil {
+		return result, err
+	}
+	if entry.Variables, err = r.inputEncoder(name)(input); err != nil {
+		return result, r.refuse(fmt.Errorf("call %q: %w", name, err))
+	}
+	result, _, err = awaitEntry[Out](ctx, callKind, name, &use{entry: &millracepb.NewEntry{Kind: &millracepb.NewEntry_Call{Call: entry}}})
+	return result, err
+}
+
+// Enqueue starts a job that outlives its caller, and returns the key of its run. It is a [Step] around [millrace.Client.Enqueue],
+// by default in the tenant of the caller. A request without an ID gets one that is made of the step's, so a repeat within 24 hours
+// starts no second run.
+func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) (key int64, err error) {
+	r, err := runOf(ctx)
+	if err != nil {
+		return 0, err
+	}
+	type enqueued struct {
+		Key int64 `json:"key,string"`
+	}
+	h := r.journal.held
+	result, err := Step(ctx, name, func(ctx context.Context, id string) (enqueued, error) {
+		text, err := h.encode(ctx, request.Variables)
+		if err == nil && h.codec != nil {
+			err = h.codec.CheckKeys(request.Variables, request.ID)
+		}
+		if err != nil {
+			return enqueued{}, valueFailure(err)
+		}
+		if request.ID == "" && request.Debounce == 0 {
+			// A hash has a fixed length, and does not show the key of the step.
+			hash := sha256.Sum256([]byte(id))
+			request.ID, request.KeepID = "step:"+base64.RawURLEncoding.EncodeToString(hash[:]), 0
+		}
+		request.Variables, request.TenantID = hooks.Encoded(text), cmp.Or(request.TenantID, h.wire.TenantId)
+		run, err := h.session.worker.client.Enqueue(ctx, request)
+		if errors.Is(err, millrace.InvalidArgument) {
+			err = Permanent(err)
+		}
+		return enqueued{run.Key}, err
+	})
+	return result.Key, err
+}

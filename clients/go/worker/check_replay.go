@@ -1,0 +1,180 @@
+// Replays the journals of open runs against new code.
+
+package worker
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
+)
+
+const (
+	// checkTimeout is how long the replay of one run may take.
+	checkTimeout = 30 * time.Second
+	// checksMax is the number of runs that are replayed at a time.
+	checksMax = 32
+)
+
+// errChecked ends a replay that has come to the end of its journal.
+var errChecked = fmt.Errorf("%w: it was only checked", errHalted)
+
+// A ReplayReport is the result of [CheckReplay].
+type ReplayReport struct {
+	// Checked is the number of open runs, with those that depart.
+	Checked    int
+	Departures []Departure
+}
+
+// A Departure is a run that a strict worker with the checked handler would stop.
+type Departure struct {
+	Key int64
+	// ID is empty if the run has none.
+	ID      string
+	Problem string
+}
+
+// CheckReplay replays the open runs of a job type in the client's tenant as a strict worker would, and names those that do not fit
+// the handler. Call it before a deployment. No step runs and nothing is written, but the code between steps does run, for up to 32
+// runs at a time. A replay that takes more than 30 s departs. It needs feature level 4, and the permission to read.
+func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, handler Handler) (report ReplayReport, err error) {
+	request := &millracepb.ListRunsRequest{PageSize: checksMax, Filter: &millracepb.RunFilter{
+		Types: []string{jobType}, TenantId: client.TenantID(), States: []millracepb.RunState{
+			millracepb.RunState_RUN_STATE_DELAYED, millracepb.RunState_RUN_STATE_WAITING, millracepb.RunState_RUN_STATE_RUNNING,
+			millracepb.RunState_RUN_STATE_SLEEPING, millracepb.RunState_RUN_STATE_RETRYING, millracepb.RunState_RUN_STATE_FAILED,
+		},
+	}}
+	runs := millracepb.NewRunsClient(client.Conn())
+	for {
+		page, err := runs.ListRuns(ctx, request)
+		if err != nil {
+			return report, err
+		}
+		open := slices.DeleteFunc(page.Runs, func(run *millracepb.Run) bool { return run.EndedAtMs != nil })
+		problems, errs := make([]error, len(open)), make([]error, len(open))
+		var checks sync.WaitGroup
+		for index, run := range open {
+			checks.Go(func() { problems[index], errs[index] = checkRun(ctx, client, run, handler) })
+		}
+		checks.Wait()
+		for index, run := range open {
+			if errors.Is(errs[index], millrace.NotFound) {
+				continue
+			} else if errs[index] != nil {
+				return report, errs[index]
+			}
+			report.Checked++
+			if problems[index] != nil {
+				report.Departures = append(report.Departures, Departure{Key: run.Key, ID: run.Id, Problem: problems[index].Error()})
+			}
+		}
+		if request.PageToken = page.NextPageToken; request.PageToken == "" {
+			return report, nil
+		}
+	}
+}
+
+// checkRun fails with NotFound for a run that has ended, or is being undone.
+func checkRun(ctx context.Context, client *millrace.Client, run *millracepb.Run, handler Handler) (problem, err error) {
+	request := &millracepb.GetRunJournalRequest{Ref: &millracepb.RunRef{Key: run.Key}}
+	stored, err := millracepb.NewRunsClient(client.Conn()).GetRunJournal(ctx, request)
+	state := stored.GetJournal()
+	if state.GetUndoing() {
+		return nil, millrace.NotFound
+	}
+	// Any code fits an empty journal, and a handler without steps would do its work.
+	if err != nil || len(state.GetSettled())+len(state.GetOpen().GetEntries()) == 0 {
+		return nil, err
+	}
+	state.ParkDelayMs = min(state.ParkDelayMs, uint32(checkTimeout.Milliseconds()/2))
+	header, err := proto.Marshal(state)
+	if err != nil {
+		return nil, err
+	}
+	wire := &gatewaypb.ActivatedJob{
+		Key: stored.JobKey, Type: run.Type, ProcessInstanceKey: run.Key, BpmnProcessId: "job." + run.Type, TenantId: run.TenantId,
+		Retries: 1, Variables: stored.Variables,
+		CustomHeaders: fmt.Sprintf(`{%q:%q,%q:"%d"}`, journalHeader, base64.StdEncoding.EncodeToString(header), attemptHeader, run.Attempt),
+	}
+	limited, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	problems := make(chan error, 1)
+	go func() { problems <- replayDry(limited, client, wire, handler) }()
+	select {
+	case problem = <-problems:
+	case <-limited.Done():
+		problem = fmt.Errorf("expected the replay to end within %s, but it did not. Put what the handler waits for into steps", checkTimeout)
+	}
+	if errors.Is(problem, ErrGone) {
+		return nil, millrace.NotFound
+	}
+	return problem, ctx.Err()
+}
+
+// replayDry returns why a job departs, or nil. The job has no lease token, so it sends no reports.
+func replayDry(ctx context.Context, client *millrace.Client, wire *gatewaypb.ActivatedJob, handler Handler) (problem error) {
+	var returned error
+	// The codec would store the outcome.
+	withoutOutcome := func(next Handler) Handler {
+		return func(ctx context.Context, job *Job) (any, error) {
+			_, returned = guarded(next)(ctx, job)
+			return nil, nil
+		}
+	}
+	w := New(client, Options{StrictSteps: true})
+	w.Handle(wire.Type, handler, WithInterceptors(withoutOutcome), func(t *task) { t.isDry = true })
+	s, endDemand, endCommands := w.open(ctx, client.Conn(), slog.New(slog.DiscardHandler))
+	defer endDemand()
+	defer endCommands()
+	s.values = ctx
+	h := &heldJob{session: s, wire: wire, task: w.tasks[0], endsAt: time.Now().Add(2 * checkTimeout), isConcluded: true}
+	if _, err := s.work(h); err != nil {
+		return err
+	}
+	r := h.attempt.steps.Load()
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	if r.stop == errChecked || returned == nil {
+		return nil
+	}
+	if r.stop != errReturned || r.past == nil || ctx.Err() != nil {
+		return cmp.Or(r.haltedBy, returned)
+	}
+	if other, isAhead := r.past.ahead(&r.past.place, anyEntry, true); isAhead {
+		return fmt.Errorf("expected the handler to reach %s, but it has failed: %w", other, returned)
+	}
+	return nil
+}
+
+// endsCheck reports whether a check keeps the result of a use back, because the code behind it may never have run.
+func (r *stepRun) endsCheck(u *use) bool {
+	return r.task.isDry && len(r.journal.open) == 0 && r.journal.position(u.key) == len(r.journal.settled)-1
+}
+
+// advanceDry ends a check when the handler only waits for what is new and fits.
+func (r *stepRun) advanceDry() {
+	r.handOver()
+	r.admit()
+	live := r.live()
+	isUndecided := func(u *use) bool { return u.isHeld || (r.journal.position(u.key) >= 0 && !r.endsCheck(u)) }
+	if len(live) == 0 || r.isReading || r.isRacing(live) || slices.ContainsFunc(live, isUndecided) {
+		return
+	}
+	silence := idleAfter
+	if r.hasGoroutines || r.past.unasked+len(r.past.open) > 0 {
+		silence = goroutinesIdleAfter
+	}
+	if r.isDue(r.activeAt.Add(silence)) {
+		_ = r.end(errChecked)
+	}
+}

@@ -1,0 +1,52 @@
+// Runs that live long: their mailbox, and their restart.
+
+package worker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"millrace.dev/clients/go/millracepb"
+)
+
+// receiveNamesMax is the most names of one Receive.
+const receiveNamesMax = 100
+
+// A Message is what Client.SendToRun has sent.
+type Message[T any] struct {
+	Name string `json:"name"`
+	Data T      `json:"data"`
+}
+
+// Receive takes the oldest message with one of these names out of the mailbox of the run. The job is parked as in [Sleep] until one
+// comes. arrived is false after the timeout: 0 is no limit, and a negative one only takes a message that is there. It may repeat
+// without a key, and takes nothing if it loses a [Race].
+//
+// For messages with different data, let T be json.RawMessage. It needs feature level 4, and a job that is no task of a process.
+func Receive[T any](ctx context.Context, timeout time.Duration, names ...string) (message Message[T], arrived bool, err error) {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) == 0 || len(names) > receiveNamesMax || names[0] == "" {
+		return message, false, refuseIn(ctx, fmt.Errorf("expected 1 to %d names to receive, none empty, but got %q", receiveNamesMax, names))
+	}
+	entry := &millracepb.NewEntry{Receive: &millracepb.ReceiveEntry{Names: names, TimeoutMs: optionalMs(timeout)}}
+	return awaitEntry[Message[T]](ctx, waitKind, "receive:"+strings.Join(names, ","), &use{entry: entry, role: receiveRole})
+}
+
+// Restart begins the run anew with this input, an empty journal and other idempotency keys, so an endless loop never meets the
+// limits of the journal. Its key, id, options and mailbox stay. The error is never nil, and usually [ErrParked]: return it.
+//
+// It needs feature level 4, and a job that is no task of a process.
+func Restart(ctx context.Context, input any) error {
+	r, err := runOf(ctx)
+	if err != nil {
+		return err
+	}
+	text, err := r.inputEncoder(restartName)(input)
+	if err != nil {
+		return r.refuse(fmt.Errorf("restart: %w", err))
+	}
+	return r.settle(ctx, callKind, restartName, &use{entry: &millracepb.NewEntry{Restart: &millracepb.RestartEntry{Variables: text}}})
+}
