@@ -3,11 +3,14 @@
 import asyncio
 import contextlib
 import functools
+import json
 import os
 import sys
 import time
+from pathlib import Path
+from urllib.parse import urlsplit
 
-from millrace import BpmnError, Job, RetryableError, RunningStep, StepFailedError, Worker
+from millrace import BpmnError, Job, NonRetryableError, RetryableError, RunningStep, StepFailedError, Worker
 
 
 def env(name: str) -> str:
@@ -21,6 +24,7 @@ worker = Worker(
     long_poll=int(env("POLL_MS")) / 1_000,
     source=sys.argv[1] if len(sys.argv) > 1 else "auto",
     drain_timeout=5,
+    steps="strict" if os.environ.get("MILLRACE_CONFORMANCE_STEPS") == "strict" else None,
 )
 
 BAD_TEXT = "cut \ud83d"
@@ -56,7 +60,39 @@ def fail_at_first(job: Job) -> None:
         raise ValueError("asked to")
 
 
+async def get(url: str, *, is_final_when_gone: bool = True) -> str:
+    """Return the body of an HTTP answer. Unlike a request in a thread, this one can be cancelled."""
+    parts = urlsplit(url)
+    reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
+    with contextlib.closing(writer):
+        writer.write(f"GET {url.partition(parts.netloc)[2]} HTTP/1.0\r\nHost: {parts.netloc}\r\n\r\n".encode())
+        head, _, body = (await reader.read()).decode().partition("\r\n\r\n")
+    status = head.split()[1]
+    if status == "410" and is_final_when_gone:
+        raise NonRetryableError("asked to")
+    if status != "200":
+        raise ValueError("asked to")
+    return body
+
+
+async def undo_step(url: str, value: str, step: RunningStep) -> None:
+    await get(f"{url}{step.id.encode().hex()}/{value.encode().hex()}")
+
+
+async def make_step(job: Job, action: dict) -> str:
+    options = {"attempts": action.get("attempts", 1), "key": action.get("key")}
+    if "timeoutMs" in action:
+        options["timeout"] = action["timeoutMs"] / 1_000
+    if "backoffMs" in action:
+        options["backoff"] = (action["backoffMs"] / 1_000,) * 2
+    if "undoUrl" in action:
+        options["undo"] = functools.partial(undo_step, action["undoUrl"])
+    return await job.step(action["name"], functools.partial(run_step, job, action), **options)
+
+
 async def run_step(job: Job, action: dict, step: RunningStep) -> str:
+    if "url" in action:
+        return await get(action["url"] + step.id.encode().hex())
     print(action["name"], flush=True)
     while "gate" in action and not os.path.exists(action["gate"]):
         await asyncio.sleep(0.01)
@@ -76,21 +112,59 @@ async def race(job: Job, branches: list) -> int:
     return tasks.index(winner)
 
 
+async def branch_out(job: Job, op: str, name: str, branches: list) -> object:
+    if op == "all":
+        return await asyncio.gather(*(follow(job, branch) for branch in branches))
+    if op == "race":
+        return await race(job, branches)
+    if op == "patched":
+        return await follow(job, branches[0 if await job.patched(name) else 1])
+    if op == "catch":
+        try:
+            return await follow(job, branches[0])
+        except (StepFailedError, BpmnError):
+            return await follow(job, branches[1])
+    if op == "finally":
+        try:
+            return await follow(job, branches[0])
+        finally:
+            await follow(job, branches[1])
+    rounds = []
+    for index in range(job.variables.get(name, 0), len(branches)):
+        rounds.append(await follow(job, branches[index]))
+        job.progress({name: index + 1})
+    return rounds
+
+
+def shown(outcome: object) -> dict:
+    if isinstance(outcome, Exception):
+        return {"error": outcome.type if isinstance(outcome, StepFailedError) else "BpmnError"}
+    return {"result": outcome}
+
+
 async def act(job: Job, action: dict) -> object:
     op, name, seconds = action["op"], action.get("name", ""), action.get("ms", 0) / 1_000
+    key = action.get("key")
+    if "branches" in action:
+        return await branch_out(job, op, name, action["branches"])
     if op == "step":
-        code = functools.partial(run_step, job, action)
-        return await job.step(name, code, attempts=action.get("attempts", 1))
+        return await make_step(job, action)
     if op == "sleep":
-        return await job.sleep(name, seconds)
+        return await job.sleep(name, seconds, key=key)
     if op == "wait":
-        return await job.wait_for(name, correlation_key="key", timeout=seconds)
+        return await job.wait_for(name, correlation_key="key", timeout=seconds, key=key)
     if op == "call":
-        return await job.call(name, "other", {"n": 1})
-    if op == "all":
-        return await asyncio.gather(*(follow(job, branch) for branch in action["branches"]))
-    if op == "race":
-        return await race(job, action["branches"])
+        return await job.call(name, action.get("job", "other"), action.get("variables", {"n": 1}), key=key)
+    if op == "callAll":
+        outcomes = await job.call_all(name, action["job"], action["inputs"], concurrency=action.get("concurrency"), key=key)
+        return list(map(shown, outcomes))
+    if op == "receive":
+        return await job.receive(action["names"], timeout=seconds if "ms" in action else None)
+    if op == "restart":
+        return await job.restart(action.get("variables"))
+    if op == "probe":
+        await get(action["url"], is_final_when_gone=False)
+        return None
     if op == "attempt":
         return job.attempt
     if op == "log":
@@ -144,7 +218,8 @@ async def work(job: Job) -> object:
     if wish == "checkpoint":
         return checkpoint(job)
     if wish == "plan":
-        return {"value": await follow(job, job.variables["plan"])}
+        file = job.variables.get("planFile")
+        return {"value": await follow(job, json.loads(Path(file).read_bytes()) if file else job.variables["plan"])}
     if wish == "compute":
         time.sleep(job.variables["ms"] / 1_000)
     return {"done": True}

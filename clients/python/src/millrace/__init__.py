@@ -24,9 +24,10 @@ from millrace.errors import (
 from millrace.job import Job, LostReason
 from millrace.jobs import JobDefinition, JobOptions, JobRun, NewJob
 from millrace.limits import JobKeyUse, JobLimit, JobLimits
+from millrace.runs import RunId, Runs, SentMessage
 from millrace.schedules import Backfill, Schedule, ScheduleList, ScheduleRun, Schedules, StartTimer
 from millrace.settings import TLS, basic
-from millrace.steps import RunningStep, SyncSteps
+from millrace.steps import CallOptions, EnqueueOptions, Message, RunningStep, SyncSteps
 from millrace.worker import CallNext, Interceptor, LeftJob, Result, Worker
 
 __all__ = [
@@ -35,10 +36,12 @@ __all__ = [
     "BpmnError",
     "Broker",
     "CallNext",
+    "CallOptions",
     "Client",
     "CompletedInstance",
     "DeployedResource",
     "Deployment",
+    "EnqueueOptions",
     "Incident",
     "Interceptor",
     "Job",
@@ -50,6 +53,7 @@ __all__ = [
     "JobRun",
     "LeftJob",
     "LostReason",
+    "Message",
     "MillraceError",
     "NewJob",
     "NonRetryableError",
@@ -57,11 +61,14 @@ __all__ = [
     "ProcessInstance",
     "Result",
     "RetryableError",
+    "RunId",
     "RunningStep",
+    "Runs",
     "Schedule",
     "ScheduleList",
     "ScheduleRun",
     "Schedules",
+    "SentMessage",
     "StartTimer",
     "StepFailedError",
     "SyncSteps",

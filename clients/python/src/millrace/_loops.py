@@ -104,6 +104,14 @@ def _is_grpc_running() -> bool:
     return any(thread.name.endswith("(_poll_wrapper)") for thread in threading.enumerate())
 
 
+def running_loop() -> asyncio.AbstractEventLoop | None:
+    """Return the event loop that runs in this thread, if any."""
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
+
+
 async def in_loop(loop: asyncio.AbstractEventLoop, work: Coroutine[Any, Any, T]) -> T:
     """Run something in the event loop of another thread, with the context of the caller."""
     return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, loop))

@@ -19,6 +19,7 @@ from millrace._time import Duration, milliseconds, seconds
 from millrace.errors import invalid_argument
 from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
+from millrace.runs import Runs
 from millrace.schedules import Schedules
 from millrace.settings import TLS, Authorization, read_settings
 
@@ -159,6 +160,11 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
     def schedules(self) -> Schedules:
         """The schedules of the cluster."""
         return Schedules(self._connection, self._read_number, self._codec)
+
+    @functools.cached_property
+    def runs(self) -> Runs:
+        """Sends messages to enqueued, scheduled and called jobs, and cancels them."""
+        return Runs(self)
 
     async def __aenter__(self) -> Client:
         return self

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
+from weakref import WeakKeyDictionary
 
 import grpc
 
@@ -15,6 +16,8 @@ if TYPE_CHECKING:
     from millrace._time import Duration
 
 _RETRYABLE_CODES = frozenset({"RESOURCE_EXHAUSTED", "UNAVAILABLE", "DEADLINE_EXCEEDED"})
+
+_reads: WeakKeyDictionary[StepFailedError, set[str]] = WeakKeyDictionary()
 
 
 @dataclass(frozen=True)
@@ -173,7 +176,7 @@ class StepFailedError(Exception):
     """A step or a call has failed.
 
     The first run and each replay get the same, so decide by `type` and `code`. Only the first run
-    has the original error as `__cause__`.
+    has the original error as `__cause__`, and with strict steps no run has.
     """
 
     step: str
@@ -187,3 +190,14 @@ class StepFailedError(Exception):
     def __init__(self, step: str, type: str, message: str, code: str | None = None) -> None:
         super().__init__(message)
         self.step, self.type, self.code = step, type, code
+
+    if not TYPE_CHECKING:  # It would make each name an attribute for type checkers.
+
+        def __getattribute__(self, name):
+            if name in {"__cause__", "__suppress_context__"} and type(self) is StepFailedError:
+                _reads.setdefault(self, set()).add(name)
+            return super().__getattribute__(name)
+
+    def _was_cause_read(self) -> bool:
+        """Return whether code may have decided by it. Printing a traceback reads both names."""
+        return _reads.get(self) == {"__cause__"}

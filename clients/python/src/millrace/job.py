@@ -164,7 +164,10 @@ class Job(Steps, Generic[V]):
 
     @property
     def is_parked(self) -> bool:
-        """Whether the handler is cancelled only because it waits. It runs again later."""
+        """Whether a handler with steps is cancelled only to go on later from its journal.
+
+        It waits, its worker stops, its lease has ended, or a check has stopped its replay.
+        """
         return getattr(self._lease, "is_parked", False)
 
     def report(self, done: int, of: int | None = None, message: str = "") -> None:

@@ -2,18 +2,74 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, cast
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypedDict, cast
+
+from millrace._steps.undo import Undo
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
+    from collections.abc import Callable, Coroutine, Iterable, Sequence
     from datetime import datetime
+    from uuid import UUID
+
+    from typing_extensions import Unpack
 
     from millrace._steps.uses import Uses
     from millrace._time import Duration
     from millrace._values import Record
+    from millrace.errors import BpmnError, StepFailedError
     from millrace.jobs import JobDefinition
 
+    Key = str | int | UUID
+    Outcomes = list[dict[str, Any] | StepFailedError | BpmnError]
+
 _BACKOFF = (1.0, 60.0)
+
+
+@dataclass(frozen=True)
+class Message:
+    """What `Client.runs.send` has put into the mailbox of a run."""
+
+    name: str
+    data: dict[str, Any]
+
+
+class _StartOptions(TypedDict, total=False):
+    attempts: int
+    backoff: tuple[Duration, Duration]
+    priority: int
+    delay: Duration
+
+
+class EnqueueOptions(_StartOptions, total=False):
+    """The options of `Job.enqueue`. They mean the same as those of `Client.enqueue`."""
+
+    id: str
+    debounce: Duration
+    keep_id: Duration
+    tenant_id: str
+
+
+class CallOptions(_StartOptions, total=False):
+    """The options of a called job, in place of those of its definition.
+
+    `attempts`, `backoff`, `priority` and `delay` are as in `JobOptions`. All but the first three
+    need feature level 4.
+    """
+
+    at: datetime
+    """When workers get the job. With `delay`, the later time counts."""
+    on_exhausted: Literal["fail", "incident"]
+    """After its last attempt, `fail` gives the caller a `StepFailedError` of the type `Failed`, and
+    `incident` keeps it waiting. Default: `incident` for `call`, and `fail` for `call_all`."""
+    queue: str
+    """The runs of a queue share a limit and a suspension."""
+    tags: Sequence[str]
+    """Beside those of the caller."""
+    keep_completed: Duration
+    """How long the history keeps the completed run. Default: the broker's `--keep`."""
+    keep_failed: Duration
+    """The same for one that has ended as failed."""
 
 
 class RunningStep:
@@ -35,7 +91,7 @@ class RunningStep:
 
 
 class Steps:
-    """The part of `Job` for durable steps. A name may repeat in sequence, but not at one time.
+    """The part of `Job` for durable steps. In a loop, pass the id of the item as `key`.
 
     Whenever the job comes again, the handler runs from the top, and what has finished returns at
     once. While it only waits, the job is parked, and the handler is cancelled. A wrong argument
@@ -49,7 +105,7 @@ class Steps:
 
     @property
     def sync(self) -> SyncSteps:
-        """The same four calls for code in a thread. They block."""
+        """The same calls for code in a thread. They block."""
         return SyncSteps(self._uses())
 
     def step(
@@ -59,19 +115,30 @@ class Steps:
         *,
         attempts: int = 1,
         backoff: tuple[Duration, Duration] = _BACKOFF,
+        key: Key | None = None,
+        timeout: Duration | None = None,
+        undo: Callable[..., object] | None = None,
     ) -> Coroutine[Any, Any, Any]:
         """Run `code` unless the journal has its result. Return that as it is read from JSON.
 
         `code` takes no argument, or a `RunningStep`. Like a handler it runs in a thread unless it
         is `async`, and a coroutine that it returns is awaited. It is tried `attempts` times, with
         pauses that double within `backoff`. Then it raises `StepFailedError`; a `BpmnError` stays
-        one.
-        """
-        return self._uses().awaited("step", name, code, attempts, backoff)
+        one. After `timeout`, a try is cancelled, and fails with the type `TimeoutError`.
 
-    def sleep(self, name: str, time: Duration | datetime) -> Coroutine[Any, Any, None]:
+        `undo` runs if the step has succeeded and the run is cancelled or fails for good, the last
+        step's first. It gets the result, and a `RunningStep` if it needs a second argument. Only
+        runs have that, from feature level 4.
+        """
+        return self._uses().awaited(
+            "step", name, key, code, attempts, backoff, timeout, _kept(undo)
+        )
+
+    def sleep(
+        self, name: str, time: Duration | datetime, *, key: Key | None = None
+    ) -> Coroutine[Any, Any, None]:
         """Wait for a duration, or until a time that has a zone, by the clock of the broker."""
-        return self._uses().awaited("sleep", name, time)
+        return self._uses().awaited("sleep", name, key, time)
 
     def wait_for(
         self,
@@ -80,12 +147,13 @@ class Steps:
         correlation_key: str,
         timeout: Duration | None = None,
         message: str | None = None,
+        key: Key | None = None,
     ) -> Coroutine[Any, Any, dict[str, Any] | None]:
         """Wait for the message `message` (default: `name`), and return its variables.
 
         Return None after `timeout`. A message without variables gives `{}`, so test with `is None`.
         """
-        return self._uses().awaited("wait", name, correlation_key, timeout, message)
+        return self._uses().awaited("wait", name, key, correlation_key, timeout, message)
 
     def call(
         self,
@@ -94,13 +162,71 @@ class Steps:
         variables: Record | None = None,
         *,
         process: str | None = None,
+        key: Key | None = None,
+        timeout: Duration | None = None,
+        **options: Unpack[CallOptions],
     ) -> Coroutine[Any, Any, dict[str, Any]]:
         """Start a job, or the latest version of a process, and return its result.
 
         It is cancelled if the caller ends first. Raises the `BpmnError` that it does not catch, and
-        `StepFailedError` of the type `Canceled` if it is cancelled.
+        `StepFailedError` of the type `Canceled` if it is cancelled. After `timeout` a job is
+        cancelled, and the type is `TimeoutError`; that needs feature level 4.
         """
-        return self._uses().awaited("call", name, job, variables, process)
+        given = {**options, "timeout": timeout}
+        return self._uses().awaited("call", name, key, job, variables, process, given)
+
+    def call_all(
+        self,
+        name: str,
+        job: str | JobDefinition[Any, Any],
+        inputs: Iterable[Record],
+        *,
+        concurrency: int | None = None,
+        key: Key | None = None,
+        **options: Unpack[CallOptions],
+    ) -> Coroutine[Any, Any, Outcomes]:
+        """Call a job for each input, `concurrency` at a time (default: 100, at most 1,000).
+
+        Return each result, or the error that `call` would raise, in the order of the inputs. They
+        take one entry of the journal. A replay must give the same inputs. From feature level 4.
+        """
+        return self._uses().awaited("call_all", name, key, job, inputs, concurrency, options)
+
+    def enqueue(
+        self,
+        name: str,
+        job: str | JobDefinition[Any, Any],
+        variables: Record | None = None,
+        *,
+        key: Key | None = None,
+        **options: Unpack[EnqueueOptions],
+    ) -> Coroutine[Any, Any, int]:
+        """Enqueue, as a step, a job that outlives this one. Return the key of its run.
+
+        Without an `id` it gets one from the step, so a repeat within 24 hours starts no second run.
+        """
+        return self._uses().awaited("enqueue", name, key, job, variables, options)
+
+    def patched(self, name: str) -> Coroutine[Any, Any, bool]:
+        """Guard a change of the code: False where the run had passed this place before it."""
+        return self._uses().awaited("patch", name, None)
+
+    def receive(
+        self, names: str | Sequence[str], *, timeout: Duration | None = None
+    ) -> Coroutine[Any, Any, Message | None]:
+        """Take the oldest message with one of these names from the mailbox of the run.
+
+        Return None after `timeout`. One that has lost a race takes nothing, and raises
+        `StepFailedError` of the type `Lost`. From feature level 4.
+        """
+        return self._uses().awaited("receive", "receive", None, names, timeout)
+
+    def restart(self, variables: Record | None = None) -> Coroutine[Any, Any, NoReturn]:
+        """Begin the run anew with this input, an empty journal and new idempotency keys.
+
+        Its key, id and mailbox stay. The handler ends as at parking. From feature level 4.
+        """
+        return self._uses().awaited("restart", "restart", None, variables)
 
 
 class SyncSteps:
@@ -118,13 +244,16 @@ class SyncSteps:
         *,
         attempts: int = 1,
         backoff: tuple[Duration, Duration] = _BACKOFF,
+        key: Key | None = None,
+        timeout: Duration | None = None,
+        undo: Callable[..., object] | None = None,
     ) -> Any:
-        """Do what `Job.step` does. `code` runs in the calling thread."""
-        return self._uses.blocking("step", name, code, attempts, backoff)
+        """Do what `Job.step` does. Without a `timeout`, `code` runs in the calling thread."""
+        return self._uses.blocking("step", name, key, code, attempts, backoff, timeout, _kept(undo))
 
-    def sleep(self, name: str, time: Duration | datetime) -> None:
+    def sleep(self, name: str, time: Duration | datetime, *, key: Key | None = None) -> None:
         """Do what `Job.sleep` does."""
-        self._uses.blocking("sleep", name, time)
+        self._uses.blocking("sleep", name, key, time)
 
     def wait_for(
         self,
@@ -133,9 +262,10 @@ class SyncSteps:
         correlation_key: str,
         timeout: Duration | None = None,
         message: str | None = None,
+        key: Key | None = None,
     ) -> dict[str, Any] | None:
         """Do what `Job.wait_for` does."""
-        variables = self._uses.blocking("wait", name, correlation_key, timeout, message)
+        variables = self._uses.blocking("wait", name, key, correlation_key, timeout, message)
         return cast("dict[str, Any] | None", variables)
 
     def call(
@@ -145,6 +275,58 @@ class SyncSteps:
         variables: Record | None = None,
         *,
         process: str | None = None,
+        key: Key | None = None,
+        timeout: Duration | None = None,
+        **options: Unpack[CallOptions],
     ) -> dict[str, Any]:
         """Do what `Job.call` does."""
-        return cast("dict[str, Any]", self._uses.blocking("call", name, job, variables, process))
+        given = {**options, "timeout": timeout}
+        result = self._uses.blocking("call", name, key, job, variables, process, given)
+        return cast("dict[str, Any]", result)
+
+    def call_all(
+        self,
+        name: str,
+        job: str | JobDefinition[Any, Any],
+        inputs: Iterable[Record],
+        *,
+        concurrency: int | None = None,
+        key: Key | None = None,
+        **options: Unpack[CallOptions],
+    ) -> Outcomes:
+        """Do what `Job.call_all` does."""
+        # A query of Django must not run in the event loop.
+        given = (job, list(inputs), concurrency, options)
+        return cast("Outcomes", self._uses.blocking("call_all", name, key, *given))
+
+    def enqueue(
+        self,
+        name: str,
+        job: str | JobDefinition[Any, Any],
+        variables: Record | None = None,
+        *,
+        key: Key | None = None,
+        **options: Unpack[EnqueueOptions],
+    ) -> int:
+        """Do what `Job.enqueue` does."""
+        return cast("int", self._uses.blocking("enqueue", name, key, job, variables, options))
+
+    def patched(self, name: str) -> bool:
+        """Do what `Job.patched` does."""
+        return cast("bool", self._uses.blocking("patch", name, None))
+
+    def receive(
+        self, names: str | Sequence[str], *, timeout: Duration | None = None
+    ) -> Message | None:
+        """Do what `Job.receive` does."""
+        message = self._uses.blocking("receive", "receive", None, names, timeout)
+        return cast("Message | None", message)
+
+    def restart(self, variables: Record | None = None) -> NoReturn:
+        """Do what `Job.restart` does."""
+        self._uses.blocking("restart", "restart", None, variables)
+        raise AssertionError("Expected a restart to end the handler")
+
+
+def _kept(undo: Callable[..., object] | None) -> Undo | None:
+    return None if undo is None else Undo(undo)

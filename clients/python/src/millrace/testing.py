@@ -8,6 +8,7 @@ import os
 import shlex
 import shutil
 import tempfile
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import grpc
@@ -15,22 +16,29 @@ import grpc
 from millrace._connection import Method
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import commands_pb2, records_pb2
+from millrace._json import dump_variables
 from millrace._names import names
 from millrace._numbers import read_exactly
-from millrace._steps.instant import InstantDriver
+from millrace._program import reader_for
 from millrace._steps.uses import Uses
+from millrace._testing.answers import Answers
+from millrace._testing.instant import InstantDriver
+from millrace._testing.memory_run import MemoryRun
+from millrace._testing.replay_check import open_runs, problem_of
 from millrace._time import Duration, milliseconds, seconds
 from millrace.client import Client
 from millrace.errors import from_rpc
 from millrace.job import Job
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Callable, Mapping
+    from collections.abc import AsyncIterator, Callable, Iterable, Mapping
     from datetime import datetime
 
+    from millrace._values import Record
     from millrace.client import ProcessInstance
     from millrace.job import LostReason
-    from millrace.jobs import JobRun
+    from millrace.jobs import JobDefinition, JobRun, NewJob
+    from millrace.steps import Message
 
 _START_MAX = 60.0
 """Longest time until the broker is ready, in seconds."""
@@ -61,17 +69,13 @@ class _FixedLease:
 
     lost: LostReason | None = None
 
-    def __init__(
-        self,
-        on_wait: Callable[[str, str], object] | None,
-        on_call: Callable[[str, dict[str, Any]], object] | None,
-    ) -> None:
-        self._answers = (on_wait, on_call)
+    def __init__(self, answers: Answers) -> None:
+        self._answers = answers
         self._uses: Uses | None = None
 
     def uses(self, job: Job[Any]) -> Uses:
         """Return durable steps that need no broker."""
-        self._uses = self._uses or Uses(InstantDriver(*self._answers), job, read_exactly)
+        self._uses = self._uses or Uses(InstantDriver(self._answers), job, read_exactly)
         return self._uses
 
     async def extend(self, duration: float) -> None:
@@ -89,6 +93,8 @@ def make_job(
     attempt: int = 1,
     on_wait: Callable[[str, str], object] | None = None,
     on_call: Callable[[str, dict[str, Any]], object] | None = None,
+    on_enqueue: Callable[[NewJob], object] | None = None,
+    messages: Iterable[Message] = (),
     **fields: Any,
 ) -> Job[Any]:
     """Make a job for a call of your handler.
@@ -99,11 +105,75 @@ def make_job(
 
     Steps run once, and sleeps take no time. `on_wait(message, correlation_key)` gives the variables
     of a message, or None for a time-out. `on_call(type_or_process, variables)` gives a result.
+    `on_enqueue` sees the jobs of `job.enqueue`, and `messages` are in the mailbox. `run_handler`
+    also replays the handler.
     """
     fields["tags"] = names("tags", fields.get("tags", ()))
     wire = ActivatedJob(retries=retries, **{"key": 1, "type": "test", **fields})
-    lease = _FixedLease(on_wait, on_call)
+    lease = _FixedLease(Answers(on_wait, on_call, on_enqueue, list(messages)))
     return Job(wire, dict(variables or {}), dict(headers or {}), lease, attempt)
+
+
+async def run_handler(
+    handler: Callable[..., Any],
+    variables: Record | None = None,
+    *,
+    strict: bool = True,
+    on_wait: Callable[[str, str], object] | None = None,
+    on_call: Callable[[str, dict[str, Any]], object] | None = None,
+    on_enqueue: Callable[[NewJob], object] | None = None,
+    messages: Iterable[Message] = (),
+) -> dict[str, Any]:
+    """Run a handler without a broker, replay it after every step, and return its result.
+
+    It is checked as by a worker with strict steps, unless `strict` is False. Sleeps take no time,
+    and a restart is followed. The other options are those of `make_job`.
+
+    The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
+    `NonRetryableError` with the message of the failure.
+    """
+    answers = Answers(on_wait, on_call, on_enqueue, list(messages))
+    return await MemoryRun(dump_variables(variables), answers).result_of(handler, is_strict=strict)
+
+
+@dataclass(frozen=True)
+class Departure:
+    """A run that a worker with strict steps would stop."""
+
+    key: int
+    id: str | None
+    problem: str
+
+
+@dataclass(frozen=True)
+class ReplayCheck:
+    """What `check_replay` has found."""
+
+    checked: int
+    """The number of runs that were replayed. Those with an empty journal need no check."""
+    departures: tuple[Departure, ...]
+
+
+async def check_replay(
+    client: Client,
+    job: str | JobDefinition[Any, Any],
+    handler: Callable[..., Any],
+    *,
+    timeout: Duration = 10.0,
+) -> ReplayCheck:
+    """Replay the open runs of a job type with new code, and name those that would depart.
+
+    No step runs and nothing is written, but code outside of steps runs as in any replay. A replay
+    that takes longer than `timeout` departs. It needs feature level 4 and the permission to read,
+    and raises `MillraceError`.
+    """
+    checked, departures = 0, []
+    read_number = reader_for(client._exact_numbers, [handler])
+    async for run, wire in open_runs(client, job):
+        checked += 1
+        if problem := await problem_of(client, handler, wire, read_number, seconds(timeout)):
+            departures.append(Departure(run.key, run.id or None, problem))
+    return ReplayCheck(checked, tuple(departures))
 
 
 class TestBroker:

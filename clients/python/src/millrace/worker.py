@@ -6,17 +6,19 @@ import asyncio
 import atexit
 import contextlib
 import functools
+import math
 import os
 import socket
 import sys
 import threading
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from millrace._loops import process
 from millrace._names import names
 from millrace._program import reader_for
+from millrace._steps.rules import StepRules
 from millrace._time import Duration, seconds
 from millrace._worker.abandoned import run_program
 from millrace._worker.attempt import STOP_MAX, attempts
@@ -122,6 +124,7 @@ class Worker:
         exact_numbers: bool | None = None,
         send_logs: bool = True,
         codec: Codec | None = None,
+        steps: Literal["strict"] | None = None,
     ) -> None:
         """Declare a worker. It connects when it starts.
 
@@ -143,6 +146,8 @@ class Worker:
             exact_numbers: as in `Client`. Default: that of the client.
             send_logs: whether the lines of `job.log` go to the broker.
             codec: as in `Client`. Default: that of the client.
+            steps: `strict` stops a run, before the effect, whose durable steps cannot be known to
+                follow its journal. Default: the worker warns once, and goes on.
 
         """
         if max_jobs < 1:
@@ -151,6 +156,9 @@ class Worker:
             raise ValueError(
                 f"Expected source to be auto, job-stream, push or poll, not {source!r}"
             )
+        if steps not in {"strict", None}:
+            raise ValueError(f"Expected steps to be 'strict' or None, not {steps!r}")
+        self._has_strict_steps = steps == "strict"
         self._client = client
         self._max_jobs = max_jobs
         self._lease = lease
@@ -488,6 +496,12 @@ def _job_type(
         else task.lost_leases_max,
         read_number=read_number,
         sends_logs=worker._send_logs,
+        steps=StepRules(
+            task.handler,
+            is_strict=worker._has_strict_steps,
+            timeout=math.inf if task.timeout is None else seconds(task.timeout),
+            has_interceptors=bool(worker._interceptors or task.interceptors),
+        ),
     )
 
 

@@ -1,48 +1,207 @@
-"""Finds a branch of a handler that awaits something else than a use. Parking would cancel it.
+"""Knows the tasks and timers that a handler makes, because parking would cancel them.
 
-asyncio has no public way to ask what a task awaits. Where a member that is read here is missing,
-no branch is found, and the job is parked after the usual delay.
+asyncio has no way to ask what a task awaits. So the public methods of the event loop that make
+tasks, timers and calls of executors are wrapped. For other code than a handler's they do as before.
 """
 
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any
+import contextlib
+import functools
+import math
+import weakref
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
-    from collections.abc import Container, Iterator
+    from collections.abc import Callable, Container
 
-_WOKEN_BY_SIBLINGS = frozenset({"asyncio.locks", "asyncio.queues", "asyncio.taskgroups"})
+_LIMITS = ("asyncio.timeouts", "asyncio.tasks", "async_timeout", "anyio")
+"""The modules whose timers are time limits."""
+_TIMERS_MAX = 32
+"""Timers that are remembered for one task."""
 
-
-def awaits_other_work(main: asyncio.Task[Any], uses: Container[object]) -> bool:
-    """Follow `gather`, `wait` and task groups from the handler's task to what they wait for."""
-    seen: set[object] = set()
-    futures: list[Any] = [main]
-    while futures:
-        future = futures.pop()
-        if future is None or future in seen or future in uses or future.done():
-            continue
-        seen.add(future)
-        if isinstance(future, asyncio.Task):
-            futures += _awaited_by(future)
-        elif hasattr(future, "_children"):
-            futures += future._children
-        else:
-            return True
-    return False
+_branches: dict[object, _Branch] = {}
+_observed: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
 
 
-def _awaited_by(task: asyncio.Task[Any]) -> Iterator[object]:
-    coroutine: Any = task.get_coro()
-    module, variables = "", dict[str, Any]()
-    while (frame := getattr(coroutine, "cr_frame", None)) is not None:
-        module, variables = frame.f_globals.get("__name__", ""), frame.f_locals
-        for value in variables.values():
-            if type(value).__module__ == "asyncio.taskgroups":
-                yield from getattr(value, "_tasks", ())
-        coroutine = coroutine.cr_await
-    if module == "asyncio.tasks" and ("fs" in variables or "fut" in variables):
-        yield from variables.get("fs") or (variables.get("fut"),)  # `wait`, or `wait_for`
-    elif module not in _WOKEN_BY_SIBLINGS:
-        yield getattr(task, "_fut_waiter", None)
+class Timer(NamedTuple):
+    """Times are those of the event loop."""
+
+    due: float
+    length: float
+    module: str
+    """That of its callback."""
+    handle: asyncio.Handle
+
+
+@dataclass(eq=False, slots=True)
+class _Branch:
+    tree: Branches
+    function: str = ""
+    joiners: dict[object, object] = field(default_factory=dict)
+    """The tasks that await it, by their callbacks."""
+    timers: list[Timer] = field(default_factory=list)
+    in_executor: asyncio.Future[Any] | None = None
+
+    def pending_timers(self, now: float) -> list[Timer]:
+        return [one for one in self.timers if one.due >= now and not one.handle.cancelled()]
+
+
+@dataclass
+class Survey:
+    """What the tasks of a handler await beside uses."""
+
+    is_working: bool = False
+    """One sleeps, or waits for a thread, or for an answer with a time limit."""
+    is_unknown: bool = False
+    """One awaits a plain future, which may be an answer or an event."""
+    is_queued: bool = False
+    """One does so while another of its function is in a use, as behind a semaphore."""
+    limit: Timer | None = None
+    """The earliest time limit around a use."""
+
+
+class Branches:
+    """The tasks of one run of a handler."""
+
+    __slots__ = ("_tasks", "expired_at", "main")
+
+    def __init__(self) -> None:
+        self._tasks: dict[object, _Branch] = {}
+        self.main: object = None
+        """The task of the handler, unless it runs in a thread."""
+        self.expired_at = -math.inf
+        """When a time limit of the handler has last expired."""
+
+    def __enter__(self) -> None:
+        """Take the current task for that of the handler."""
+        if (loop := asyncio.get_running_loop()) not in _observed:
+            _observe(loop)
+        self.main = asyncio.current_task()
+        self.add(self.main, _Branch(self))
+
+    def __exit__(self, *_: object) -> None:
+        for task in list(self._tasks):
+            self.forget(task)
+
+    @property
+    def is_alone(self) -> bool:
+        """Whether the handler has no further task."""
+        return len(self._tasks) <= 1
+
+    def add(self, task: object, branch: _Branch) -> None:
+        """Watch a task."""
+        self._tasks[task] = _branches[task] = branch
+
+    def forget(self, task: object) -> None:
+        """Stop watching a task."""
+        if self._tasks.pop(task, None) is not None:
+            _branches.pop(task, None)
+
+    def survey(self, in_uses: Container[object], now: float) -> Survey:
+        """Follow `gather`, `wait` and task groups from the handler's task."""
+        awaited: dict[object, list[object]] = {}
+        for task, branch in self._tasks.items():
+            for joiner in branch.joiners.values():
+                awaited.setdefault(joiner, []).append(task)
+        served = {one.function for t, one in self._tasks.items() if t in in_uses or t in awaited}
+        found, unseen, tasks = Survey(), dict(self._tasks), [self.main]
+        while tasks:
+            if (task := tasks.pop()) not in unseen:
+                continue
+            branch = unseen.pop(task)
+            tasks += awaited.get(task, ())
+            timers = branch.pending_timers(now)
+            is_in_thread = branch.in_executor is not None and not branch.in_executor.done()
+            is_asleep = any(timer.module == "asyncio.futures" for timer in timers)
+            if task not in in_uses and (is_in_thread or is_asleep):
+                found.is_working = True
+            elif task in in_uses or task in awaited:
+                limits = [one for one in timers if one.module.startswith(_LIMITS)]
+                limits += [found.limit] if found.limit else []
+                found.limit = min(limits, key=lambda one: one.due, default=None)
+            elif timers:
+                found.is_working = True
+            elif branch.function in served:
+                found.is_queued = True
+            else:
+                found.is_unknown = True
+        return found
+
+
+class Task(asyncio.Task[Any]):
+    """A task of a handler. Whoever awaits it adds a callback."""
+
+    def add_done_callback(self, fn: Callable[[Any], object], /, **options: Any) -> None:
+        """Note who waits. `tasks.discard` only keeps a task in the background alive."""
+        is_holder = isinstance(getattr(fn, "__self__", None), set | list)
+        if (branch := _branches.get(self)) is not None and not is_holder:
+            branch.joiners[id(fn)] = asyncio.current_task(self.get_loop())
+        super().add_done_callback(fn, **options)
+
+    def remove_done_callback(self, fn: Callable[[Any], object], /) -> int:
+        """Note who waits no more."""
+        if (branch := _branches.get(self)) is not None:
+            branch.joiners.pop(id(fn), None)
+        return super().remove_done_callback(fn)
+
+
+def _observe(loop: asyncio.AbstractEventLoop) -> None:
+    _observed.add(loop)
+    # The loops of asyncio make all timers with `call_at`, and uvloop with `call_later`.
+    is_absolute = isinstance(loop, asyncio.BaseEventLoop)
+    observers: dict[str, Callable[..., object]] = {
+        "create_task": _create_task,
+        "run_in_executor": _run_in_executor,
+        "call_at" if is_absolute else "call_later": functools.partial(_set_timer, is_absolute),
+    }
+
+    def call(observer: Any, method: Any, /, *arguments: Any, **options: Any) -> object:
+        branch = _branches.get(asyncio.current_task(loop)) if _branches else None
+        if branch is None or not arguments:
+            return method(*arguments, **options)
+        return observer(loop, branch, method, *arguments, **options)
+
+    with contextlib.suppress(AttributeError):  # Then a handler's branches count as unknown.
+        for name, observer in observers.items():
+            setattr(loop, name, functools.partial(call, observer, getattr(loop, name)))
+
+
+def _create_task(loop: Any, parent: _Branch, create: Any, work: Any, **options: Any) -> object:
+    branch = _Branch(parent.tree, getattr(work, "__qualname__", ""))
+    if loop.get_task_factory() is None:
+        task = Task(work, loop=loop, **options)
+    else:  # The program's own kind of task does not say who awaits it.
+        task = create(work, **options)
+        branch.joiners[None] = asyncio.current_task(loop)
+    task.add_done_callback(parent.tree.forget)
+    parent.tree.add(task, branch)
+    return task
+
+
+def _run_in_executor(_: object, branch: _Branch, run: Any, *given: Any, **options: Any) -> object:
+    branch.in_executor = run(*given, **options)
+    return branch.in_executor
+
+
+def _set_timer(
+    is_absolute: bool, loop: Any, branch: _Branch, set_timer: Any, *given: Any, **options: Any
+) -> object:
+    if len(given) < 2:
+        return set_timer(*given, **options)
+    time, callback, *arguments = given
+    now, module = loop.time(), str(getattr(callback, "__module__", ""))
+
+    def expire(*passed: object) -> None:
+        branch.tree.expired_at = loop.time()
+        callback(*passed)
+
+    fire = expire if module.startswith(_LIMITS) else callback
+    handle = set_timer(time, fire, *arguments, **options)
+    if not module.startswith("millrace."):
+        due = time if is_absolute else now + time
+        earlier = branch.pending_timers(now)[: _TIMERS_MAX - 1]
+        branch.timers = [*earlier, Timer(due, due - now, module, handle)]
+    return handle

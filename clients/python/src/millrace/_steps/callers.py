@@ -8,6 +8,7 @@ import contextvars
 import functools
 import inspect
 import queue
+import sys
 from typing import TYPE_CHECKING, Any, Protocol
 
 from millrace._loops import in_loop
@@ -22,6 +23,9 @@ if TYPE_CHECKING:
 inside_step: contextvars.ContextVar[object] = contextvars.ContextVar("inside_step", default=None)
 """The run whose step this code belongs to."""
 
+_REACTION_MAX = 0.2
+"""A thread that acts so soon after the parking was woken by it, in seconds."""
+
 Ended = tuple[Any, BaseException | None]
 """What the code of a step has returned, or raised."""
 
@@ -31,6 +35,10 @@ class Caller(Protocol):
 
     identity: object
     """Its task or thread."""
+    is_in_transaction: bool
+
+    def was_busy_at(self, parked_at: float) -> bool:
+        """Return whether it comes from work that the parking has not reached."""
 
     async def run(self, code: Callable[..., object], step: RunningStep) -> Ended:
         """Run the code of a step. This is called in the loop of the worker."""
@@ -42,6 +50,11 @@ class LoopCaller:
     def __init__(self, home: asyncio.AbstractEventLoop) -> None:
         self._home, self._loop = home, asyncio.get_running_loop()
         self.identity: object = asyncio.current_task()
+        self.is_in_transaction = False
+
+    def was_busy_at(self, parked_at: float) -> bool:
+        """Return False: parking cancels the task of a handler."""
+        return False
 
     def wait(self, use: Coroutine[Any, Any, Any]) -> Awaitable[Any]:
         """Run the use in the loop of the worker."""
@@ -61,6 +74,12 @@ class ThreadCaller:
         self._home = home
         self.identity = thread
         self._calls: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._is_handling_error = sys.exc_info()[1] is not None
+        self.is_in_transaction = _is_in_django_transaction()
+
+    def was_busy_at(self, parked_at: float) -> bool:
+        """Return whether it comes late, and from no clean-up."""
+        return not self._is_handling_error and self._home.time() > parked_at + _REACTION_MAX
 
     def wait(self, use: Coroutine[Any, Any, Any]) -> Any:
         """Run the use in the loop of the worker, and block until its end."""
@@ -87,6 +106,15 @@ class ThreadCaller:
         self._calls.put(call)
         value, error = await asyncio.wrap_future(result)
         return (None, error) if error is not None else await _ended(lambda: value, step)
+
+
+def _is_in_django_transaction() -> bool:
+    if (database := sys.modules.get("django.db")) is None:
+        return False
+    try:
+        return any(one.in_atomic_block for one in database.connections.all(initialized_only=True))
+    except Exception:  # Django has no settings.
+        return False
 
 
 async def _ended(call: Callable[[], object], step: RunningStep) -> Ended:

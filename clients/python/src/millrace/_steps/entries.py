@@ -8,50 +8,26 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables, load_variables
+from millrace._steps.names import NAME_MAX, entry_name
 from millrace._time import Duration, checked_ms, epoch_ms, seconds
 from millrace._worker.failures import deciding
 from millrace._worker.outcome import _shortened, text_of
 from millrace.errors import BpmnError, RetryableError, StepFailedError
-from millrace.jobs import JobDefinition, JobOptions, definition_of, options_to_wire
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
 
     from millrace._numbers import ReadNumber
-
-EntryId = tuple[int, str, int]
-"""Kind, name and occurrence."""
-
-KINDS = {
-    "step": pb.ENTRY_KIND_STEP,
-    "sleep": pb.ENTRY_KIND_SLEEP,
-    "wait": pb.ENTRY_KIND_WAIT,
-    "call": pb.ENTRY_KIND_CALL,
-}
-
-_NAME_MAX = 256
-"""Longest name, and longest type and code of a failure, in UTF-16 units."""
-
-
-def id_of(entry: pb.NewEntry) -> EntryId:
-    """Return what identifies a new entry."""
-    return KINDS[str(entry.WhichOneof("kind"))], entry.name, entry.occurrence
-
-
-def check_name(name: object) -> None:
-    """Raise ValueError for a name that no entry can have."""
-    if not isinstance(name, str) or not 0 < len(name.encode("utf-16-le")) <= 2 * _NAME_MAX:
-        raise ValueError(f"Expected a name first, a text of 1 to {_NAME_MAX} characters")
 
 
 def sleep_of(time: Duration | datetime) -> pb.NewEntry:
     """Make a sleep for a duration, or until a time."""
     if isinstance(time, datetime):
         return pb.NewEntry(sleep=pb.SleepEntry(until_ms=max(0, epoch_ms("the end", time))))
-    return pb.NewEntry(sleep=pb.SleepEntry(duration_ms=_remaining_ms("the time", time)))
+    return pb.NewEntry(sleep=pb.SleepEntry(duration_ms=remaining_ms("the time", time)))
 
 
-def _remaining_ms(name: str, time: Duration) -> int:
+def remaining_ms(name: str, time: Duration) -> int:
     """Count a negative time as 0: the time until a deadline is negative in the replay after it."""
     is_over = isinstance(time, int | float | timedelta) and seconds(time) < 0
     return 0 if is_over else checked_ms(name, time)
@@ -62,48 +38,31 @@ def asked_pause_ms(error: BaseException | None) -> int:
     chosen = None if error is None else deciding(error)
     if not isinstance(chosen, RetryableError) or chosen.backoff is None:
         return 0
-    return _remaining_ms("backoff", chosen.backoff)
+    return remaining_ms("backoff", chosen.backoff)
 
 
 def wait_of(message: str, correlation_key: str, timeout: Duration | None) -> pb.NewEntry:
     """Make a wait for a message."""
     if not isinstance(correlation_key, str):
         raise TypeError(f"Expected a text as correlation_key, but got {correlation_key!r}")
-    timeout_ms = None if timeout is None else _remaining_ms("timeout", timeout)
+    timeout_ms = None if timeout is None else remaining_ms("timeout", timeout)
     wait = pb.WaitEntry(
         message_name=message, correlation_key=correlation_key, timeout_ms=timeout_ms
     )
     return pb.NewEntry(wait=wait)
 
 
-def call_of(
-    job: str | JobDefinition[Any, Any] | None,
-    process: str | None,
-    variables: object,
-    tenant_id: str,
-) -> pb.NewEntry:
-    """Make a call by a job of the tenant `tenant_id`."""
-    if bool(job) == bool(process):
-        raise ValueError("Expected either a job or a process, as in call(name, 'send-mail')")
-    text = dump_variables(variables)
-    if not job:
-        return pb.NewEntry(call=pb.CallEntry(process_id=process, variables=text))
-    called = definition_of(job, JobOptions())
-    if called.delay is not None or called.debounce is not None:
-        raise ValueError(
-            f"Expected a job that begins at once, but {called.type!r} has a delay or a debounce. "
-            "Use sleep, and call it by its type"
-        )
-    if called.tenant_id and called.tenant_id != tenant_id:
-        raise ValueError(
-            f"Expected a job of the caller's tenant {tenant_id!r}, "
-            f"but {called.type!r} is defined for {called.tenant_id!r}"
-        )
-    call = pb.CallEntry(job_type=called.type, variables=text)
-    if (options := options_to_wire(called)) is not None:
-        call.attempts, call.priority = options.attempts, options.priority
-        call.backoff_from_ms, call.backoff_to_ms = options.backoff_from_ms, options.backoff_to_ms
-    return pb.NewEntry(call=call)
+def receive_of(names: Sequence[str], timeout: Duration | None) -> pb.NewEntry:
+    """Make a wait for the mailbox, with its name."""
+    listed = [names] if isinstance(names, str) else list(names)
+    if not listed or not all(isinstance(name, str) and name for name in listed):
+        raise TypeError(f"Expected the name of a message, or a list of names, but got {names!r}")
+    wanted = sorted(set(listed))
+    if len(name := "receive:" + ",".join(wanted)) > NAME_MAX:
+        raise ValueError(f"Expected shorter names: {name!r} has more than {NAME_MAX} characters")
+    timeout_ms = None if timeout is None else remaining_ms("timeout", timeout)
+    receive = pb.ReceiveEntry(names=wanted, timeout_ms=timeout_ms)
+    return pb.NewEntry(name=entry_name(name), receive=receive)
 
 
 def value_text(value: object) -> str:
@@ -111,7 +70,7 @@ def value_text(value: object) -> str:
     return "" if value is None else dump_variables({"result": value})[len('{"result":') : -1]
 
 
-def failed_step(error: BaseException, pack: Callable[[Any], Any]) -> pb.StepEntry:
+def failed_step(error: BaseException, pack: Callable[[Any], Any], *, is_last: bool) -> pb.StepEntry:
     """Return a failure as a handler in any language sees it."""
     chosen = deciding(error)
     kind, value = type(chosen).__name__, ""
@@ -123,11 +82,22 @@ def failed_step(error: BaseException, pack: Callable[[Any], Any]) -> pb.StepEntr
     with contextlib.suppress(Exception):  # Most errors have none, and a property may raise.
         code = chosen.code  # type: ignore[attr-defined]
     failure = pb.EntryFailure(
-        type=kind[:_NAME_MAX],
+        type=kind[:NAME_MAX],
         message=_shortened(str(chosen) if isinstance(chosen, BpmnError) else text_of(error)),
-        code=_shortened(str(code))[:_NAME_MAX] if isinstance(code, str | int) else "",
+        code=_shortened(str(code))[:NAME_MAX] if isinstance(code, str | int) else "",
     )
+    value = value if ends_tries(failure) else retry_mark(is_retried=not is_last)
     return pb.StepEntry(value=value, failure=failure)
+
+
+def retry_mark(*, is_retried: bool) -> str:
+    """Return the value of a failed try, by which other `attempts` do not change the past."""
+    return '{"retried":true}' if is_retried else '{"retried":false}'
+
+
+def retry_mark_of(entry: pb.JournalEntry) -> bool | None:
+    """Return whether another try follows a failure; None if an older worker has written it."""
+    return next((one for one in (True, False) if entry.value == retry_mark(is_retried=one)), None)
 
 
 def ends_tries(failure: pb.EntryFailure) -> bool:
@@ -144,6 +114,7 @@ def settled_of(entry: pb.NewEntry) -> pb.JournalEntry:
         occurrence=entry.occurrence,
         value=step.value,
         failure=step.failure if step.HasField("failure") else None,
+        has_undo=step.has_undo,
     )
 
 
@@ -155,11 +126,11 @@ def value_of(entry: pb.JournalEntry, read_number: ReadNumber) -> Any:
 
 
 def error_of(
-    entry: pb.JournalEntry, read_number: ReadNumber, unpack: Callable[[Any], Any]
+    name: str, entry: pb.JournalEntry, read_number: ReadNumber, unpack: Callable[[Any], Any]
 ) -> Exception:
     """Return what the handler gets for an entry that has failed."""
     failure = entry.failure
     if failure.type == "BpmnError":
         variables = unpack(value_of(entry, read_number)) if entry.value else None
         return BpmnError(failure.code, failure.message, variables=variables)
-    return StepFailedError(entry.name, failure.type, failure.message, failure.code or None)
+    return StepFailedError(name, failure.type, failure.message, failure.code or None)

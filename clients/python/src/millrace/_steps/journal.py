@@ -5,16 +5,18 @@ from __future__ import annotations
 import asyncio
 import base64
 import copy
+import functools
 import logging
 import math
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, TypeVar
 from weakref import WeakKeyDictionary
 
-from google.protobuf.message import DecodeError
+from google.protobuf.message import DecodeError, Message
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import journal_pb2 as pb
-from millrace._json import JOURNAL_HEADER, broker_header
+from millrace._json import BACKOFF_HEADER, JOURNAL_HEADER, load_variables
+from millrace._steps.names import CALL, id_of
 from millrace._time import Backoff
 from millrace._worker.held import Phase
 from millrace._worker.log import event
@@ -22,21 +24,32 @@ from millrace._worker.outcome import Failed, GivenBack, codec_failure, is_refusa
 from millrace.errors import MillraceError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
 
     from millrace._contract.gateway.gateway_pb2 import ActivatedJob
-    from millrace._steps.entries import EntryId
+    from millrace._steps.names import EntryId
     from millrace._worker.held import HeldJob
     from millrace._worker.outcome import Outcome
     from millrace._worker.runner import Runner
     from millrace.codec._session import Session
 
+A = TypeVar("A", bound=Message)
+
+_READ = Method(pb, "FanOuts", "ReadOutcomes", pb.ReadOutcomesRequest, pb.ReadOutcomesResponse)
 _WRITE = Method(pb, "Journal", "WriteJournal", pb.WriteJournalRequest, pb.WriteJournalResponse)
 
 _WRITE_MAX = 10.0
 """Longest time of one try of a write, in seconds."""
 _PART_MAX = 1_000_000
 """Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB."""
+_PART_INPUTS_MAX = 5_000
+"""Most inputs of a fan-out in one request."""
+_STAY_MAX = 2.0
+"""How long a waiting handler may keep a slot that no other job needs, in seconds."""
+_STAY_ENTRIES_MIN = 16
+"""A shorter journal costs little to replay."""
+_STAY_SHARE = 0.1
+"""The part of a task's time-out and lifetime in which its handler may stay."""
 _RESUME_MAX = 600.0
 """How long the worker tries to wake a job that it has parked too early, in seconds."""
 _PARK_DELAY_MAX = 3_600.0
@@ -65,6 +78,13 @@ class Journal:
         self._unread: Sequence[pb.JournalEntry] = ()
         self.positions: dict[EntryId, int] = {}
         self.settled: list[pb.JournalEntry] = []
+        self.open: list[EntryId] = []
+        """The open calls with which the job has come."""
+        self.outcomes: dict[int, list[pb.JournalEntry]] = {}
+        """Those of the fan-outs that were read and not handed over, by number."""
+        self.is_undoing = False
+        self._is_run = False
+        self.parked_at = math.inf
         self.park_delay = 0.0
         self.next_due_at = math.inf
         self.writing: asyncio.Task[None] | None = None
@@ -89,13 +109,17 @@ class Journal:
         wire = self._held.wire
         if wire is self._merged:
             return
-        self._merged = wire
+        earlier, self._merged = self._merged, wire
         try:
-            header = broker_header(wire.customHeaders, JOURNAL_HEADER) or ""
-            state = pb.JournalState.FromString(base64.b64decode(header))
+            headers = load_variables(wire.customHeaders)
+            state = pb.JournalState.FromString(base64.b64decode(headers.get(JOURNAL_HEADER) or ""))
         except (DecodeError, MillraceError, ValueError) as error:
             self.refusal = Failed(f"Expected a journal in the header {JOURNAL_HEADER}, but {error}")
             return
+        if earlier is None:
+            self._is_run = BACKOFF_HEADER in headers
+            self.open = [id_of(entry) for entry in state.open.entries]
+        self.is_undoing |= state.undoing
         self.park_delay = max(self.park_delay, state.park_delay_ms / 1_000)
         if self._held.codec is not None:
             # `read` opens those of the first delivery. The next write brings any later ones.
@@ -109,6 +133,7 @@ class Journal:
         unread, self._unread = self._unread, ()
         for entry in await codec.decode_entries(unread):
             self._add(entry)
+        self.open = [one._replace(name=codec.names.plain(one.name)) for one in self.open]
         codec.names.continue_journal()
 
     def write(self, entries: list[pb.NewEntry], *, park: bool) -> None:
@@ -116,48 +141,78 @@ class Journal:
         request = pb.WriteJournalRequest(
             job_key=self._held.wire.key, known=len(self.settled), entries=entries, park=park
         )
+        if park and (stay_ms := self._stay_ms()) > 0:
+            request.stay_ms = stay_ms
         self.writing = self._held.runner.spawn(self._write(request))
+
+    def read_outcomes(self, fan_out: pb.FanOut) -> None:
+        """Begin to read those of a fan-out. It takes the place of a write."""
+        self.writing = self._held.runner.spawn(self._read_outcomes(fan_out))
 
     def stop(self, outcome: Outcome) -> None:
         """Stop the handler as a shutdown does, and give the job this outcome."""
         self.outcome = self.outcome or outcome
         self._held.runner.lose(self._held, "closing")
 
-    async def resume(self, idle: float) -> None:
+    def resume(self, idle: float) -> None:
         """Wake the parked job, because its handler has gone on after `idle` seconds."""
-        wire, now = self._held.wire, self._held.runner.now
-        delay = min(_PARK_DELAY_MAX, 2 * idle + _PARK_MARGIN)
-        log = {"type": wire.type, "job_key": wire.key, "park_delay": round(delay, 3)}
+        wire = self._held.wire
+        log = {"type": wire.type, "job_key": wire.key, "park_delay": round(_park_delay(idle), 3)}
         message = "handler went on after its job was parked: put what it has waited for into a step"
         event(logging.WARNING, "worker-parked-early", message, error=None, **log)
+        self._held.runner.spawn(self.resumer(idle)())
+
+    def resumer(self, idle: float) -> Callable[[], Coroutine[Any, Any, None]]:
+        """Return what wakes the parked job, and lets its handler be idle for longer than `idle`."""
         request = pb.WriteJournalRequest(
-            job_key=wire.key,
+            job_key=self._held.wire.key,
             lease_token=self._parked_with,
             known=len(self.settled),
-            resume_with_park_delay_ms=math.ceil(delay * 1_000),
+            resume_with_park_delay_ms=math.ceil(_park_delay(idle) * 1_000),
         )
-        backoff, until = Backoff(), now() + _RESUME_MAX
-        while True:
-            try:
-                await self._send(request, _WRITE_MAX)
-            except MillraceError as error:
-                if error.code == "NOT_FOUND":
-                    return
-                if is_refusal(error) or error.code == "CLOSED" or now() >= until:
-                    message = "parked job not resumed"
-                    event(logging.ERROR, "worker-resume-failed", message, error=error, **log)
-                    return
-                await asyncio.sleep(backoff.next())
-            else:
-                return
+        return functools.partial(_resume, self._held.runner, self._held.wire.type, request)
+
+    def _stay_ms(self) -> int:
+        held, task, rules = self._held, self._held.job_type, self._held.job_type.steps
+        # A time-out or an interceptor would see one long run in place of many short ones.
+        is_unseen = self._is_run and rules.timeout == math.inf and not rules.has_interceptors
+        can_stay = held.renews and task.credits.has_free_slot and not held.runner.is_draining
+        if len(self.settled) < _STAY_ENTRIES_MIN or not (
+            can_stay and (rules.is_strict or is_unseen)
+        ):
+            return 0
+        until = held.arrived + min(rules.timeout, task.lifetime_max) * _STAY_SHARE
+        return int(min(_STAY_MAX, until - held.runner.now()) * 1_000)
+
+    async def _read_outcomes(self, fan_out: pb.FanOut) -> None:
+        request = pb.ReadOutcomesRequest(job_key=self._held.wire.key, fan_out=fan_out.number)
+        outcomes: list[pb.JournalEntry] = []
+        codec = self._held.codec
+        try:
+            while len(outcomes) < fan_out.total and (page := await self._repeat(_READ, request)):
+                if not page.outcomes:
+                    reason = f"Expected {fan_out.total} outcomes, but got {len(outcomes)}"
+                    raise MillraceError("MALFORMED_ANSWER", reason)
+                for outcome in page.outcomes:
+                    outcome.kind = CALL
+                outcomes += await codec.decode_entries(page.outcomes) if codec else page.outcomes
+                request.offset = len(outcomes)
+        except MillraceError as error:
+            self._fail(error)
+        if len(outcomes) == fan_out.total:
+            self.outcomes[fan_out.number] = outcomes
+        self.writing = None
+        self.on_change()
 
     def _add(self, entry: pb.JournalEntry) -> None:
         count = len(self.settled)
-        if self.positions.setdefault((entry.kind, entry.name, entry.occurrence), count) == count:
+        if self.positions.setdefault(id_of(entry), count) == count:
             self.settled.append(entry)
 
     async def _write(self, request: pb.WriteJournalRequest) -> None:
-        if request.park:
+        if request.park or any(
+            one.HasField("restart") or one.undo.finished for one in request.entries
+        ):
             await self._held.flush()  # A parked job takes no checkpoints.
         if await self._encode(request):
             await self._write_parts(request)
@@ -193,22 +248,25 @@ class Journal:
 
     async def _write_parts(self, request: pb.WriteJournalRequest) -> None:
         """Only the last part parks. Its answer has all that has settled beyond `known`."""
-        first = size = 0
-        for at, entry in enumerate(request.entries):
-            size += entry.ByteSize()
-            if size > _PART_MAX and at > first:
-                part = pb.WriteJournalRequest(
-                    job_key=request.job_key, known=request.known, entries=request.entries[first:at]
-                )
-                if await self._repeat(part) is None:
-                    return
-                first, size = at, entry.ByteSize()
-        del request.entries[:first]
-        if (answer := await self._repeat(request)) is not None:
+        *earlier, last = _parts_of(request.entries)
+        for entries in earlier:
+            part = pb.WriteJournalRequest(
+                job_key=request.job_key, known=request.known, entries=entries
+            )
+            if (answer := await self._repeat(_WRITE, part)) is None:
+                return
+            self._note_parking(answer, part.lease_token)
+            if self.is_parked:
+                return
+        if earlier:
+            last = list(map(copy.copy, last))
+            del request.entries[:]
+            request.entries.extend(last)
+        if (answer := await self._repeat(_WRITE, request, request.stay_ms / 1_000)) is not None:
             await self._decode(answer)
             self._accept(answer, request.lease_token)
 
-    async def _repeat(self, request: pb.WriteJournalRequest) -> pb.WriteJournalResponse | None:
+    async def _repeat(self, method: Method[Any, A], request: Any, wait: float = 0) -> A | None:
         """Return None if the request is refused, or the job is lost."""
         held, runner, backoff = self._held, self._held.runner, Backoff()
         while held.phase is Phase.WORKING and held.lost in {None, "closing"}:
@@ -218,7 +276,9 @@ class Journal:
                 break
             request.lease_token = held.wire.jobLeaseToken
             try:
-                return await self._send(request, min(_WRITE_MAX, left))
+                return await runner._connection.call(
+                    method, request, deadline=min(_WRITE_MAX, left), wait=wait, is_repeated=False
+                )
             except MillraceError as error:
                 if is_refusal(error):
                     self._refuse(error)
@@ -229,18 +289,18 @@ class Journal:
                     runner.lose(held, "gone")
         return None
 
-    async def _send(self, request: pb.WriteJournalRequest, limit: float) -> pb.WriteJournalResponse:
-        connection = self._held.runner._connection
-        return await connection.call(_WRITE, request, deadline=limit, is_repeated=False)
-
     def _accept(self, answer: pb.WriteJournalResponse, token: str) -> None:
         for entry in answer.settled:
             self._add(entry)
         due_in = answer.next_due_in_ms / 1_000 if answer.HasField("next_due_in_ms") else math.inf
         self.next_due_at = self._held.runner.now() + due_in
+        self._note_parking(answer, token)
+
+    def _note_parking(self, answer: pb.WriteJournalResponse, token: str) -> None:
+        self.merge()
         # The job may have woken and come again before this answer.
         if answer.parked and token == self._held.wire.jobLeaseToken:
-            self._parked_with = token
+            self._parked_with, self.parked_at = token, self._held.runner.now()
 
     def _refuse(self, error: MillraceError) -> None:
         reason = f"The broker refused to write the journal: {error.reason}"
@@ -248,3 +308,55 @@ class Journal:
             runner, reason = self._held.runner, _NO_JOURNAL
             _unsupported_until[runner] = runner.now() + _UNSUPPORTED_FOR
         self.refusal = Failed(reason)
+
+
+def _parts_of(entries: Iterable[pb.NewEntry]) -> list[list[pb.NewEntry]]:
+    """Return the entries of each request."""
+    parts: list[list[pb.NewEntry]] = [[]]
+    size, has_inputs = 0, False
+    for whole in entries:
+        is_fan_out = whole.HasField("call_all")
+        for entry in _split(whole) if is_fan_out else (whole,):
+            if parts[-1] and (size + entry.ByteSize() > _PART_MAX or (has_inputs and is_fan_out)):
+                parts.append([])
+                size, has_inputs = 0, False
+            parts[-1].append(entry)
+            size, has_inputs = size + entry.ByteSize(), has_inputs or is_fan_out
+    return parts
+
+
+def _split(whole: pb.NewEntry) -> Iterator[pb.NewEntry]:
+    empty = copy.copy(whole)
+    del empty.call_all.inputs[:]
+    part, size = copy.copy(empty), 0
+    for at, text in enumerate(whole.call_all.inputs):
+        count, length = len(part.call_all.inputs), len(text.encode())
+        if count == _PART_INPUTS_MAX or (count and size + length > _PART_MAX):
+            yield part
+            part, size = copy.copy(empty), 0
+            part.call_all.offset = at
+        part.call_all.inputs.append(text)
+        size += length
+    yield part
+
+
+def _park_delay(idle: float) -> float:
+    return min(_PARK_DELAY_MAX, 2 * idle + _PARK_MARGIN)
+
+
+async def _resume(runner: Runner, job_type: str, request: pb.WriteJournalRequest) -> None:
+    backoff, until = Backoff(), runner.now() + _RESUME_MAX
+    while True:
+        try:
+            await runner._connection.call(_WRITE, request, deadline=_WRITE_MAX, is_repeated=False)
+        except MillraceError as error:
+            if error.code == "NOT_FOUND":
+                return
+            if is_refusal(error) or error.code == "CLOSED" or runner.now() >= until:
+                delay, message = request.resume_with_park_delay_ms / 1_000, "parked job not resumed"
+                log = {"type": job_type, "job_key": request.job_key, "park_delay": delay}
+                event(logging.ERROR, "worker-resume-failed", message, error=error, **log)
+                return
+            await asyncio.sleep(backoff.next())
+        else:
+            return

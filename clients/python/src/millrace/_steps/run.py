@@ -6,40 +6,61 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Any
 
+from millrace._loops import running_loop
 from millrace._steps.journal import Journal
+from millrace._steps.names import id_of
 from millrace._steps.replay import Replay
+from millrace._steps.rules import stopped
 from millrace._steps.uses import Uses
-from millrace._worker.failures import members
+from millrace._worker.failures import deciding, members
 from millrace._worker.log import event
+from millrace._worker.outcome import text_of
+from millrace.errors import BpmnError, RetryableError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
+    from millrace._steps.branches import Branches
     from millrace._worker.held import HeldJob
     from millrace.job import Job
+
+_CAUSES_MAX = 10
+"""Errors that are searched for the time-out that has led to one."""
 
 
 class StepRun:
     """Connects the uses of a handler with the journal of its job."""
 
-    def __init__(
-        self, held: HeldJob, job: Job[Any], main_task: Callable[[], asyncio.Task[Any] | None]
-    ) -> None:
-        self._held = held
+    def __init__(self, held: HeldJob, job: Job[Any], branches: Branches) -> None:
+        self._held, self._job = held, job
         self._journal = held.journal = held.journal or Journal(held)
-        self.replay = Replay(held, self._journal, main_task)
+        self.replay = Replay(held, job, self._journal, branches)
         self.uses = Uses(self.replay, job, held.job_type.read_number, held.codec)
+
+    def admits_checkpoint(self, variables: object) -> bool:
+        """Return whether it is to be saved. Any thread may call this."""
+        replay = self.replay
+        if replay.running:  # It is that step's own position.
+            return True
+        if replay.rules.is_strict:
+            message = (
+                "checkpoint between steps not saved: a replay must begin as the first run did. "
+                "Remove it, or move it into a step"
+            )
+            replay.rules.warn_once(self._job, "worker-checkpoint-ignored", message)
+            return False
+        if (stop := replay.checks.checkpoints.note_checkpoint(variables)) is None:
+            return True
+        if running_loop() is replay.loop:
+            replay.end(stop)
+        else:
+            replay.loop.call_soon_threadsafe(replay.end, stop)
+        return False
 
     async def end(self, error: BaseException | None, limit: float | None, stop: float) -> None:
         """Wind the run down, and raise what takes the place of the handler's result or `error`.
 
         Running steps have `limit` seconds to end, and `stop` seconds once they are cancelled.
         """
-        decided: BaseException | None
-        if error is None:
-            decided = self.uses.forgotten()
-        else:
-            decided = self.uses.uncaught(error, self.replay.is_unwritten)
+        decided = self.uses.forgotten() if error is None else self._decide(error)
         is_cancelled = error is not None and any(
             isinstance(one, asyncio.CancelledError) for one in members(error)
         )
@@ -49,8 +70,39 @@ class StepRun:
             event(logging.WARNING, "worker-park-caught", message, type=wire.type, job_key=wire.key)
         if is_cancelled:
             self.replay.abort()
-        await self.replay.close(has_result=error is None, limit=limit, stop_limit=stop)
+        else:
+            self.replay.checks.checkpoints.warn_of_shift()
+        may_pass = decided is not None and _may_pass(deciding(decided))
+        await self.replay.close(
+            has_result=error is None, may_pass=may_pass, limit=limit, stop_limit=stop
+        )
         if self._journal.outcome is not None:
             raise asyncio.CancelledError
         if decided is not None and decided is not error:
             raise decided from error
+
+    def _decide(self, error: BaseException) -> BaseException:
+        replay, failures = self.replay, self.uses.failures
+        if replay.rules.only_checks:
+            if (missed := next(replay.past.ahead(replay.past.place, with_open=True), None)) is None:
+                return error
+            problem = f"It has raised an error before it got to {missed}: {text_of(error)}"
+            replay.end(stopped("the handler", problem))
+        elif not self._journal.is_undoing:
+            replay.unsent.reruns.update(failures.repeatable(error))
+            if any(map(_is_of_time_out, members(error))):
+                replay.unsent.reruns.update(replay.time_limits.latest)
+        return failures.uncaught(error, set(map(id_of, replay.unsent.caught)))
+
+
+def _may_pass(error: BaseException) -> bool:
+    is_final = isinstance(error, RetryableError) and error.retries == 0
+    return not is_final and not isinstance(error, BpmnError)
+
+
+def _is_of_time_out(error: BaseException | None) -> bool:
+    for _ in range(_CAUSES_MAX):
+        if error is None or isinstance(error, TimeoutError | asyncio.TimeoutError):
+            return error is not None
+        error = error.__cause__
+    return False

@@ -7,6 +7,7 @@ import logging
 import weakref
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from millrace._loops import running_loop
 from millrace._worker.log import event
 
 if TYPE_CHECKING:
@@ -58,7 +59,7 @@ def give_up(task: asyncio.Task[Any]) -> None:
 
 def run_program(main: Coroutine[Any, Any, T]) -> T:
     """Do what `asyncio.run` does, which would wait for abandoned handlers without a limit."""
-    if asyncio._get_running_loop() is not None:
+    if running_loop() is not None:
         main.close()
         raise RuntimeError(
             "Expected no running event loop for worker.run(), but there is one. "

@@ -11,10 +11,12 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import JOURNAL_HEADER
+from millrace._steps.branches import Branches
 from millrace._steps.run import StepRun
 from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
+from millrace._worker.outcome import Failed
 from millrace._worker.reporter import Reporter
 from millrace._worker.threads import in_thread
 from millrace.errors import BpmnError, MillraceError
@@ -39,6 +41,7 @@ class Attempt:
 
     __slots__ = (
         "_apart",
+        "_branches",
         "_held",
         "_is_abandoned",
         "_is_over",
@@ -63,6 +66,7 @@ class Attempt:
         self._is_over = False
         self._is_abandoned = False
         self._steps: StepRun | None = None
+        self._branches = Branches()
 
     @property
     def lost(self) -> LostReason | None:
@@ -90,13 +94,21 @@ class Attempt:
 
     def progress(self, variables: object) -> None:
         """Save a checkpoint, unless it could overwrite one of a later attempt."""
-        if not self._is_over or (self._reason is not None and self._held.current is self):
+        is_latest = not self._is_over or (self._reason is not None and self._held.current is self)
+        if not is_latest or self._held.job_type.steps.only_checks:
+            return
+        if self._steps is None or self._steps.admits_checkpoint(variables):
             self._held.progress(variables)
 
     @property
     def is_parked(self) -> bool:
-        """Whether the broker has parked the job."""
-        return self._held.is_parked
+        """Whether the handler is stopped, and a later run goes on from its journal."""
+        held = self._held
+        if held.journal is None or held.is_parked:
+            return held.is_parked
+        outcome = held.journal.outcome
+        is_final = isinstance(outcome, Failed) and outcome.retries == 0
+        return held.lost in {"closing", "ended"} and not is_final
 
     def uses(self, job: Job[Any]) -> Uses:
         """Return the durable steps of this run. Any thread may call this."""
@@ -104,7 +116,7 @@ class Attempt:
             if self._steps is None:
                 if self._is_over or self._reason is not None:
                     raise asyncio.CancelledError
-                self._steps = StepRun(self._held, job, self._main_task)
+                self._steps = StepRun(self._held, job, self._branches)
             return self._steps.uses
 
     def report(self, done: int, of: int | None, message: str) -> None:
@@ -130,11 +142,6 @@ class Attempt:
             held.reporter = held.reporter or Reporter(held)
         return held.reporter if held.current is self else None
 
-    def _main_task(self) -> asyncio.Task[Any] | None:
-        """Return the task that runs the handler; None while a thread does."""
-        is_in_thread = self._thread is not None and not self._thread.done()
-        return None if is_in_thread else self._apart or self._held.task
-
     def abandon(self) -> None:
         """Stop waiting for a handler that does not end."""
         if not self._is_abandoned and not self._is_over:
@@ -153,11 +160,11 @@ class Attempt:
             except (KeyboardInterrupt, GeneratorExit):
                 raise
             except BaseException as error:
-                if self._steps is not None:
-                    await self._end_steps(self._steps, error)
+                if (steps := self._steps_to_end(job)) is not None:
+                    await self._end_steps(steps, error)
                 raise
-            if self._steps is not None:
-                await self._end_steps(self._steps, None)
+            if (steps := self._steps_to_end(job)) is not None:
+                await self._end_steps(steps, None)
         except (KeyboardInterrupt, GeneratorExit):
             raise
         except BaseException as error:
@@ -165,6 +172,20 @@ class Attempt:
             raise
         self._end(None)
         return result
+
+    def _steps_to_end(self, job: Job[Any]) -> StepRun | None:
+        """Return the steps. A handler that has made none may still owe undos."""
+        if (
+            self._steps is None
+            and self._reason is None
+            and JOURNAL_HEADER in job._wire.customHeaders
+        ):
+            self.uses(job)
+        return self._steps
+
+    async def _in_task(self, call: Callable[..., Any], *arguments: object) -> Any:
+        with self._branches:
+            return await resolved(call, *arguments)
 
     async def _end_steps(self, steps: StepRun, error: BaseException | None) -> None:
         left = max(0, self._timeout_at - self._held.runner.now())
@@ -178,9 +199,9 @@ class Attempt:
                 return result
             if self._reason is not None and _drop_promise(result):
                 raise asyncio.CancelledError
-            work = resolved(lambda: result)
+            work = self._in_task(lambda: result)
         else:
-            work = resolved(handler, job)
+            work = self._in_task(handler, job)
         if self._timeout is not None and self._reason is None:
             self._apart = asyncio.create_task(work)
             return await self._watch(self._apart)

@@ -28,6 +28,11 @@ class JobTypeCredits:
         """Jobs that may still be requested, whether or not credits are free."""
         return self.max - self.held - self.requested
 
+    @property
+    def has_free_slot(self) -> bool:
+        """Whether the worker could take a further job of this type."""
+        return self.held < self.max and self.pool.held < self.pool.max
+
     def release(self, jobs: int = 1) -> None:
         """Free the credits of jobs that are settled."""
         self.held -= jobs

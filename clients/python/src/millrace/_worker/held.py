@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
 from millrace._loops import in_loop
+from millrace._steps.rules import StepRules
 from millrace._worker.outcome import default_backoff
 
 if TYPE_CHECKING:
@@ -52,6 +53,7 @@ class JobType:
     read_number: ReadNumber
     sends_logs: bool = True
     has_codec: bool = False
+    steps: StepRules = field(default_factory=StepRules)
 
     @property
     def attempt_rules(self) -> tuple[tuple[str, str], ...]:

@@ -45,7 +45,7 @@ class FailureLimit:
         left_out = self.permits()
         if left_out is None:
             return
-        is_last = failure.retries == 0
+        is_last = failure.retries <= 0
         is_stored = BACKOFF_HEADER in wire.customHeaders
         event(
             logging.ERROR if is_last else logging.WARNING,
@@ -57,7 +57,7 @@ class FailureLimit:
             process_instance_key=wire.processInstanceKey,
             process_id=wire.bpmnProcessId,
             element_id=wire.elementId,
-            retries_left=failure.retries,
+            retries_left=max(0, failure.retries),
             next_try_in=None if is_last or is_stored else failure.backoff_ms / 1_000,
             failures_not_shown=left_out or None,
             problem=failure.message,

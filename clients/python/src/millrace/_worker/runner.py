@@ -101,7 +101,7 @@ class Runner:
             self._late.delivered(wire)
             earlier = self.held.get(wire.key)
             if earlier is None:
-                self._begin(job_type, wire, arrived)
+                self.begin(job_type, wire, arrived)
             else:
                 self._take_again(earlier, wire, arrived)
                 job_type.credits.release()
@@ -240,11 +240,13 @@ class Runner:
             held.wire = wire
             held.set_lease(arrived, held.job_type.lease)
 
-    def _begin(self, job_type: JobType, wire: ActivatedJob, arrived: float) -> None:
+    def begin(self, job_type: JobType, wire: ActivatedJob, arrived: float) -> HeldJob:
+        """Begin a job that has a credit, and that the worker does not hold."""
         attempt = self._attempts.get(wire.key, 0) + 1 if self._attempts else 1
         held = HeldJob(self, job_type, wire, arrived, attempt)
         self.held[wire.key] = held
         held.task = _start(self._run(held), self.loop)
+        return held
 
     async def _run(self, held: HeldJob) -> None:
         outcome = redacted(await self._work(held), held.codec)
@@ -481,4 +483,4 @@ class Runner:
         elif again is None:
             job_type.credits.release()
         else:
-            self._begin(job_type, *again)
+            self.begin(job_type, *again)

@@ -54,6 +54,10 @@ class EntryNames:
         if entry.HasField("wait"):
             entry.wait.message_name = entry.wait.message_name or entry.name
         keys = (entry.wait.message_name, entry.wait.correlation_key, entry.step.failure.code)
+        call = entry.call_all.call if entry.HasField("call_all") else entry.call
+        check_keys(
+            [*entry.receive.names, *call.tags.values], self._secrets, refuses=self._seals_texts
+        )
         # In any other journal the entry may be open already.
         check_keys(keys, self._secrets, refuses=self._seals_all and self._seals_texts)
         if not self._seals_all or (subject := subject_of()) is None:
@@ -65,6 +69,10 @@ class EntryNames:
         holder = pb.NewEntry(name=entry.name, occurrence=_HOLDER_OCCURRENCE)
         self.hide_step(holder, contents, subject)
         return [holder]
+
+    def plain(self, name: str) -> str:
+        """Return the name that the handler knows for one in the journal."""
+        return self._names.get(name, name)
 
     def is_hidden(self, name: str) -> bool:
         """Return whether a step of this name gets an alias."""
@@ -93,7 +101,7 @@ class EntryNames:
             self._aliases.setdefault(self._names[entry.name], entry.name)
             self._seals_all = self._seals_all or entry.name.startswith(_DIGEST_HEAD)
             entry.value = entry.value[end + 1 : -1]
-        name = self._names.get(entry.name, entry.name)
+        name = self.plain(entry.name)
         first = self._firsts.setdefault((entry.kind, entry.occurrence, name), entry.name)
         # Two workers can write one step under two aliases. The second must still count as an entry.
         entry.name = name if first == entry.name else MARK + entry.name

@@ -141,7 +141,8 @@ class Session:
     def _encode_entries(self, entries: Sequence[pb.NewEntry]) -> list[pb.NewEntry]:
         contents, written = self.contents(), []
         for entry in map(copy.copy, entries):
-            written += self.names.prepare(entry, contents, self.subjects.of_step)
+            if not entry.HasField("undo"):
+                written += self.names.prepare(entry, contents, self.subjects.of_step)
             written.append(self._encode_entry(entry))
         return written
 
@@ -150,13 +151,21 @@ class Session:
             with of_variable(entry.name):
                 self._encode_step(entry)
             return entry
-        self.names.hide_open(entry)
+        if entry.HasField("restart"):
+            entry.restart.variables = self._encode_input(entry.restart.variables)
+        elif not entry.HasField("undo"):  # The broker knows these two by their names.
+            self.names.hide_open(entry)
         if entry.HasField("call"):
-            variables = Writer(self).variables(load_variables(entry.call.variables or "{}"))
-            if not self.subjects.named_by(variables) and (subject := self.subjects.of_calls()):
-                variables[INHERITED] = subject
-            entry.call.variables = dump_variables(variables)
+            entry.call.variables = self._encode_input(entry.call.variables)
+        for at, text in enumerate(entry.call_all.inputs):
+            entry.call_all.inputs[at] = self._encode_input(text)
         return entry
+
+    def _encode_input(self, text: str) -> str:
+        variables = Writer(self).variables(load_variables(text))
+        if not self.subjects.named_by(variables) and (subject := self.subjects.of_calls()):
+            variables[INHERITED] = subject
+        return dump_variables(variables)
 
     def _encode_step(self, entry: pb.NewEntry) -> None:
         step, value = entry.step, None

@@ -1,0 +1,139 @@
+"""Describes the jobs and processes that a handler starts."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import zlib
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._json import dump_variables
+from millrace._names import names
+from millrace._steps.entries import remaining_ms
+from millrace._time import checked_ms, epoch_ms
+from millrace.errors import MillraceError, NonRetryableError
+from millrace.jobs import JobCommands, JobOptions, definition_of, options_to_wire
+from millrace.steps import CallOptions
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from millrace._worker.held import HeldJob
+    from millrace.jobs import JobDefinition, NewJob
+
+_CONCURRENCY_MAX = 1_000
+_KEEP_ID = 86_400.0
+"""How long a repeat of the step of `enqueue` starts no second run, in seconds."""
+_OF_LEVEL_3 = ("attempts", "backoff", "priority")
+_ONLY_OF_ENQUEUE = frozenset({"id", "keep_id", "sequence", "if_exists", "debounce"})
+
+
+def call_of(
+    job: str | JobDefinition[Any, Any] | None,
+    process: str | None,
+    tenant_id: str,
+    options: Mapping[str, Any],
+) -> pb.CallEntry:
+    """Make a call, without its variables, by a job of the tenant `tenant_id`."""
+    given = {name: value for name, value in options.items() if value is not None}
+    for name in given.keys() - {"timeout", *CallOptions.__annotations__}:
+        cure = "Use job.enqueue" if name in _ONLY_OF_ENQUEUE else "See CallOptions"
+        raise TypeError(f"Expected an option of a call, but got {name!r}. {cure}")
+    if bool(job) == bool(process):
+        raise ValueError("Expected either a job or a process, as in call(name, 'send-mail')")
+    if not job:
+        if given:
+            raise TypeError(f"Expected options only for a job, but {process!r} is a process")
+        return pb.CallEntry(process_id=process)
+    called = definition_of(job, JobOptions(**{name: given.get(name) for name in _OF_LEVEL_3}))
+    if (called.delay is not None and "delay" not in given) or called.debounce is not None:
+        raise ValueError(
+            f"Expected a job that begins at once, but {called.type!r} has a delay or a debounce. "
+            "Pass the delay to the call, or use job.enqueue"
+        )
+    if called.tenant_id and called.tenant_id != tenant_id:
+        raise ValueError(
+            f"Expected a job of the caller's tenant {tenant_id!r}, "
+            f"but {called.type!r} is defined for {called.tenant_id!r}"
+        )
+    call = _of_level_4(given)
+    # An older gateway would ignore those fields. Without a target it refuses the call.
+    setattr(call, "newer_job_type" if call.ListFields() else "job_type", called.type)
+    if (tries := options_to_wire(called)) is not None:
+        call.attempts, call.priority = tries.attempts, tries.priority
+        call.backoff_from_ms, call.backoff_to_ms = tries.backoff_from_ms, tries.backoff_to_ms
+    return call
+
+
+def _of_level_4(given: Mapping[str, Any]) -> pb.CallEntry:
+    if (end := given.get("on_exhausted", "incident")) not in {"fail", "incident"}:
+        raise ValueError(f"Expected 'fail' or 'incident' as on_exhausted, but got {end!r}")
+    call = pb.CallEntry(queue=given.get("queue"))
+    if end == "fail":
+        call.fail_when_exhausted = True
+    for name in given.keys() & {"delay", "timeout"}:
+        setattr(call, f"{name}_ms", remaining_ms(name, given[name]))
+    for name in given.keys() & {"keep_completed", "keep_failed"}:
+        setattr(call, f"{name}_ms", checked_ms(name, given[name]))
+    if "at" in given:
+        call.at_ms = max(0, epoch_ms("at", given["at"]))
+    if tags := names("tags", given.get("tags", ())):
+        call.tags.values.extend(tags)
+    return call
+
+
+def call_all_of(
+    call: pb.CallEntry, inputs: Iterable[object], concurrency: int | None, *, has_digest: bool
+) -> pb.NewEntry:
+    """Make a fan-out with all its inputs. A digest would tell of sealed ones."""
+    if call.HasField("timeout_ms"):
+        raise TypeError("Expected no timeout for call_all. Give one to the task of its job")
+    if concurrency is not None and concurrency not in range(1, _CONCURRENCY_MAX + 1):
+        raise ValueError(f"Expected a concurrency of 1 to {_CONCURRENCY_MAX}, not {concurrency!r}")
+    texts = [dump_variables(one) or "{}" for one in inputs]
+    digest = _digest_of(texts) if has_digest else 0
+    return pb.NewEntry(
+        call_all=pb.CallAllEntry(
+            call=call, total=len(texts), inputs=texts, concurrency=concurrency, digest=digest
+        )
+    )
+
+
+def _digest_of(texts: list[str]) -> int:
+    def number(text: str) -> float:  # Other languages write 1.0 as 1.
+        return int(value) if (value := float(text)).is_integer() else value
+
+    read = json.JSONDecoder(parse_float=number).decode
+    write = json.JSONEncoder(ensure_ascii=False, sort_keys=True, separators=(",", ":")).encode
+    digest = 0
+    for text in texts:
+        digest = zlib.crc32(f"{write(read(text))}\n".encode(errors="backslashreplace"), digest)
+    return digest
+
+
+def once(job: NewJob, step_id: str, tenant_id: str) -> NewJob:
+    """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
+    chosen = definition_of(job.job, job)
+    job = replace(job, tenant_id=chosen.tenant_id or tenant_id)
+    if job.id is not None or chosen.debounce is not None:
+        return job
+    # A hash has a fixed length, and does not show the step's key.
+    digest = base64.urlsafe_b64encode(hashlib.sha256(step_id.encode()).digest())
+    return replace(job, id=f"step:{digest.decode().rstrip('=')}", keep_id=_KEEP_ID)
+
+
+async def enqueue_for(held: HeldJob, job: NewJob) -> int:
+    """Enqueue with the connection and the codec of a job in hand. Return the key of the run."""
+    commands = JobCommands()
+    commands._connection = held.runner._connection
+    try:
+        if held.codec is not None:
+            job = replace(job, variables=await held.codec.encode(job.variables or {}, job.id))
+        return (await commands._enqueue_one(commands._request_of(job))).key
+    except MillraceError as error:
+        if error.code == "INVALID_ARGUMENT":
+            raise NonRetryableError(error.reason) from error
+        raise

@@ -1,0 +1,105 @@
+"""The names of entries. A key is part of the name, so brokers and codecs need not know of keys."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+from uuid import UUID
+
+from millrace._contract.millrace.v1 import journal_pb2 as pb
+
+STEP, SLEEP = pb.ENTRY_KIND_STEP, pb.ENTRY_KIND_SLEEP
+WAIT, CALL = pb.ENTRY_KIND_WAIT, pb.ENTRY_KIND_CALL
+KIND_NAMES = {STEP: "step", SLEEP: "sleep", WAIT: "wait", CALL: "call"}
+
+_KINDS_BY_FIELD = {
+    **{name: kind for kind, name in KIND_NAMES.items()},
+    "receive": WAIT,
+    "call_all": CALL,
+    "restart": CALL,
+    "undo": STEP,
+}
+
+NAME_MAX = 256
+"""Longest name, and longest type and code of a failure, in UTF-16 units."""
+NOTE_OCCURRENCE_MIN = 1_000_000
+"""From here on, an entry is a note of a codec or an SDK, which the checks of all SDKs ignore."""
+PATCH_PREFIX = "millrace:patch:"
+TIMED_OUT = "millrace:timed-out"
+"""Names the step that says which use a time limit of asyncio has cancelled."""
+
+
+class EntryId(NamedTuple):
+    """Identifies an entry."""
+
+    kind: pb.EntryKind
+    name: str
+    occurrence: int
+
+    def __str__(self) -> str:
+        return f"the {KIND_NAMES.get(self.kind, 'entry')} {self.name!r}"
+
+    def shifted(self, by: int) -> EntryId:
+        """Return another occurrence of the same name."""
+        return EntryId(self.kind, self.name, self.occurrence + by)
+
+    @property
+    def family(self) -> tuple[int, str]:
+        """The kind, and the name without its key."""
+        return self.kind, self.name.partition("[")[0] if self.name.endswith("]") else self.name
+
+    @property
+    def key(self) -> str:
+        """Empty if it has none."""
+        return self.name[:-1].partition("[")[2] if self.name.endswith("]") else ""
+
+
+RESTART = EntryId(CALL, "millrace:restart", 1)
+UNDO = EntryId(STEP, "millrace:undo", 1)
+UNDOING = EntryId(STEP, "millrace:undoing", 1)
+UNDONE = EntryId(STEP, "millrace:undone", 1)
+
+
+def kind_of(entry: pb.NewEntry) -> pb.EntryKind:
+    """Return the kind that an entry has in the journal."""
+    return next(kind for field, kind in _KINDS_BY_FIELD.items() if entry.HasField(field))
+
+
+def id_of(entry: pb.NewEntry | pb.JournalEntry) -> EntryId:
+    """Return what identifies an entry."""
+    kind = entry.kind if isinstance(entry, pb.JournalEntry) else kind_of(entry)
+    return EntryId(kind, entry.name, entry.occurrence)
+
+
+def entry_name(name: object, key: object = None) -> str:
+    """Join a name and a key. Raise ValueError or TypeError if no entry can have them."""
+    if not isinstance(name, str) or not 0 < _length(name) <= NAME_MAX:
+        raise ValueError(f"Expected a name first, a text of 1 to {NAME_MAX} characters")
+    if key is None:
+        return name
+    if not isinstance(key, str | int | UUID) or isinstance(key, bool) or key == "":
+        shown = repr(key) if key == "" else type(key).__name__
+        raise TypeError(f"Expected a text, a whole number or a UUID as key, but got {shown}")
+    if "[" in name:
+        raise ValueError("Expected no '[' in a name that has a key")
+    # The format of an enum's member differs between versions of Python.
+    text = key if isinstance(key, str) else str(int(key) if isinstance(key, int) else key)
+    if _length(whole := name + "[" + text + "]") > NAME_MAX:
+        limit = f"at most {NAME_MAX - 2} characters together"
+        raise ValueError(f"Expected name and key to have {limit}. Use a hash as key")
+    return whole
+
+
+def rerun_mark_of(position: int) -> EntryId:
+    """Return the entry that says that the failure at this position has ended an attempt."""
+    return EntryId(SLEEP, "millrace:rerun", position + 1)
+
+
+def sequel_of(name: str, word: str, position: int) -> EntryId:
+    """Return the step that is the `rerun` or the `undo` of the one at this position."""
+    suffix = f" ({word})"
+    start = name.encode("utf-16-le")[: 2 * (NAME_MAX - len(suffix))]
+    return EntryId(STEP, start.decode("utf-16-le", "ignore") + suffix, position + 1)
+
+
+def _length(text: str) -> int:
+    return len(text.encode("utf-16-le")) // 2

@@ -1,0 +1,50 @@
+"""How the handler of one task is held to its journal."""
+
+from __future__ import annotations
+
+import functools
+import math
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from millrace._steps.clean_ups import unguarded_clean_up
+from millrace._worker.outcome import Failed
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from millrace.job import Job
+
+
+@dataclass(eq=False)
+class StepRules:
+    """All jobs of a task share them."""
+
+    handler: Callable[..., Any] | None = None
+    is_strict: bool = False
+    """What cannot be known to be right is refused, and not only logged."""
+    timeout: float = math.inf
+    """Of the task, in seconds."""
+    has_interceptors: bool = False
+    replays_each_step: bool = False
+    """For `run_handler`."""
+    only_checks: bool = False
+    """For `check_replay`: no use begins."""
+    planned_wakes: int = 0
+    _warned: set[str] = field(default_factory=set)
+
+    @functools.cached_property
+    def clean_up(self) -> str | None:
+        """Where the handler has a clean-up that parking would run."""
+        return unguarded_clean_up(self.handler)
+
+    def warn_once(self, job: Job[Any], code: str, message: str) -> None:
+        """Warn through the job's logger, so that the page shows it."""
+        if code not in self._warned:
+            self._warned.add(code)
+            job.log.warning(message, extra={"code": code})
+
+
+def stopped(what: object, problem: str) -> Failed:
+    """Return the outcome of a failed check: an incident, also for a run that would else end."""
+    return Failed(f"The worker refused {what}. {problem}", retries=-1)

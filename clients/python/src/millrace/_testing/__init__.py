@@ -1,0 +1,1 @@
+"""Runs handlers without a worker, for `millrace.testing`."""

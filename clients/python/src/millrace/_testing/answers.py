@@ -1,0 +1,97 @@
+"""What a test answers in place of a broker."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._json import load_variables
+from millrace._steps import entries
+from millrace._steps.names import CALL, STEP, kind_of
+from millrace.errors import BpmnError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from millrace.jobs import NewJob
+    from millrace.steps import Message
+
+
+@dataclass
+class Answers:
+    """The options of `make_job` and `run_handler`."""
+
+    on_wait: Callable[[str, str], object] | None
+    on_call: Callable[[str, dict[str, Any]], object] | None
+    on_enqueue: Callable[[NewJob], object] | None
+    messages: list[Message]
+    fan_outs: list[list[pb.JournalEntry]] = field(default_factory=list)
+    _last_key: int = 1
+
+    def enqueue(self, job: NewJob) -> int:
+        """Show a job to the test, and return a key for it."""
+        if self.on_enqueue is not None:
+            self.on_enqueue(job)
+        self._last_key += 1
+        return self._last_key
+
+    def settle(self, entry: pb.NewEntry, *, catches: bool) -> pb.JournalEntry | None:
+        """Return None without an answer. `catches`: an error of `on_call` fails the call."""
+        settled = unanswered(entry)
+        if settled.kind == STEP:
+            return entries.settled_of(entry)
+        if entry.HasField("wait") and self.on_wait is not None:
+            variables = self.on_wait(entry.wait.message_name, entry.wait.correlation_key)
+            settled.value = entries.value_text(variables)
+        elif message := next((m for m in self.messages if m.name in entry.receive.names), None):
+            self.messages.remove(message)
+            settled.value = entries.value_text(message)
+        elif entry.HasField("call") and self.on_call is not None:
+            settled.MergeFrom(self._call(entry.call, entry.call.variables, catches=catches))
+            return settled
+        elif entry.HasField("call_all") and self.on_call is not None:
+            asked, number = entry.call_all, len(self.fan_outs)
+            self.fan_outs.append(
+                [self._call(asked.call, one, catches=True) for one in asked.inputs]
+            )
+            settled.fan_out.CopyFrom(
+                pb.FanOut(number=number, total=asked.total, digest=asked.digest)
+            )
+            return settled
+        return settled if settled.value else None
+
+    def _call(self, call: pb.CallEntry, variables: str, *, catches: bool) -> pb.JournalEntry:
+        assert self.on_call is not None
+        target = call.job_type or call.newer_job_type or call.process_id
+        try:
+            result = self.on_call(target, load_variables(variables))
+        except Exception as error:
+            if not catches or isinstance(error, AssertionError):
+                raise
+            failed = entries.failed_step(error, lambda value: value, is_last=True)
+            if not isinstance(error, BpmnError | TimeoutError):
+                failed.failure.type = "Failed"
+            return pb.JournalEntry(kind=CALL, value=failed.value, failure=failed.failure)
+        return pb.JournalEntry(kind=CALL, value=entries.value_text(result))
+
+
+def unanswered(entry: pb.NewEntry) -> pb.JournalEntry:
+    """Return an entry whose time is over."""
+    return pb.JournalEntry(kind=kind_of(entry), name=entry.name, occurrence=entry.occurrence)
+
+
+def end_ms(entry: pb.NewEntry, now_ms: int) -> int | None:
+    """Return when an entry that begins now ends by itself, if it does."""
+    if entry.HasField("sleep"):
+        return max(entry.sleep.until_ms, now_ms + entry.sleep.duration_ms)
+    wait = entry.receive if entry.HasField("receive") else entry.wait
+    return now_ms + wait.timeout_ms if wait.HasField("timeout_ms") else None
+
+
+def missing_answer(entry: pb.NewEntry, function: str) -> str:
+    """Say which option of a function must answer an entry."""
+    if kind_of(entry) == CALL:
+        return f"Expected on_call of {function} to answer the call {entry.name!r}"
+    option = "messages" if entry.HasField("receive") else "on_wait"
+    return f"Expected {option} of {function} to answer the wait {entry.name!r}"

@@ -1,0 +1,155 @@
+"""The broker's side of one run, in memory, for `run_handler`."""
+
+from __future__ import annotations
+
+import copy
+import time
+from typing import TYPE_CHECKING, Any
+
+from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
+from millrace._contract.millrace.v1 import journal_pb2 as pb
+from millrace._json import JOB_ID_HEADER, dump_variables, load_variables
+from millrace._numbers import read_exactly
+from millrace._steps.names import id_of
+from millrace._steps.rules import StepRules
+from millrace._testing.answers import end_ms, missing_answer, unanswered
+from millrace._testing.delivery import headers_of, outcome_of
+from millrace._worker.attempt import attempts
+from millrace._worker.outcome import Completed, ErrorThrown, Failed
+from millrace.errors import BpmnError, NonRetryableError, invalid_argument
+from millrace.jobs import NewJob
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from millrace._connection import Method
+    from millrace._steps.names import EntryId
+    from millrace._testing.answers import Answers
+
+_DELIVERIES_MAX = 1_000
+"""Replays and restarts of one test."""
+
+
+class MemoryRun:
+    """Its clock moves to the next end of an entry whenever the job is parked."""
+
+    def __init__(self, variables: str, answers: Answers) -> None:
+        self._variables, self._answers = variables, answers
+        self._journal = pb.JournalState()
+        self._entries: dict[EntryId, pb.NewEntry] = {}
+        self._open: dict[EntryId, int | None] = {}
+        """When each ends by itself."""
+        self._now_ms = round(time.time() * 1_000)
+        self._job_id = 1
+        self._failure: Exception | None = None
+        """It ends the run once the steps are undone."""
+        self._end: BaseException | None = None
+
+    async def result_of(self, handler: Callable[..., Any], *, is_strict: bool) -> dict[str, Any]:
+        """Deliver the job until it has ended."""
+        rules = StepRules(handler, is_strict=is_strict, replays_each_step=True)
+        attempt = attempts(handler, None)
+        for _ in range(_DELIVERIES_MAX):
+            wire = ActivatedJob(key=1, type="test", retries=1, jobLeaseToken="test")
+            wire.variables = self._variables
+            wire.customHeaders = headers_of(self._journal, {JOB_ID_HEADER: str(self._job_id)})
+            outcome = await outcome_of(self, wire, attempt, rules=rules, read_number=read_exactly)
+            if self._end is not None:
+                raise self._end
+            if isinstance(outcome, Completed):
+                return load_variables(outcome.variables)
+            if isinstance(outcome, Failed | ErrorThrown):
+                self._fail(outcome)
+        raise NonRetryableError(
+            f"Expected the handler to end within {_DELIVERIES_MAX} replays. Give it fewer items, "
+            "or a message that ends its loop"
+        )
+
+    async def call(self, method: Method[Any, Any], request: Any, **options: Any) -> object:
+        """Answer a request of the worker. It reads no answer to a report or an outcome."""
+        try:
+            if isinstance(request, pb.WriteJournalRequest):
+                return self._write(request)
+            if isinstance(request, jobs_pb2.EnqueueJobRequest):
+                key = self._answers.enqueue(_job_of(request))
+                return jobs_pb2.EnqueueJobResponse(process_instance_key=key)
+        except BaseException as error:  # That of `pytest.fail` is no `Exception`.
+            self._end = error
+            raise invalid_argument("The test has failed") from error
+        if isinstance(request, pb.ReadOutcomesRequest):
+            return pb.ReadOutcomesResponse(outcomes=self._answers.fan_outs[request.fan_out])
+        if isinstance(request, attempts_pb2.SaveCheckpointRequest):
+            saved = load_variables(self._variables) | load_variables(request.variables)
+            self._variables = dump_variables(saved)
+        return None
+
+    def _fail(self, outcome: Failed | ErrorThrown) -> None:
+        if isinstance(outcome, Failed):
+            self._failure = NonRetryableError(outcome.message)
+            self._failure.__cause__ = outcome.cause
+        else:
+            variables = load_variables(outcome.variables) or None
+            self._failure = BpmnError(outcome.code, outcome.message, variables=variables)
+        is_stopped = isinstance(outcome, Failed) and outcome.retries < 0
+        has_undos = any(entry.has_undo for entry in self._journal.settled)
+        if is_stopped or self._journal.undoing or not has_undos:
+            raise self._failure
+        self._journal.undoing = True
+
+    def _write(self, request: pb.WriteJournalRequest) -> pb.WriteJournalResponse:
+        for entry in request.entries:
+            if entry.HasField("restart"):
+                self._variables, self._job_id = entry.restart.variables, self._job_id + 1
+                self._journal, self._entries, self._open = pb.JournalState(), {}, {}
+                return pb.WriteJournalResponse(parked=True)
+            if entry.undo.finished:
+                self._end = self._failure
+                return pb.WriteJournalResponse(parked=True)
+            self._add(entry)
+        self._settle_due()
+        if (settled := self._journal.settled[request.known :]) or not request.park:
+            return pb.WriteJournalResponse(settled=settled)
+        if not (ends := [end for end in self._open.values() if end is not None]):
+            latest = self._entries[next(reversed(self._open))]
+            raise NonRetryableError(missing_answer(latest, "run_handler"))
+        self._now_ms = min(ends)
+        self._settle_due()
+        return pb.WriteJournalResponse(parked=True)
+
+    def _add(self, part: pb.NewEntry) -> None:
+        if (entry := self._entries.get(id_of(part))) is None:
+            entry = self._entries[id_of(part)] = copy.copy(part)
+        elif 0 < part.call_all.offset == len(entry.call_all.inputs):
+            entry.call_all.inputs.extend(part.call_all.inputs)
+        else:
+            return
+        if len(entry.call_all.inputs) < entry.call_all.total:
+            return
+        if (settled := self._answers.settle(entry, catches=True)) is None:
+            self._open[id_of(entry)] = end_ms(entry, self._now_ms)
+        else:
+            self._journal.settled.append(settled)
+
+    def _settle_due(self) -> None:
+        for entry, end in list(self._open.items()):
+            if end is not None and end <= self._now_ms:
+                del self._open[entry]
+                self._journal.settled.append(unanswered(self._entries[entry]))
+
+
+def _job_of(request: jobs_pb2.EnqueueJobRequest) -> NewJob:
+    tries = request.options
+    backoff = (tries.backoff_from_ms / 1_000, tries.backoff_to_ms / 1_000)
+    return NewJob(
+        request.type,
+        load_variables(request.variables),
+        request.id or None,
+        attempts=tries.attempts or None,
+        backoff=backoff if tries.HasField("backoff_from_ms") else None,
+        priority=tries.priority or None,
+        delay=request.delay_ms / 1_000 or None,
+        debounce=request.debounce_ms / 1_000 or None,
+        keep_id=request.keep_id_ms / 1_000 if request.HasField("keep_id_ms") else None,
+        tenant_id=request.tenant_id or None,
+    )

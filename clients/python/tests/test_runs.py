@@ -1,0 +1,116 @@
+"""Runs on a broker: mailboxes, fan-outs, undos, time limits, and the check of new code."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING, Any
+
+import pytest
+from runner_setup import until
+from test_codec import IBAN, files_of
+from test_step_habits import limited
+from test_steps import DAY, run
+
+from millrace import Client, Job, MillraceError, Result, RunId, Worker
+from millrace._steps import journal, replay
+from millrace.codec import Codec, Encrypt, FolderKeys
+from millrace.testing import check_replay
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from millrace.testing import TestBroker
+
+pytestmark = pytest.mark.asyncio(loop_scope="module")
+
+
+async def test_a_sealed_run_receives_restarts_fans_out_and_is_undone(
+    broker: TestBroker, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(journal, "_PART_INPUTS_MAX", 2)
+    encrypt = Encrypt(variables=["iban"], subject="owner", keys=FolderKeys(tmp_path), texts=True)
+    client = Client(broker.address, tls=False, codec=Codec(encrypt=encrypt))
+    worker, seen, undone = Worker(client, steps="strict"), list[Any](), list[str]()
+    worker.task("echo")(lambda job: {"iban": job.variables["iban"]})
+
+    @worker.task("account")
+    async def account(job: Job[Any]) -> None:
+        if "iban" not in job.variables:
+            mail = await job.receive("open")
+            assert mail is not None
+            await job.restart(mail.data)
+        await job.step("hold", lambda: IBAN, key=IBAN, undo=undone.append)
+        echoes = await job.call_all("all", "echo", [{"iban": f"{IBAN}{n}"} for n in range(3)])
+        key = await job.enqueue("later", "echo", job.variables)
+        await job.step("note", lambda: seen.extend([echoes, key]))
+        await job.sleep("rest", DAY)
+
+    ref, data = RunId("account", "7"), {"owner": 7, "iban": IBAN}
+    async with client, worker:
+        with pytest.raises(MillraceError, match="NOT_FOUND"):
+            await client.runs.send(ref, "open", data)
+        sent = await client.runs.send(ref, "open", data, or_enqueue={"owner": 7})
+        await until(lambda: seen)
+        assert (sent.enqueued, seen[0]) == (True, [{"iban": f"{IBAN}{n}"} for n in range(3)])
+        assert await client.result(seen[1]) == {"iban": IBAN}
+        check = await check_replay(client, "account", account)
+        assert (check.checked, check.departures) == (1, ())
+        assert await client.runs.cancel(ref)
+        with pytest.raises(MillraceError, match="ABORTED"):
+            await client.result(sent.key)
+    assert (undone, len(seen)) == ([IBAN], 2)
+    assert IBAN.encode() not in files_of(broker._folder)
+
+
+async def test_new_code_is_checked_without_an_effect(broker: TestBroker) -> None:
+    worker, ran, change = Worker(broker.client), list[str](), ""
+
+    @worker.task("bill")
+    def bill(job: Job[Any]) -> None:
+        if change == "raises":
+            raise KeyError("plan")
+        if change == "early" or (change == "patched" and job.sync.patched("fee")):
+            job.sync.step("fee", lambda: ran.append("fee"))
+        job.sync.step("charge", lambda: ran.append("charge"))
+        if change == "late":
+            job.sync.step("fee", lambda: ran.append("fee"))
+        job.sync.sleep("month", 30 * DAY)
+
+    async with worker:
+        await broker.client.enqueue("bill", id="ada")
+        await until(lambda: worker.metrics().types["bill"].given_back)
+    texts = {"": "", "patched": "", "early": "'charge'", "late": "'month'", "raises": "KeyError"}
+    for change, text in texts.items():
+        check = await check_replay(broker.client, "bill", bill)
+        found = [(one.id, text in one.problem) for one in check.departures]
+        assert (check.checked, found) == (1, [("ada", True)] if text else []), change
+    assert ran == ["charge"]
+
+
+@pytest.mark.parametrize(("how", "max_jobs"), [("wait_for", 2), ("timeout", 1)])
+async def test_a_limit_of_asyncio_around_a_call_expires(
+    broker: TestBroker, monkeypatch: pytest.MonkeyPatch, how: str, max_jobs: int
+) -> None:
+    monkeypatch.setattr(replay, "_BRANCH_PARK_DELAY", 0.01)
+    worker = Worker(broker.client, max_jobs=max_jobs)
+
+    @worker.task(how)
+    async def handler(job: Job[Any]) -> Result:
+        with pytest.raises(asyncio.TimeoutError):
+            await limited(job.call("quote", "unserved"), 0.2, how)
+        return {"price": await job.step("guess", lambda: 7)}
+
+    async with worker:
+        assert await broker.client.result(await broker.client.enqueue(how)) == {"price": 7}
+
+
+async def test_a_clean_up_does_not_make_a_time_out_final(broker: TestBroker) -> None:
+    async def handler(job: Job[Any]) -> Result:
+        takes, limit = (60, 0.02) if job.attempt == 1 else (0, 60)
+        try:
+            await asyncio.wait_for(job.step("slow", lambda: asyncio.sleep(takes)), limit)
+        finally:
+            await job.step("tidy", lambda: None)
+        return {"attempt": job.attempt}
+
+    assert await run(broker, handler) == {"attempt": 2}
