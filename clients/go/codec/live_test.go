@@ -203,6 +203,7 @@ func TestNamesCallsAndTextsStaySealed(t *testing.T) {
 	w.Handle("code", func(context.Context, *worker.Job) (any, error) { return nil, &worker.BPMNError{Code: iban} })
 	serve(t, w)
 	expectRefusedKeys(t, client, c)
+	expectSealedMailAndChildren(t, broker, client)
 	for _, name := range []string{"paid", "sent"} {
 		must(client.PublishMessage(t.Context(), millrace.PublishMessageRequest{Name: name, CorrelationKey: "17", TimeToLive: time.Hour}))
 	}
@@ -237,6 +238,52 @@ func expectRefusedKeys(t *testing.T, client *millrace.Client, c *Codec) {
 	for index, answer := range answers {
 		if !strings.Contains(answer, `found that of "iban"`) {
 			t.Errorf("%d: expected a refusal, but got %s", index, answer)
+		}
+	}
+}
+
+// expectSealedMailAndChildren passes a sealed value through a message, a fan-out, a restart, an undo and an enqueued job.
+func expectSealedMailAndChildren(t *testing.T, broker *millracetest.Broker, client *millrace.Client) {
+	w, seen := worker.New(client, worker.Options{StrictSteps: true}), make(chan string, 10)
+	worker.HandleJob(w, innerJob, func(_ context.Context, _ *worker.Job, input claim) (claim, error) {
+		seen <- input.IBAN
+		return input, nil
+	})
+	w.Handle("mail", worker.Typed(func(ctx context.Context, _ *worker.Job, input claim) (any, error) {
+		if input.IBAN != "" {
+			_, held := worker.Step(ctx, worker.Key("hold", "Lovelace"), func(context.Context, string) (string, error) { return input.IBAN, nil },
+				worker.StepUndo(func(_ context.Context, _, result string) error { seen <- result; return nil }))
+			_, patched := worker.Patched(ctx, "Lovelace")
+			_, enqueued := worker.Enqueue(ctx, "apart", innerJob.Request(input))
+			return nil, errors.Join(held, patched, enqueued, worker.Permanent(errors.New("declined")))
+		}
+		message, _, err := worker.Receive[claim](ctx, 0, "claim")
+		if err != nil {
+			return nil, err
+		}
+		results, err := worker.CallAll(ctx, "Lovelace-all", innerJob, []claim{message.Data}, worker.CallAllOptions{})
+		if err != nil {
+			return nil, err
+		}
+		return nil, worker.Restart(ctx, results[0].Value)
+	}))
+	broker.Serve(w)
+	key, _, err := client.SendToRun(t.Context(), millrace.SendRequest{
+		To: millrace.RunRef{Type: "mail", ID: "one"}, Name: "claim", Data: claim{CustomerID: 17, IBAN: iban},
+		OrEnqueue: &millrace.EnqueueRequest{Variables: claim{CustomerID: 17}, Options: millrace.JobOptions{OnExhausted: millrace.ExhaustedFail}},
+	})
+	check(err)
+	if err := client.Result(t.Context(), key, nil); !errors.Is(err, millrace.FailedPrecondition) {
+		t.Fatalf("expected a run that has failed for good, but got %v", err)
+	}
+	for range 3 {
+		select {
+		case got := <-seen:
+			if got != iban {
+				t.Errorf("expected the opened value, but got %q", got)
+			}
+		case <-time.After(time.Minute):
+			t.Fatal("expected two children and an undo")
 		}
 	}
 }

@@ -20,6 +20,7 @@ var habitTests = map[string]func(*rig){
 	"recovered-panic": testRecoveredPanic, "passing-panic": testPassingPanic, "cause": testCause, "lost-field": testLostField,
 	"cancelled-step": testCancelledStep, "cancelled-sibling": testCancelledSibling, "cancelled-look-up": testCancelledLookUp,
 	"deadline": testDeadline, "deadline-of-run": testDeadlineOfRun, "strict-deadline": testStrictDeadline, "timer": testTimerBesideWait,
+	"pool": testPoolInAnotherOrder,
 }
 
 func (r *rig) beStrict() {
@@ -99,6 +100,22 @@ func testMapLoop(r *rig) {
 	for seller := 1; seller <= 6; seller++ {
 		r.equal(r.count(fmt.Sprintf(":pay[%d]:1]", seller)), 1)
 	}
+}
+
+func testPoolInAnotherOrder(r *rig) {
+	r.beStrict()
+	r.expectResult(r.start(func(ctx context.Context, job *worker.Job) (any, error) {
+		if job.Attempt() == 1 {
+			return nil, errors.Join(r.step(ctx, worker.Key("reserve", "a"), nil), errDeclined)
+		}
+		return is("paid"), group(ctx, func(ctx context.Context) (err error) {
+			for _, item := range []string{"b", "a"} {
+				err = errors.Join(err, r.step(ctx, worker.Key("reserve", item), nil), r.step(ctx, worker.Key("pay", item), nil))
+			}
+			return err
+		})
+	}), "paid")
+	r.equal([]int{r.count("<reserve["), r.count("<pay[")}, []int{2, 2})
 }
 
 func testRetryLoop(r *rig) {

@@ -35,6 +35,9 @@ func (r *stepRun) check(u *use) error {
 		return r.halt(checkFailure("the last round of %s had more tries than its attempts allow. Restore them until this run has ended", u.key))
 	}
 	if !isNew {
+		if u.lane != nil {
+			r.isWary.Store(false)
+		}
 		return nil
 	}
 	u.isHeld, u.place = u.role != sequelRole, r.past.place

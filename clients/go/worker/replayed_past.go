@@ -24,13 +24,17 @@ type replayedPast struct {
 	// open are the open entries that no use has asked for.
 	open     []entryKey
 	families map[entryKey]bool
+	// newItems are the keys whose goroutines have left the past. A full pool cannot ask for the other items before these have ended.
+	newItems map[string]bool
 	// place is the position of the entry that the handler got last. Its own goroutines replay in any order, so all that is known of
 	// one is that it has come as far as forkPlace, the last position that a lane got.
 	place, forkPlace int
 }
 
 func pastOf(j *journal) *replayedPast {
-	p := &replayedPast{journal: j, isUnasked: make([]bool, len(j.settled)), families: map[entryKey]bool{}, place: -1, forkPlace: -1}
+	p := &replayedPast{
+		journal: j, isUnasked: make([]bool, len(j.settled)), families: map[entryKey]bool{}, newItems: map[string]bool{}, place: -1, forkPlace: -1,
+	}
 	for position, entry := range j.settled {
 		key := keyOf(entry)
 		isOfCodec := key.occurrence >= holderOccurrence || strings.HasPrefix(key.name, "<sealed>") || j.position(key) != position
@@ -78,6 +82,9 @@ func (p *replayedPast) askAt(position int) {
 func (p *replayedPast) reach(u *use, position int) {
 	if u.lane.hasNoOrder() {
 		p.place = max(p.place, position)
+		if _, item := u.counted.split(); item != "" && position >= len(p.isUnasked) {
+			p.newItems[item] = true
+		}
 	} else {
 		p.place, p.forkPlace = position, position
 	}
@@ -101,7 +108,8 @@ func anyEntry(entryKey) bool { return true }
 // departureOf returns the entry with which an earlier run went on where this new use is made.
 func (p *replayedPast) departureOf(u *use, withOpen bool) (other entryKey, departs bool) {
 	family, item := u.key.split()
-	if isFurtherRound := (item != "" || u.key.occurrence > 1) && p.families[family]; !isFurtherRound || u.role == patchRole {
+	isFurtherRound := p.newItems[item] || ((item != "" || u.key.occurrence > 1) && p.families[family])
+	if !isFurtherRound || u.role == patchRole {
 		return p.ahead(&u.place, anyEntry, withOpen)
 	}
 	// A loop with keys may come in another order, so the entries of other items say nothing.

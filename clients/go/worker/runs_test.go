@@ -87,7 +87,8 @@ func testChildren(r *rig) {
 			return nil, err
 		}
 		var late, failed *worker.StepError
-		if _, err := worker.CallWith(ctx, "late", echo, text{}, worker.CallOptions{Delay: time.Hour, Timeout: time.Second}); !errors.As(err, &late) {
+		_, err = worker.CallWith(ctx, "late", echo, text{}, worker.CallOptions{Delay: time.Hour, Timeout: time.Second})
+		if !errors.As(err, &late) {
 			return nil, err
 		}
 		results, err := worker.CallAll(ctx, "all", echo, inputs, worker.CallAllOptions{Concurrency: 2})

@@ -77,7 +77,8 @@ type stepRun struct {
 	cancel  context.CancelFunc
 	// isLive: the handler does not repeat what an earlier run has done. It needs no lock.
 	isLive atomic.Bool
-	// isWary: the handler may have decided by something that a replay lacks, so any worker refuses a departure. It needs no lock.
+	// isWary: since its last replayed use, the handler may have decided by something that a replay lacks. Any worker then refuses
+	// a departure. It needs no lock.
 	isWary atomic.Bool
 
 	state stepState
@@ -279,7 +280,8 @@ func (r *stepRun) misuse(u *use) error {
 	case slices.ContainsFunc(r.pending, isTwin):
 		return fmt.Errorf("expected %s once at a time, but two are under way. Give each a name of its own, as with worker.Key", key)
 	case key.kind == waitKind && r.openWaits[name]:
-		return fmt.Errorf("expected %s to get the next message, but an earlier wait of that name was dropped and would take it. Use Wait.Timeout in place of a race or a deadline", key)
+		return fmt.Errorf("expected %s to get the next message, but an earlier wait of that name was dropped and would take it. "+
+			"Use Wait.Timeout in place of a race or a deadline", key)
 	}
 	return nil
 }
@@ -387,7 +389,8 @@ func (r *stepRun) checkReturn(hasResult bool, err error) {
 		r.awaitUndos(err)
 	}
 	if index := slices.IndexFunc(r.pending, func(u *use) bool { return u.ctx.Err() == nil }); hasResult && index >= 0 {
-		_ = r.end(Permanent(fmt.Errorf("expected the handler to wait for %s, but it has returned. Wait for its goroutine, cancel its context, or use worker.Race", r.pending[index].key)))
+		_ = r.end(Permanent(fmt.Errorf("expected the handler to wait for %s, but it has returned. "+
+			"Wait for its goroutine, cancel its context, or use worker.Race", r.pending[index].key)))
 	}
 	if r.stop == nil && (hasResult || errors.As(err, new(*BPMNError))) {
 		_ = r.checkShift()
