@@ -55,7 +55,7 @@ class CaseRun {
     const [job] = await listOf(this.#client.activateJobs({ type: this.#run.ref.job, lease: LEASE_MS, max: 1, maxLostLeases: 0 }));
     ok(job?.leaseToken, 'Expected the job with a lease token, to store its journal');
     await this.#client.writeJournal({ jobKey: job.key, leaseToken: job.leaseToken, entries: stored.split(SEPARATOR).map(entryOf) });
-    this.#effects.jobIds.push(job.id);
+    this.#effects.jobIds.push(job.id ?? job.key);
     this.#job = job;
   }
 

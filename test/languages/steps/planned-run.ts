@@ -3,7 +3,6 @@ import { ok } from 'node:assert';
 import { randomUUID } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Run, RunState } from '@millrace/client';
 import type { Child, Stage } from './stage.ts';
 import type { WorkerProcess } from './worker-process.ts';
@@ -20,8 +19,6 @@ export interface RunSettings {
 
 /** A run that has not got there by then hangs. */
 const WAIT_MS_MAX = 120_000;
-const POLL_MS_MIN = 100;
-const POLL_MS_MAX = 1_000;
 const FINAL: readonly Standing[] = ['completed', 'canceled', 'failed', 'incident'];
 
 export const standingOf = ({ state, hasIncident }: Run): Standing => (hasIncident ? 'incident' : state);
@@ -62,8 +59,8 @@ export class PlannedRun {
   /** Throws as soon as the run cannot get there any more. */
   async until(what: string, isReached: (run: Run) => boolean): Promise<Run> {
     const endMs = Date.now() + WAIT_MS_MAX;
-    for (let pauseMs = POLL_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, POLL_MS_MAX)) {
-      await sleep(pauseMs);
+    for (;;) {
+      await this.#stage.turnToPoll();
       const run = await this.get();
       if (isReached(run)) return run;
       this.worker.checkAlive();

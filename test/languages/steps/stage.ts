@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { type BrokerProcess, startBrokerProcess } from '../../broker-process.ts';
@@ -10,6 +11,7 @@ import { LEASE_MS, WorkerProcess, type WorkerSettings } from './worker-process.t
 
 export const CHILD_TYPE = 'child';
 const CHILDREN_MAX = 256;
+const POLL_GAP_MS = 15;
 
 /** Does the work of a called job, and gets its variable `name`. */
 export type Child = (name: string) => unknown;
@@ -23,6 +25,7 @@ export class Stage {
   readonly #broker: BrokerProcess;
   readonly #childWorker;
   readonly #workers = new Map<string, WorkerProcess>();
+  #lastPoll = Promise.resolve();
 
   static async open(): Promise<Stage> {
     const folder = mkdtempSync(join(tmpdir(), 'millrace-steps-'));
@@ -50,6 +53,12 @@ export class Stage {
     const found = this.#workers.get(id) ?? new WorkerProcess(command, this.#broker.gateway, settings);
     this.#workers.set(id, found);
     return found;
+  }
+
+  /** All runs share one rate of polls, so that many of them cost no more than a few. */
+  turnToPoll(): Promise<void> {
+    this.#lastPoll = this.#lastPoll.then(() => sleep(POLL_GAP_MS));
+    return this.#lastPoll;
   }
 
   async killWorkers(): Promise<void> {

@@ -129,6 +129,15 @@
   plan: [call: letter]
   expect: { state: incident, error: patched, effects: '' }
 
+- case: a patch is false before an open call
+  event: new use
+  next: running
+  stored: call mail:1
+  answers: { child mail: [hold] }
+  plan: [{ patched: letter, branches: [[call: letter], [call: mail]] }]
+  events: [expect: { state: sleeping }, release: child mail]
+  expect: { state: completed, effects: child mail, journal: call mail:1 }
+
 - case: a further round of calls may begin before an open one
   event: new use
   next: running

@@ -13,7 +13,7 @@
   event: entries come
   next: running
   plan: [probe: top, *long, { repeat: [{ call: mail, key: $round }], times: 8 }]
-  expect: { state: completed, probes: { top: [1, 6] } }
+  expect: { state: completed, probes: { top: [1, 8] } }
 
 - case: a handler with a short journal does not stay
   event: parked
