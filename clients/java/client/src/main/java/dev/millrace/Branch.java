@@ -15,7 +15,7 @@ final class Branch {
   boolean isBusy = true;
 
   /** Another branch has decided the outcome. */
-  boolean isDropped;
+  volatile boolean isDropped;
 
   Branch(Branch parent, boolean isRace) {
     this.parent = parent;

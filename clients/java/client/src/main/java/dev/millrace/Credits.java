@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -160,6 +161,11 @@ final class Credits {
 
   int held(int task) {
     return held[task];
+  }
+
+  /** Whether the worker could hold another job of this type. */
+  boolean hasRoom(int task) {
+    return held[task] < maxOfTask[task] && Arrays.stream(held).sum() < max;
   }
 
   /** The jobs of this type that may still come. */

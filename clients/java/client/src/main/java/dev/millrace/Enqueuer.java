@@ -7,8 +7,12 @@ import dev.millrace.contract.v1.EnqueueJobsResult;
 import dev.millrace.contract.v1.GetResultRequest;
 import dev.millrace.contract.v1.JobsGrpc;
 import dev.millrace.contract.v1.ResultState;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
@@ -21,6 +25,9 @@ final class Enqueuer {
 
   /** Jobs that can share a request id. */
   private static final int PARTS_MAX = 100;
+
+  /** Added to the part, so that a gateway refuses the options that it would ignore. */
+  private static final int NEWER_PART = 1_000;
 
   /** Calls for an item that the broker cannot take at the moment, at most. */
   private static final int ROUNDS_MAX = 5;
@@ -38,11 +45,39 @@ final class Enqueuer {
     return runOf(job, client.call(JobsGrpc.getEnqueueJobMethod(), request));
   }
 
-  private EnqueueJobRequest.Builder requestOf(NewJob<?> job) {
+  /** Enqueues for a step, which may run twice. Returns the key of the run. */
+  long enqueueOnce(NewJob<?> job, Step step, Json json, String tenantId) {
+    try {
+      var request =
+          requestOf(job, json).setTenantId(tenantId).setRequestId(UUID.randomUUID().toString());
+      if (request.getId().isEmpty() && request.getDebounceMs() == 0) {
+        request.setId("step:" + hashOf(step.id())).clearKeepIdMs();
+      }
+      return client.call(JobsGrpc.getEnqueueJobMethod(), request.build()).getProcessInstanceKey();
+    } catch (MillraceException e) {
+      throw e.code() == ErrorCode.INVALID_ARGUMENT ? JobFailure.permanent(e) : e;
+    }
+  }
+
+  /** A hash has a fixed length, and does not show the key of the step. */
+  private static String hashOf(String text) {
+    try {
+      var hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+      return Base64.getUrlEncoder().withoutPadding().encodeToString(hash);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  EnqueueJobRequest.Builder requestOf(NewJob<?> job) {
+    return requestOf(job, client.json).setTenantId(client.tenant(null));
+  }
+
+  private static EnqueueJobRequest.Builder requestOf(NewJob<?> job, Json json) {
     return job.request
         .clone()
-        .setVariables(client.write(job.input, job.request.getId()))
-        .setTenantId(client.tenant(null));
+        .setVariables(json.writeForCall(job.input, true, job.keys()))
+        .setRequestPart(job.isNewer() ? NEWER_PART : 0);
   }
 
   private static <O> JobRun<O> runOf(NewJob<O> job, EnqueueJobResponse answer) {
@@ -54,10 +89,10 @@ final class Enqueuer {
     var items = new ArrayList<EnqueueJobRequest>();
     var id = UUID.randomUUID() + "-";
     for (var job : jobs) {
+      var item = requestOf(job);
       items.add(
-          requestOf(job)
-              .setRequestId(id + items.size() / PARTS_MAX)
-              .setRequestPart(items.size() % PARTS_MAX)
+          item.setRequestId(id + items.size() / PARTS_MAX)
+              .setRequestPart(item.getRequestPart() + items.size() % PARTS_MAX)
               .build());
     }
     var results = new ArrayList<Enqueued<O>>(Collections.nCopies(jobs.size(), null));
@@ -141,7 +176,7 @@ final class Enqueuer {
 
   <T> T result(long key, Class<T> type, Duration wait) {
     var beganAt = System.nanoTime();
-    var request = GetResultRequest.newBuilder().setProcessInstanceKey(key);
+    var request = GetResultRequest.newBuilder().setProcessInstanceKey(key).setAcceptsFailed(true);
     var left = wait;
     do {
       var waitMs = Math.max(0, Math.min(WAIT_MAX_MS, left.toMillis()));

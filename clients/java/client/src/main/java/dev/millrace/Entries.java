@@ -1,17 +1,22 @@
 package dev.millrace;
 
 import dev.millrace.contract.v1.CallEntry;
+import dev.millrace.contract.v1.CallTags;
 import dev.millrace.contract.v1.EntryFailure;
 import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.ReceiveEntry;
+import dev.millrace.contract.v1.RestartEntry;
 import dev.millrace.contract.v1.SleepEntry;
 import dev.millrace.contract.v1.StepEntry;
+import dev.millrace.contract.v1.UndoEntry;
 import dev.millrace.contract.v1.WaitEntry;
 import java.lang.reflect.Type;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 
@@ -19,10 +24,25 @@ import java.util.Objects;
 final class Entries {
   static final String BPMN_ERROR = "BpmnError";
   private static final String NON_RETRYABLE = "NonRetryable";
-  private static final int NAME_MAX = 256;
+
+  /** The type of the failure of a step that the handler has interrupted. */
+  static final String INTERRUPTED = "InterruptedException";
 
   /** What identifies an entry. */
   record Id(EntryKind kind, String name, int occurrence) {
+    static Id of(JournalEntry entry) {
+      return new Id(entry.getKind(), entry.getName(), entry.getOccurrence());
+    }
+
+    Id plus(int occurrences) {
+      return new Id(kind, name, occurrence + occurrences);
+    }
+
+    String label() {
+      var word = kind.name().substring("ENTRY_KIND_".length()).toLowerCase(Locale.ROOT);
+      return "the " + word + " '" + name + "'";
+    }
+
     NewEntry named(NewEntry.Builder entry) {
       return entry.setName(name).setOccurrence(occurrence).build();
     }
@@ -30,14 +50,13 @@ final class Entries {
 
   private Entries() {}
 
-  static void checkName(String name) {
-    if (name == null
-        || name.isEmpty()
-        || name.length() > NAME_MAX
-        || !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-      throw new IllegalArgumentException(
-          "expected a name of 1 to " + NAME_MAX + " valid characters");
-    }
+  static NewEntry.Builder step(String value) {
+    return NewEntry.newBuilder().setStep(StepEntry.newBuilder().setValue(value));
+  }
+
+  /** The value of a failed try. With it, other attempts in the code do not change the past. */
+  static String retryMark(boolean isRetried) {
+    return "{\"retried\":" + isRetried + "}";
   }
 
   static NewEntry.Builder sleep(Duration time) {
@@ -62,25 +81,79 @@ final class Entries {
     return NewEntry.newBuilder().setWait(wait);
   }
 
-  static NewEntry.Builder call(Json json, NewJob<?> job) {
+  static NewEntry.Builder receive(List<String> names, Duration timeout) {
+    var receive = ReceiveEntry.newBuilder().addAllNames(names);
+    if (timeout != null) {
+      receive.setTimeoutMs(Math.max(0, timeout.toMillis()));
+    }
+    return NewEntry.newBuilder().setReceive(receive);
+  }
+
+  static NewEntry.Builder restart(Json json, Object input) {
+    return NewEntry.newBuilder()
+        .setRestart(RestartEntry.newBuilder().setVariables(json.encodeCall(input)));
+  }
+
+  static NewEntry.Builder undo(boolean isFinished) {
+    return NewEntry.newBuilder().setUndo(UndoEntry.newBuilder().setFinished(isFinished));
+  }
+
+  static NewEntry.Builder call(Json json, NewJob<?> job, Duration timeout) {
+    return NewEntry.newBuilder()
+        .setCall(target(job, timeout).setVariables(json.encodeCall(job.input, job.keys())));
+  }
+
+  /** The job and the options of a call, without its input. */
+  static CallEntry.Builder target(NewJob<?> job, Duration timeout) {
     var wire = job.request;
-    if (!wire.getId().isEmpty() || wire.getDelayMs() != 0 || wire.getDebounceMs() != 0) {
+    if (!wire.getId().isEmpty() || wire.getDebounceMs() != 0) {
       throw new IllegalArgumentException(
-          "expected a called job without id, delay and debounce. Sleep before the call, or enqueue the job in a step");
+          "expected a called job without id and debounce. Use job.enqueue for those");
     }
     var options = wire.getOptions();
     if (options.hasAttempts() && options.getAttempts() < 1) {
       throw new IllegalArgumentException("expected at least 1 attempt");
     }
-    return NewEntry.newBuilder()
-        .setCall(
-            CallEntry.newBuilder()
-                .setJobType(wire.getType())
-                .setVariables(json.encodeCall(job.input))
-                .setAttempts(options.getAttempts())
-                .setBackoffFromMs(options.getBackoffFromMs())
-                .setBackoffToMs(options.getBackoffToMs())
-                .setPriority(options.getPriority()));
+    var call = newerOptions(job);
+    if (timeout != null) {
+      call.setTimeoutMs(Math.max(1, timeout.toMillis()));
+    }
+    if (call.build().equals(CallEntry.getDefaultInstance())) {
+      call.setJobType(wire.getType());
+    } else {
+      call.setNewerJobType(wire.getType());
+    }
+    return call.setAttempts(options.getAttempts())
+        .setBackoffFromMs(options.getBackoffFromMs())
+        .setBackoffToMs(options.getBackoffToMs())
+        .setPriority(options.getPriority());
+  }
+
+  /** Those of feature level 4. */
+  private static CallEntry.Builder newerOptions(NewJob<?> job) {
+    var wire = job.request;
+    var options = wire.getOptions();
+    var call = CallEntry.newBuilder();
+    if (wire.getDelayMs() != 0) {
+      call.setDelayMs(Math.max(0, wire.getDelayMs()));
+    }
+    if (wire.hasAtMs()) {
+      call.setAtMs(wire.getAtMs());
+    }
+    if (wire.hasQueue()) {
+      call.setQueue(wire.getQueue());
+    }
+    if (wire.hasTags()) {
+      call.setTags(CallTags.newBuilder().addAllValues(wire.getTags().getValuesList()));
+    }
+    if (options.hasFailWhenExhausted()) {
+      call.setFailWhenExhausted(options.getFailWhenExhausted());
+    }
+    if (options.hasKeepCompletedMs()) {
+      call.setKeepCompletedMs(options.getKeepCompletedMs())
+          .setKeepFailedMs(options.getKeepFailedMs());
+    }
+    return call;
   }
 
   static NewEntry.Builder callProcess(Json json, String processId, Object variables) {
@@ -91,11 +164,7 @@ final class Entries {
                 .setVariables(json.encodeCall(variables)));
   }
 
-  static StepEntry.Builder result(Json json, Object value) {
-    return StepEntry.newBuilder().setValue(json.encodeResult(value));
-  }
-
-  static StepEntry.Builder failure(Json json, Exception thrown) {
+  static StepEntry.Builder failure(Json json, Throwable thrown, boolean isLast) {
     var step = StepEntry.newBuilder();
     var failure =
         EntryFailure.newBuilder()
@@ -118,6 +187,9 @@ final class Entries {
     if (failure.getType().isEmpty()) {
       failure.setType("Exception");
     }
+    if (!endsTries(failure.build())) {
+      step.setValue(retryMark(!isLast));
+    }
     return step.setFailure(failure.setMessage(json.redact(failure.getMessage())));
   }
 
@@ -131,13 +203,13 @@ final class Entries {
     return isNothing || Void.class.equals(type) ? null : json.decode(entry.getValue(), type);
   }
 
-  /** What the handler gets for a failure. Without a cause, the failure is from the journal. */
+  /** What the handler gets for a failure. */
   static RuntimeException errorOf(
-      Json json, String name, EntryFailure failure, String value, Exception cause) {
+      Json json, String name, EntryFailure failure, String value, StepFailed.Origin origin) {
     if (BPMN_ERROR.equals(failure.getType())) {
       Object variables = value.isEmpty() ? null : json.decode(value, Map.class);
       return new BpmnError(failure.getCode(), failure.getMessage(), variables);
     }
-    return new StepFailed(name, failure, cause, cause == null);
+    return new StepFailed(name, failure, origin);
   }
 }

@@ -35,7 +35,7 @@ final class FailureLog {
       return;
     }
     var line =
-        log.atLevel(fail.getRetries() == 0 ? Level.ERROR : Level.WARN)
+        log.atLevel(fail.getRetries() <= 0 ? Level.ERROR : Level.WARN)
             .addKeyValue("code", "worker-job-failed")
             .addKeyValue("type", job.getType())
             .addKeyValue("jobKey", job.getKey())

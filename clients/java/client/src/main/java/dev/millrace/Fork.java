@@ -3,8 +3,9 @@ package dev.millrace;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
+import org.slf4j.MDC;
 
 /**
  * The branches of one call of {@link Job#all} or {@link Job#race}. Each begins when the one before
@@ -18,6 +19,8 @@ final class Fork<T> {
   private final Branch parent = Branch.CURRENT.get();
   private final List<Branch> started = new ArrayList<>();
   private final List<T> results;
+
+  private final Map<String, String> logContext = MDC.getCopyOfContextMap();
 
   /** Results that are still needed. */
   private int missing;
@@ -56,16 +59,13 @@ final class Fork<T> {
     } finally {
       decide();
     }
-    if (thrown instanceof Error error) {
-      throw error;
-    }
     if (thrown != null) {
-      throw thrown instanceof Exception exception ? exception : new ExecutionException(thrown);
+      throw Futures.rethrown(thrown);
     }
   }
 
   private void start(boolean isRace) throws InterruptedException {
-    replay.forking++;
+    replay.holds++;
     try {
       while (started.size() < codes.size() && missing > 0) {
         var index = started.size();
@@ -76,7 +76,7 @@ final class Fork<T> {
         replay.await(() -> missing == 0 || !replay.hasBusyBranch());
       }
     } finally {
-      replay.forking--;
+      replay.holds--;
     }
   }
 
@@ -85,7 +85,7 @@ final class Fork<T> {
     Throwable failure = null;
     Branch.CURRENT.set(branch);
     try {
-      result = codes.get(index).call();
+      result = Threads.withLogContext(logContext, codes.get(index));
     } catch (Throwable e) { // NOPMD - The thread that waits for the branches throws it.
       failure = e;
     }

@@ -51,7 +51,16 @@ final class Futures {
     };
   }
 
-  private static Object resultOf(Object returned, Job job) throws Exception {
+  /** Throws an error, and returns anything else as an exception. */
+  static Exception rethrown(Throwable thrown) {
+    if (thrown instanceof Error error) {
+      throw error;
+    }
+    return thrown instanceof Exception exception ? exception : new ExecutionException(thrown);
+  }
+
+  /** The job is null for the future of a step. */
+  static Object resultOf(Object returned, Job job) throws Exception {
     var result = returned;
     for (var depth = 0; depth < NESTED_MAX; depth++) {
       if (result instanceof CompletionStage<?> stage) {
@@ -77,7 +86,7 @@ final class Futures {
   }
 
   private static boolean isWrapper(Throwable thrown) {
-    var cause = thrown.getCause();
+    var cause = thrown instanceof StepFailed ? null : thrown.getCause();
     // The message of `new RuntimeException(cause)` is the text of its cause.
     return cause != null
         && (WRAPPERS.contains(thrown.getClass().getName())
@@ -104,7 +113,7 @@ final class Futures {
       return future.get();
     } catch (InterruptedException e) {
       // To cancel a stage does not interrupt its work, but hides when that has stopped.
-      if (returned instanceof CompletionStage && job.isWatched) {
+      if (returned instanceof CompletionStage && job != null && job.isWatched.get()) {
         awaitStop(future);
       }
       cancel(returned);

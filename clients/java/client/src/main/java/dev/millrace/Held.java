@@ -3,6 +3,7 @@ package dev.millrace;
 import dev.millrace.contract.gateway.ActivatedJob;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A job that this worker has, with its lease. The session locks it. Times are those of nanoTime.
@@ -68,6 +69,10 @@ final class Held {
 
   boolean mayRenew(long now) {
     return now - arrivedAt < lifetime;
+  }
+
+  long ageMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - arrivedAt);
   }
 
   void renewNoMore() {

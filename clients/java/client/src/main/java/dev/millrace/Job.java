@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.LogLevel;
@@ -11,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 
 /** The work at one element of a process instance. */
@@ -33,7 +36,10 @@ public final class Job {
   private final Run.Attempt attempt;
 
   /** Somebody has asked whether the work has to stop, and so may ask again. */
-  volatile boolean isWatched;
+  final AtomicBoolean isWatched;
+
+  /** The key of the entries that this object makes, or null. */
+  private final String itemKey;
 
   Job(ActivatedJob wire, Json json, Run run) {
     this(wire, json, visible(headersOf(wire, json)), run, null);
@@ -46,6 +52,18 @@ public final class Job {
     this.headers = headers;
     this.run = run;
     this.attempt = attempt;
+    this.isWatched = new AtomicBoolean();
+    this.itemKey = null;
+  }
+
+  private Job(Job job, String itemKey) {
+    this.wire = job.wire;
+    this.json = job.json;
+    this.headers = job.headers;
+    this.run = job.run;
+    this.attempt = job.attempt;
+    this.isWatched = job.isWatched;
+    this.itemKey = itemKey;
   }
 
   private static Map<String, String> headersOf(ActivatedJob wire, Json json) {
@@ -199,14 +217,14 @@ public final class Job {
    * #lost()} then is {@link Lost#LEASE_ENDED}, but checkpoints are still saved.
    */
   public boolean isTimedOut() {
-    isWatched = true;
+    isWatched.set(true);
     return run != null && run.isTimedOut(attempt);
   }
 
   /**
    * Saves a checkpoint: variables local to the element, which the next attempt of the job finds
    * among its own. It returns when the broker has them, after 10 s at most. For a job that a test
-   * has made, it does nothing.
+   * has made, it does nothing. With strict steps, none is saved between two steps.
    *
    * @return false if they were not written. That is logged as {@code worker-progress-failed}, and
    *     does not fail the job
@@ -242,6 +260,25 @@ public final class Job {
   }
 
   /**
+   * This job for one item of a loop. Its steps, sleeps, waits, calls and enqueues are found by name
+   * and key, so the loop may come in any order. The keys of nested loops are joined by {@code /}.
+   *
+   * @param key a non-empty text, a number, UUID, enum or date that is the same in each replay
+   * @throws JobFailure a permanent one, for any other key
+   */
+  public Job withKey(Object key) {
+    return new Job(this, (itemKey == null ? "" : itemKey + "/") + EntryNames.keyText(key));
+  }
+
+  /**
+   * Guards a change of the code: false where this run had passed this place before the change, and
+   * otherwise true.
+   */
+  public boolean patched(String name) throws InterruptedException {
+    return steps().patched(name);
+  }
+
+  /**
    * Runs code in this thread, unless an earlier run of the handler has. Returns its result as the
    * broker has confirmed it, read from JSON. Steps need Millrace at feature level 3.
    *
@@ -257,28 +294,71 @@ public final class Job {
   /** A step that is tried several times before the handler sees its failure. */
   public <T> T step(String name, Class<T> resultType, StepOptions options, Step.Code<T> code)
       throws InterruptedException {
-    return steps().step(name, resultType, options, code);
+    return step(name, resultType, options, code, null);
+  }
+
+  /**
+   * A step that is undone if its run is {@linkplain Runs#cancel cancelled} or {@linkplain
+   * NewJob#failWhenExhausted fails for good}, the last one first. It needs an enqueued, scheduled
+   * or called job, and feature level 4.
+   *
+   * @param undo null for none
+   */
+  public <T> T step(
+      String name, Class<T> resultType, StepOptions options, Step.Code<T> code, Step.Undo<T> undo)
+      throws InterruptedException {
+    return steps().step(StepCall.of(name, itemKey, resultType, options, code, undo));
+  }
+
+  /** A step whose result has a generic type, such as {@code new TypeReference<List<Long>>() {}}. */
+  public <T> T step(String name, TypeReference<T> resultType, Step.Code<T> code)
+      throws InterruptedException {
+    return step(name, resultType, StepOptions.ONCE, code);
+  }
+
+  /** The same with tries or a timeout. */
+  public <T> T step(
+      String name, TypeReference<T> resultType, StepOptions options, Step.Code<T> code)
+      throws InterruptedException {
+    return step(name, resultType, options, code, null);
+  }
+
+  /** The same with an undo, which may be null. */
+  public <T> T step(
+      String name,
+      TypeReference<T> resultType,
+      StepOptions options,
+      Step.Code<T> code,
+      Step.Undo<T> undo)
+      throws InterruptedException {
+    return steps().step(StepCall.of(name, itemKey, resultType.getType(), options, code, undo));
   }
 
   /** A step without a result. */
   public void step(String name, Step.Action action) throws InterruptedException {
-    step(
-        name,
-        Void.class,
-        step -> {
-          action.run(step);
-          return null;
-        });
+    step(name, StepOptions.ONCE, action);
+  }
+
+  /** The same with tries or a timeout. */
+  public void step(String name, StepOptions options, Step.Action action)
+      throws InterruptedException {
+    step(name, options, action, null);
+  }
+
+  /** The same with an undo, which may be null. */
+  public void step(String name, StepOptions options, Step.Action action, Step.Action undo)
+      throws InterruptedException {
+    steps().step(StepCall.ofAction(name, itemKey, options, action, undo));
   }
 
   /** Sleeps by the clock of the broker. Meanwhile the job is {@linkplain #isParked parked}. */
   public void sleep(String name, Duration time) throws InterruptedException {
-    steps().await(EntryKind.ENTRY_KIND_SLEEP, name, Void.class, () -> Entries.sleep(time));
+    steps().await(EntryKind.ENTRY_KIND_SLEEP, name, itemKey, Void.class, () -> Entries.sleep(time));
   }
 
   /** Sleeps until a time. */
   public void sleep(String name, Instant end) throws InterruptedException {
-    steps().await(EntryKind.ENTRY_KIND_SLEEP, name, Void.class, () -> Entries.sleep(end));
+    steps().await(EntryKind.ENTRY_KIND_SLEEP, name, itemKey, Void.class, () -> Entries.sleep(end));
   }
 
   /**
@@ -301,31 +381,116 @@ public final class Job {
             .await(
                 EntryKind.ENTRY_KIND_WAIT,
                 name,
+                itemKey,
                 variables,
-                () -> Entries.waitFor(message, correlationKey, timeout));
+                () ->
+                    Entries.waitFor(
+                        itemKey != null && message.isEmpty() ? name : message,
+                        correlationKey,
+                        timeout));
     return Optional.ofNullable(value);
   }
 
   /**
-   * Starts a job without id, delay and debounce, and waits for its result.
+   * Takes the oldest message with one of these names from the mailbox of this run; see {@link
+   * Runs#send}. Returns nothing after the timeout. It may repeat without a key, and takes nothing
+   * if it loses a race. It needs feature level 4.
    *
-   * @throws StepFailed if it is cancelled
+   * @param timeout null for none
+   * @throws StepFailed of the type {@code Lost} if another branch goes on first
+   */
+  public Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
+      throws InterruptedException {
+    return steps().receive(names, timeout);
+  }
+
+  /**
+   * Begins this run anew with this input and an empty journal. Its key, id and mailbox stay. It
+   * never returns, so write {@code return job.restart(next)}. It needs feature level 4.
+   */
+  public <T> T restart(Object input) throws InterruptedException {
+    throw steps().restart(input);
+  }
+
+  /**
+   * A step that enqueues a job, which outlives this one. Without an id it gets one made of the
+   * step's, so a repeat within 24 hours starts no second run. {@link JobRun#isRepeated} is always
+   * false.
+   *
+   * @throws StepFailed if the broker refuses it
+   */
+  public <O> JobRun<O> enqueue(String name, NewJob<O> job) throws InterruptedException {
+    return steps().enqueue(name, itemKey, job);
+  }
+
+  /**
+   * Starts a job without id and debounce, and waits for its result.
+   *
+   * @throws StepFailed if it is cancelled, or {@linkplain NewJob#failWhenExhausted fails for good}
    * @throws BpmnError if it ends with one
    */
   public <O> O call(String name, NewJob<O> job) throws InterruptedException {
-    return steps()
-        .await(EntryKind.ENTRY_KIND_CALL, name, job.resultType, () -> Entries.call(json, job));
+    return call(name, job, null);
   }
 
-  /** Does the same with the latest version of a process, whose result is its variables. */
+  /**
+   * A call that is cancelled after a time, and then fails with the type {@code TimeoutError}.
+   *
+   * @param timeout null for none; any other needs feature level 4
+   */
+  public <O> O call(String name, NewJob<O> job, Duration timeout) throws InterruptedException {
+    return steps()
+        .await(
+            EntryKind.ENTRY_KIND_CALL,
+            name,
+            itemKey,
+            job.resultType,
+            () -> Entries.call(json, job, timeout));
+  }
+
+  /** Calls the latest version of a process, whose result is its variables. */
   public <T> T call(String name, String processId, Object variables, Class<T> resultType)
       throws InterruptedException {
     return steps()
         .await(
             EntryKind.ENTRY_KIND_CALL,
             name,
+            itemKey,
             resultType,
             () -> Entries.callProcess(json, processId, variables));
+  }
+
+  /**
+   * Calls a job for each input, 100 at a time, and returns their outcomes in order when all have
+   * ended. A job that uses up its attempts has an error. The inputs must be the same in each
+   * replay. It needs feature level 4.
+   */
+  public <I, O> List<CallOutcome<O>> callAll(
+      String name, JobDefinition<I, O> job, List<? extends I> inputs) throws InterruptedException {
+    return callAll(name, job, inputs, CallAll.CONCURRENCY);
+  }
+
+  /** The same with 1 to 1,000 jobs at a time. */
+  public <I, O> List<CallOutcome<O>> callAll(
+      String name, JobDefinition<I, O> job, List<? extends I> inputs, int concurrency)
+      throws InterruptedException {
+    return callAll(name, job, inputs, concurrency, each -> {});
+  }
+
+  /** The same with options for all jobs, such as {@code each -> each.queue("mail")}. */
+  public <I, O> List<CallOutcome<O>> callAll(
+      String name,
+      JobDefinition<I, O> job,
+      List<? extends I> inputs,
+      int concurrency,
+      Consumer<NewJob<O>> options)
+      throws InterruptedException {
+    var each = job.job(null);
+    if (!job.options.hasFailWhenExhausted()) {
+      each.failWhenExhausted(true);
+    }
+    options.accept(each);
+    return new CallAll<>(steps(), each, inputs, concurrency).outcomes(name, itemKey);
   }
 
   /**
@@ -347,11 +512,13 @@ public final class Job {
   }
 
   /**
-   * Whether the job waits at the broker, and this run of the handler is over. Its sleep, wait or
-   * call then throws an {@link Error}, so ask this in a {@code finally} block that undoes work.
+   * Whether this run of the handler is over, and a later one goes on from its steps: the job waits
+   * at the broker, the worker shuts down or has lost the lease, or a step was refused. The handler
+   * is unwound by an {@link Error} or an interrupt, so ask this in a {@code finally} or {@code
+   * catch} block that undoes work.
    */
   public boolean isParked() {
-    return run != null && run.isParked();
+    return run != null && run.isParked(attempt);
   }
 
   private Steps steps() throws InterruptedException {

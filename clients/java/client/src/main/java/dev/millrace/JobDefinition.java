@@ -61,6 +61,11 @@ public final class JobDefinition<I, O> {
     return copy(options.toBuilder().setPriority(priority));
   }
 
+  /** A copy with this default for {@link NewJob#failWhenExhausted}. */
+  public JobDefinition<I, O> withFailWhenExhausted(boolean fails) {
+    return copy(options.toBuilder().setFailWhenExhausted(fails));
+  }
+
   private JobDefinition<I, O> copy(JobOptions.Builder changed) {
     return new JobDefinition<>(type, inputType, resultType, changed.build());
   }

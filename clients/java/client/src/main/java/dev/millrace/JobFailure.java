@@ -9,6 +9,9 @@ public final class JobFailure extends RuntimeException {
   /** Causes that the text of a failure names, at most. */
   private static final int CAUSES_MAX = 5;
 
+  /** As retries: an incident, also for a job that would otherwise fail for good. */
+  static final int STOPPED = -1;
+
   /** The attempts that are left, or null for one less than before. */
   final Integer retries;
 
@@ -29,6 +32,11 @@ public final class JobFailure extends RuntimeException {
   /** Another attempt would not help: the broker raises an incident. */
   public static JobFailure permanent(Throwable cause) {
     return new JobFailure(textOf(cause), cause, 0, null);
+  }
+
+  /** A check of the replay has refused the run, which must neither end nor be undone for that. */
+  static JobFailure stopped(String reason) {
+    return new JobFailure(reason, null, STOPPED, null);
   }
 
   /** The job has one retry less, and the next attempt comes after this time. */

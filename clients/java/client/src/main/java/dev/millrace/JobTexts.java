@@ -71,6 +71,10 @@ final class JobTexts {
     if (!hasJournal.getAndSet(true) && sealed != null) {
       sealsAll = true;
     }
+    // The broker knows these entries by their names.
+    if (plain.hasUndo() || plain.hasRestart()) {
+      return List.of(plain);
+    }
     var entry = withCheckedKeys(plain.toBuilder());
     var name = entry.getName();
     var subject = sealsAll ? subjects.ofSteps() : null;
@@ -90,6 +94,7 @@ final class JobTexts {
         sealsAll && subjects.codec.sealsTexts,
         entry.getWait().getMessageName(),
         entry.getWait().getCorrelationKey(),
+        String.join(",", entry.getReceive().getNamesList()),
         entry.getStep().getFailure().getCode());
     return entry;
   }

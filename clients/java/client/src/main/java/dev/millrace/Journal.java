@@ -2,25 +2,30 @@ package dev.millrace;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.millrace.contract.gateway.ActivatedJob;
+import dev.millrace.contract.v1.FanOut;
+import dev.millrace.contract.v1.FanOutsGrpc;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.JournalGrpc;
 import dev.millrace.contract.v1.JournalState;
 import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.ReadOutcomesRequest;
 import dev.millrace.contract.v1.WriteJournalRequest;
 import dev.millrace.contract.v1.WriteJournalResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 
 /**
  * The settled entries of a job in hand, which all its runs share, and the calls that add to them.
  */
 final class Journal {
-  private static final String HEADER = "millrace:journal";
+  static final String HEADER = "millrace:journal";
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration RESUME_TIMEOUT = Duration.ofMinutes(10);
@@ -38,18 +43,30 @@ final class Journal {
   final Condition changed = lock.newCondition();
   final Session session;
   final Held job;
+  final Json json;
+
+  /** The job was enqueued, scheduled or called. */
+  final boolean isOfRun;
+
+  /** The calls that were open at the latest delivery. */
+  List<Entries.Id> open = List.of();
+
+  boolean isUndoing;
   boolean isWriting;
   long parkDelayMs;
 
   private final Map<Entries.Id, Settled> settled = new HashMap<>();
+  private final List<Settled> inOrder = new ArrayList<>();
   private String decodedToken;
   private int count;
 
   /** Null without a codec. */
   private final JobTexts texts;
 
-  Journal(Session session, Held job, JobTexts texts) {
-    this.texts = texts;
+  Journal(Session session, Held job, Json json) {
+    this.json = json;
+    this.texts = json.texts();
+    this.isOfRun = Outcomes.hasStoredBackoff(job.wire);
     this.session = session;
     this.job = job;
   }
@@ -57,6 +74,15 @@ final class Journal {
   /** Whether the job has come with settled entries. */
   static boolean hasEntries(ActivatedJob wire, Json json) {
     return stateOf(wire, json).getSettledCount() > 0;
+  }
+
+  /** Whether the job has come to be undone. A journal that cannot be read does not say so. */
+  static boolean wantsUndo(ActivatedJob wire, Json json) {
+    try {
+      return wire.getCustomHeaders().contains(HEADER) && stateOf(wire, json).getUndoing();
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
   }
 
   private static JournalState stateOf(ActivatedJob wire, Json json) {
@@ -78,22 +104,51 @@ final class Journal {
     if (texts != null && wire.getCustomHeaders().contains(HEADER)) {
       texts.continueJournal();
     }
+    open =
+        state.getOpen().getEntriesList().stream().map(this::revealed).map(Entries.Id::of).toList();
+    isUndoing = state.getUndoing();
     parkDelayMs = state.getParkDelayMs();
     decodedToken = wire.getJobLeaseToken();
   }
 
   void addAll(List<JournalEntry> entries) {
     for (var entry : entries) {
-      var id = new Entries.Id(entry.getKind(), entry.getName(), entry.getOccurrence());
+      var id = Entries.Id.of(entry);
       if (!settled.containsKey(id)) {
-        var known = new Settled(count, texts == null ? entry : texts.reveal(entry));
+        var known = new Settled(count, revealed(entry));
         count++;
-        settled.put(id, known);
         // Two workers can write one step under two aliases. The first counts.
-        var name = known.entry().getName();
-        settled.putIfAbsent(new Entries.Id(id.kind(), name, id.occurrence()), known);
+        if (settled.putIfAbsent(Entries.Id.of(known.entry()), known) == null) {
+          inOrder.add(known);
+        }
+        settled.put(id, known);
       }
     }
+  }
+
+  /** The entry as its handler knows it. */
+  JournalEntry revealed(JournalEntry written) {
+    if (texts == null) {
+      return written;
+    }
+    var entry = texts.reveal(written);
+    var hasSealedMark =
+        entry.hasFailure()
+            && !Entries.endsTries(entry.getFailure())
+            && entry.getValue().contains(Envelope.MEMBER);
+    return hasSealedMark
+        ? entry.toBuilder().setValue(json.plainText(entry.getValue())).build()
+        : entry;
+  }
+
+  List<Settled> entries() {
+    return inOrder;
+  }
+
+  /** The text of an entry that only Java reads, or null. */
+  String note(Entries.Id id) {
+    var note = settled.get(id);
+    return note == null ? null : (String) Tree.of(note.entry().getValue());
   }
 
   Settled get(Entries.Id id) {
@@ -114,9 +169,10 @@ final class Journal {
     var part = WriteJournalRequest.newBuilder().setKnown(request.getKnown());
     var size = 0;
     for (var entry : hidden(request.getEntriesList())) {
-      if (size > 0 && size + entry.getSerializedSize() > PART_BYTES_MAX) {
-        if (writePart(part) == null) {
-          return null;
+      if (size > 0 && (entry.hasCallAll() || size + entry.getSerializedSize() > PART_BYTES_MAX)) {
+        var answer = writePart(part);
+        if (answer == null || answer.getParked()) {
+          return answer;
         }
         part.clearEntries();
         size = 0;
@@ -125,7 +181,44 @@ final class Journal {
       size += entry.getSerializedSize();
     }
     // Only the last part parks. Its answer has all that has settled beyond what is known.
-    return writePart(part.setPark(request.getPark()));
+    return writePart(request.clearEntries().addAllEntries(part.getEntriesList()));
+  }
+
+  /** Reads all outcomes of a fan-out. The lock is released meanwhile. */
+  List<JournalEntry> readOutcomes(FanOut fanOut) throws InterruptedException {
+    var outcomes = new ArrayList<JournalEntry>();
+    lock.unlock();
+    try {
+      while (outcomes.size() < fanOut.getTotal()) {
+        var request =
+            ReadOutcomesRequest.newBuilder()
+                .setFanOut(fanOut.getNumber())
+                .setOffset(outcomes.size());
+        var page =
+            untilAnswered(
+                wire ->
+                    session.client.callOnce(
+                        FanOutsGrpc.getReadOutcomesMethod(),
+                        request
+                            .setJobKey(wire.getKey())
+                            .setLeaseToken(wire.getJobLeaseToken())
+                            .build(),
+                        CALL_TIMEOUT));
+        if (page == null) {
+          throw new InterruptedException("expected to have the job, but it is lost");
+        }
+        if (!outcomes.addAll(page.getOutcomesList())) {
+          throw new MillraceException(
+              ErrorCode.MALFORMED_ANSWER,
+              "ReadOutcomes",
+              "expected more outcomes, but got none",
+              null);
+        }
+      }
+      return outcomes;
+    } finally {
+      lock.lock();
+    }
   }
 
   private List<NewEntry> hidden(List<NewEntry> plain) {
@@ -134,10 +227,15 @@ final class Journal {
 
   private WriteJournalResponse writePart(WriteJournalRequest.Builder request)
       throws InterruptedException {
+    return untilAnswered(wire -> noteParking(wire, send(request, wire)));
+  }
+
+  /** Null if the job is lost. */
+  private <A> A untilAnswered(Function<ActivatedJob, A> call) throws InterruptedException {
     for (var failures = 1; job.lost == null; failures++) {
       var wire = job.wire;
       try {
-        return noteParking(wire, send(request, wire));
+        return call.apply(wire);
       } catch (MillraceException e) {
         if (e.code() == ErrorCode.NOT_FOUND) {
           session.locked(() -> job.notFound(wire));
@@ -154,7 +252,9 @@ final class Journal {
   private WriteJournalResponse send(WriteJournalRequest.Builder request, ActivatedJob wire) {
     request.setJobKey(wire.getKey()).setLeaseToken(wire.getJobLeaseToken());
     return session.client.callOnce(
-        JournalGrpc.getWriteJournalMethod(), request.build(), CALL_TIMEOUT);
+        JournalGrpc.getWriteJournalMethod(),
+        request.build(),
+        CALL_TIMEOUT.plusMillis(request.getStayMs()));
   }
 
   private static boolean isFinal(MillraceException problem) {

@@ -14,22 +14,19 @@ import java.util.concurrent.TimeUnit;
  */
 final class JournalWriter {
   static final String NO_JOURNAL =
-      "expected a broker with a journal for durable steps, but this one has none. Use Millrace at feature level 3 (millrace admin finalize)";
+      "expected a broker with a journal for durable steps, but this one has none. "
+          + "Use Millrace at feature level 3 (millrace admin finalize)";
 
   private static final long ASK_MIN_MS = 10;
   private static final long ASK_MAX_MS = 1_000;
 
-  /** How long the handler's own threads must have made no use before the job is parked. */
-  private static final long OWN_THREADS_MS = 1_000;
+  private static final int ANYWHERE = -1;
 
   /** A failure that the handler got when the journal had {@code seen} entries. */
-  record Failure(Entries.Id id, NewEntry entry, RuntimeException error, int seen) {}
-
-  /** Failures that are written only if the handler goes on. */
-  final List<Failure> failures = new ArrayList<>();
+  private record Failure(Replay.Use use, NewEntry entry, Throwable error, int seen) {}
 
   boolean isActive;
-  boolean isParking;
+
   boolean isClosed;
 
   /** Since when the handler had been idle when the job was parked. */
@@ -45,15 +42,19 @@ final class JournalWriter {
 
   private final Replay replay;
   private final Journal journal;
-  private final Runnable beforePark;
+  private final Parking parking;
   private final List<NewEntry> queue = new ArrayList<>();
   private final List<Failure> unconfirmed = new ArrayList<>();
+
+  /** Failures that are written only if the handler goes on. */
+  private final List<Failure> failures = new ArrayList<>();
+
   private long askAt;
 
-  JournalWriter(Replay replay, Runnable beforePark) {
+  JournalWriter(Replay replay) {
     this.replay = replay;
     this.journal = replay.journal;
-    this.beforePark = beforePark;
+    this.parking = replay.parking;
   }
 
   void add(NewEntry entry) {
@@ -62,9 +63,20 @@ final class JournalWriter {
     }
     queue.add(entry);
     added++;
-    if (entry.hasWait()) {
+    if (entry.hasWait() || entry.hasUndo()) {
       barrier = added;
     }
+    wake();
+  }
+
+  /** Adds an entry that only Java reads. */
+  void addNote(Entries.Id id, String text) {
+    if (journal.get(id) == null) {
+      add(id.named(Entries.step(Tree.text(text))));
+    }
+  }
+
+  void wake() {
     journal.changed.signalAll();
     if (!isActive) {
       isActive = true;
@@ -72,17 +84,41 @@ final class JournalWriter {
     }
   }
 
+  /**
+   * Keeps a failure that the handler gets. It is in order if all earlier results were handed over.
+   */
+  void withhold(Replay.Use use, NewEntry entry, Throwable error, boolean isInOrder) {
+    failures.add(
+        new Failure(use, entry, error, isInOrder ? journal.size() + failures.size() : ANYWHERE));
+  }
+
+  boolean hasFailureOfThisThread() {
+    return failures.stream()
+        .anyMatch(failure -> failure.use().thread.equals(Thread.currentThread()));
+  }
+
   void addFailures() {
     for (var failure : failures) {
       add(failure.entry());
       unconfirmed.add(failure);
       barrier = added;
+      replay.moveTo(StepState.COMMITTING);
     }
+    failures.forEach(this::noteCause);
     failures.clear();
   }
 
-  boolean hasConfirmedFailures() {
-    return unconfirmed.isEmpty();
+  private void noteCause(Failure failure) {
+    if (failure.error() instanceof StepFailed failed
+        && failed.origin.isRead().get()
+        && failed.origin.cause() != null) {
+      var type = failed.origin.cause().getClass();
+      if (Causes.canRebuild(type)) {
+        addNote(EntryNames.causeNote(failed.getType()), type.getName());
+      } else {
+        replay.checks.warnOfCause(failure.use().id);
+      }
+    }
   }
 
   private void work() {
@@ -113,9 +149,10 @@ final class JournalWriter {
 
   /** Returns false when there is nothing to write or to ask for. */
   private boolean awaitReason() throws InterruptedException {
-    while (!isClosed && (!queue.isEmpty() || replay.end == null && hasOpenUse())) {
-      var left = queue.isEmpty() ? Math.min(askAt - System.nanoTime(), nanosToPark()) : 0;
-      if (journal.isWriting) {
+    while (!isClosed
+        && (!queue.isEmpty() || replay.end == null && parking.openUses().findAny().isPresent())) {
+      var left = queue.isEmpty() ? Math.min(askAt - System.nanoTime(), parking.nanosLeft()) : 0;
+      if (journal.isWriting || holdsReceive()) {
         journal.changed.await();
       } else if (left > 0) {
         journal.changed.awaitNanos(left);
@@ -126,90 +163,108 @@ final class JournalWriter {
     return false;
   }
 
-  private boolean hasOpenUse() {
-    return replay.uses.stream()
-        .anyMatch(
-            use ->
-                use.id.kind() != EntryKind.ENTRY_KIND_STEP
-                    && journal.get(use.id) == null
-                    && Branch.isLive(use.branch));
+  /**
+   * A receive takes its message at once, so it waits while a settled result may decide its race.
+   */
+  private boolean holdsReceive() {
+    return replay.state() == StepState.RUNNING
+        && queue.stream().anyMatch(NewEntry::hasReceive)
+        && (!replay.isIdle() || replay.firstSettled() != null);
   }
 
-  private long nanosToPark() {
-    var hasStep =
-        replay.uses.stream()
-            .anyMatch(
-                use ->
-                    use.isRunning
-                        || use.id.kind() == EntryKind.ENTRY_KIND_STEP && Branch.isLive(use.branch));
-    if (replay.end != null
-        || hasStep
-        || !replay.isIdle()
-        || !hasOpenUse()
-        || replay.firstSettled() != null) {
-      return Long.MAX_VALUE;
+  private boolean isWanted(NewEntry entry) {
+    var id = new Entries.Id(EntryKind.ENTRY_KIND_WAIT, entry.getName(), entry.getOccurrence());
+    return !entry.hasReceive()
+        || replay.end == null && parking.openUses().anyMatch(use -> use.id.equals(id));
+  }
+
+  /** Returns whether the next write parks the job. */
+  private boolean beginPark() {
+    if (queue.isEmpty()) {
+      parking.checkOwnTimeout();
     }
-    var delayMs = Math.max(journal.parkDelayMs, replay.hasOwnThreads ? OWN_THREADS_MS : 0);
-    return replay.activeAt + TimeUnit.MILLISECONDS.toNanos(delayMs) - System.nanoTime();
+    if (parking.nanosLeft() > 0) {
+      return false;
+    }
+    addFailures();
+    var loss = replay.uncommitted.loss();
+    // What has not been sent may settle at once.
+    if (queue.isEmpty()) {
+      loss.ifPresent(replay::fail);
+    }
+    if (loss.isPresent() || replay.state() != StepState.RUNNING) {
+      return false;
+    }
+    parking.warnBeforePark();
+    idleAt = replay.activeAt;
+    replay.moveTo(StepState.WAITING);
+    return true;
   }
 
   private void write() throws InterruptedException {
-    var isPark = nanosToPark() <= 0;
-    if (isPark) {
-      addFailures();
-      idleAt = replay.activeAt;
-    }
-    var request =
-        WriteJournalRequest.newBuilder()
-            .setKnown(journal.size())
-            .setPark(isPark)
-            .addAllEntries(queue);
+    var isPark = beginPark();
+    var request = WriteJournalRequest.newBuilder().setKnown(journal.size()).setPark(isPark);
+    queue.stream().filter(this::isWanted).forEach(request::addEntries);
+    var count = queue.size();
     queue.clear();
     var answer = send(request);
     if (answer == null) {
       replay.stop();
       return;
     }
-    confirmed += request.getEntriesCount();
+    confirmed += count;
     journal.addAll(answer.getSettledList());
     var dueMs = answer.hasNextDueInMs() ? answer.getNextDueInMs() : ASK_MAX_MS;
     askAt =
         System.nanoTime()
             + TimeUnit.MILLISECONDS.toNanos(Math.max(ASK_MIN_MS, Math.min(ASK_MAX_MS, dueMs)));
     if (answer.getParked()) {
-      replay.endWith(Replay.End.PARKED);
+      replay.endWith(isPark ? Replay.End.PARKED : Replay.End.TAKEN);
     }
+    replay.readJournal();
     unconfirmed.removeIf(this::confirm);
+    if (unconfirmed.isEmpty()) {
+      replay.moveTo(StepState.RUNNING);
+    }
     journal.changed.signalAll();
   }
 
   private WriteJournalResponse send(WriteJournalRequest.Builder request)
       throws InterruptedException {
     journal.isWriting = true;
-    isParking = request.getPark();
+
     journal.lock.unlock();
     try {
-      if (request.getPark()) {
-        beforePark.run();
+      var isLast =
+          request.getEntriesList().stream()
+              .anyMatch(entry -> entry.hasRestart() || entry.getUndo().getFinished());
+      if (request.getPark() || isLast) {
+        replay.handler.beforePark().run();
+      }
+
+      var stayMs = request.getPark() ? parking.stayMs(request.getKnown()) : 0;
+      if (stayMs > 0) {
+        request.setStayMs(stayMs);
       }
       return journal.write(request);
     } finally {
       journal.lock.lock();
       journal.isWriting = false;
-      isParking = false;
     }
   }
 
   /** Gives the job back if a replay might see the failure at another place than this run has. */
   private boolean confirm(Failure failure) {
-    var settled = journal.get(failure.id());
+    var settled = journal.get(failure.use().id);
     if (settled == null) {
       return false;
     }
     if (failure.error() instanceof StepFailed failed) {
       failed.isFinal = true;
     }
-    if (settled.position() != failure.seen() || !settled.entry().hasFailure()) {
+    var written = settled.entry();
+    var isSame = written.hasFailure() && !Entries.retryMark(true).equals(written.getValue());
+    if (!isSame || failure.seen() != ANYWHERE && settled.position() != failure.seen()) {
       replay.endWith(Replay.End.GIVEN_BACK);
     }
     return true;

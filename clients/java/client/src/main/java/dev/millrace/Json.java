@@ -5,8 +5,10 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.Type;
@@ -69,22 +71,43 @@ final class Json {
   }
 
   /** Writes the variables of a call, with the subject that it inherits. */
-  String encodeCall(Object variables) {
-    return coding == null ? write(variables) : coding.inheriting(encode(variables));
+  String encodeCall(Object variables, String... keys) {
+    return coding == null ? write(variables) : coding.inheriting(encode(variables, keys));
   }
 
-  /** Writes any value for the journal. Null becomes an empty text. */
-  String encodeResult(Object value) {
-    if (value == null) {
-      return "";
+  /**
+   * The result of a step as plain JSON. It is written once, since an iterator gives its items only
+   * once.
+   */
+  final class Result {
+    private final Binaries binaries = coding == null ? null : new Binaries();
+    private final String text;
+
+    /** {@code keepsZones}: a time has its region, which only a typed reader takes off again. */
+    Result(Object value, boolean keepsZones) {
+      var writer = keepsZones ? mapper.writer(SerializationFeature.WRITE_DATES_WITH_ZONE_ID) : null;
+      text =
+          JsonMembers.of(write(Map.of("result", value), binaries, writer))
+              .getOrDefault("result", "");
     }
-    var named = Map.of("result", value);
-    if (coding == null) {
-      return JsonMembers.of(write(named)).getOrDefault("result", "");
+
+    Object readAs(Type type) {
+      if (text.isEmpty()) {
+        return null;
+      }
+      return coding == null ? read(text, type, null) : readSecret(text, type, binaries);
     }
-    var binaries = new Binaries();
-    return coding.encodeResult(
-        ((Map<?, ?>) Tree.of(write(named, binaries), binaries)).get("result"));
+
+    /** As the journal gets it. */
+    String encoded() {
+      return coding == null
+          ? text
+          : coding.encodeResult(text.isEmpty() ? null : Tree.of(text, binaries));
+    }
+  }
+
+  TypeFactory types() {
+    return mapper.getTypeFactory();
   }
 
   /** Writes the variables of a BPMN error for the journal. */
@@ -108,12 +131,15 @@ final class Json {
     }
     var binaries = new Binaries();
     var plain = coding.decode(text, type, isOfJob, binaries);
+    return text.contains(Envelope.MEMBER)
+        ? readSecret(plain, type, binaries)
+        : read(plain, type, binaries);
+  }
+
+  private <T> T readSecret(String plain, Type type, Binaries binaries) {
     try {
       return read(plain, type, binaries);
     } catch (IllegalArgumentException e) {
-      if (!text.contains(Envelope.MEMBER)) {
-        throw e;
-      }
       // Jackson's message may quote a sealed value, and would reach the broker.
       var place = e.getCause() instanceof JsonMappingException mapping ? pathOf(mapping) : "";
       throw new IllegalArgumentException( // NOPMD - The cause has that message.
@@ -198,6 +224,11 @@ final class Json {
   }
 
   private String write(Object variables, Binaries binaries) {
+    return write(variables, binaries, null);
+  }
+
+  /** Without a writer, the mapper writes. */
+  private String write(Object variables, Binaries binaries, ObjectWriter writer) {
     if (variables == null) {
       return "";
     }
@@ -209,7 +240,11 @@ final class Json {
       try (var plain = mapper.createGenerator(written);
           var generator =
               new WholeValues(binaries == null ? plain : binaries.around(plain), mapper)) {
-        mapper.writeValue(generator, variables);
+        if (writer == null) {
+          mapper.writeValue(generator, variables);
+        } else {
+          writer.writeValue(generator, variables);
+        }
       }
       var text = written.toString();
       if (!text.startsWith("{")) {

@@ -448,6 +448,28 @@ public final class MillraceClient implements AutoCloseable {
     return new Enqueuer(this).result(instanceKey, resultType, wait);
   }
 
+  /** Sends to, cancels and retries runs. */
+  public Runs runs() {
+    return new Runs(this);
+  }
+
+  /**
+   * Replays the open runs of a job type against a handler, and names those that a strict worker
+   * would stop. No step runs and nothing is written, but code outside of steps does run. Each run
+   * gets 30 s. It needs feature level 4, and the permission to read.
+   */
+  public ReplayReport checkReplay(String type, JobHandler handler) throws InterruptedException {
+    return DryReplays.check(this, type, handler);
+  }
+
+  /** The same for the handler of a definition. */
+  public <I, O> ReplayReport checkReplay(
+      JobDefinition<I, O> definition, JobDefinition.Handler<I, O> handler)
+      throws InterruptedException {
+    return checkReplay(
+        definition.type(), job -> handler.handle(job, job.variables(definition.inputType)));
+  }
+
   /** Sets, controls and lists schedules. */
   public Schedules schedules() {
     return new Schedules(this);

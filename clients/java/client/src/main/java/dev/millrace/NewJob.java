@@ -2,7 +2,11 @@ package dev.millrace;
 
 import dev.millrace.contract.v1.EnqueueJobRequest;
 import dev.millrace.contract.v1.JobOptions;
+import dev.millrace.contract.v1.RunTags;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A job to enqueue, call or schedule. {@link JobDefinition#job} makes one with a typed result.
@@ -65,5 +69,60 @@ public final class NewJob<O> {
   public NewJob<O> priority(int priority) {
     request.getOptionsBuilder().setPriority(priority);
     return this;
+  }
+
+  /**
+   * Whether the run ends as failed after its last attempt: its steps are undone, and its caller
+   * gets a {@link StepFailed}. Default: false, an incident. It needs feature level 4, as do the
+   * following options.
+   */
+  public NewJob<O> failWhenExhausted(boolean fails) {
+    request.getOptionsBuilder().setFailWhenExhausted(fails);
+    return this;
+  }
+
+  /** When workers get the job. With a {@link #delay}, the later time counts. Default: now. */
+  public NewJob<O> at(Instant time) {
+    request.setAtMs(Math.max(0, time.toEpochMilli()));
+    return this;
+  }
+
+  /** Up to 10 tags by which the run can be found. Default: none. */
+  public NewJob<O> tags(String... tags) {
+    request.setTags(RunTags.newBuilder().addAllValues(List.of(tags)));
+    return this;
+  }
+
+  /** The runs of a queue share a limit and a suspension. Default: none. */
+  public NewJob<O> queue(String name) {
+    request.setQueue(name);
+    return this;
+  }
+
+  /**
+   * How long the history keeps the run after its end. Default, and at most: as the broker is set.
+   */
+  public NewJob<O> keep(Duration completed, Duration failed) {
+    request
+        .getOptionsBuilder()
+        .setKeepCompletedMs(completed.toMillis())
+        .setKeepFailedMs(failed.toMillis());
+    return this;
+  }
+
+  /** The texts that the broker gets in plain. */
+  String[] keys() {
+    return Stream.concat(Stream.of(request.getId()), request.getTags().getValuesList().stream())
+        .toArray(String[]::new);
+  }
+
+  /** Whether it has an option of feature level 4. */
+  boolean isNewer() {
+    var options = request.getOptions();
+    return request.hasAtMs()
+        || request.hasTags()
+        || request.hasQueue()
+        || options.getFailWhenExhausted()
+        || options.hasKeepCompletedMs();
   }
 }

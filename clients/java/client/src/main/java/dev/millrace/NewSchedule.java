@@ -49,8 +49,14 @@ public final class NewSchedule {
     if (!wire.getId().isEmpty() || wire.getDelayMs() != 0 || wire.getDebounceMs() != 0) {
       throw new IllegalArgumentException("expected a scheduled job without id, delay and debounce");
     }
+    if (wire.hasAtMs() || wire.hasTags()) {
+      throw new IllegalArgumentException("expected a scheduled job without at and tags");
+    }
     var schedule = new NewSchedule(id, job.input);
     schedule.settings.setJobType(wire.getType()).setJobOptions(wire.getOptions());
+    if (wire.hasQueue()) {
+      schedule.settings.setQueue(wire.getQueue());
+    }
     return schedule;
   }
 

@@ -2,7 +2,7 @@ package dev.millrace;
 
 import dev.millrace.contract.v1.GetResultResponse;
 
-/** An instance has no result, because it was cancelled or has an incident. */
+/** An instance has no result, because it was cancelled, has failed for good or has an incident. */
 public final class NoResult extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -14,11 +14,11 @@ public final class NoResult extends RuntimeException {
             + answer.getProcessInstanceKey()
             + (answer.hasIncident()
                 ? " has an incident: " + answer.getIncident().getErrorMessage()
-                : " was cancelled"));
+                : answer.hasFailure() ? " has failed: " + answer.getFailure() : " was cancelled"));
     incidentKey = answer.getIncident().getIncidentKey();
   }
 
-  /** The key of the incident, or 0 if the instance was cancelled. */
+  /** The key of the incident, or 0 if the instance has ended. */
   public long getIncidentKey() {
     return incidentKey;
   }

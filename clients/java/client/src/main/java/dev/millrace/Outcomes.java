@@ -6,6 +6,7 @@ import dev.millrace.contract.v1.FailOutcome;
 import dev.millrace.contract.v1.GiveBackOutcome;
 import dev.millrace.contract.v1.Outcome;
 import dev.millrace.contract.v1.ThrowErrorOutcome;
+import java.util.Objects;
 
 /** Makes outcomes of what handlers return and throw. */
 final class Outcomes {
@@ -77,6 +78,9 @@ final class Outcomes {
 
   static Verdict failed(ActivatedJob job, TaskOptions options, Throwable cause) {
     var failure = cause instanceof JobFailure known ? known : null;
+    if (failure != null && Objects.equals(failure.retries, JobFailure.STOPPED)) {
+      return failure(cause, JobFailure.STOPPED, 0);
+    }
     var retries =
         failure == null || failure.retries == null ? job.getRetries() - 1 : failure.retries;
     if (retries <= 0 || cause instanceof CodecException coded && coded.isFinal()) {

@@ -15,6 +15,7 @@ final class Repeatable {
           "gateway_protocol.Gateway/ModifyProcessInstance",
           "gateway_protocol.Gateway/BroadcastSignal",
           "gateway_protocol.Gateway/EvaluateConditional",
+          "millrace.v1.Runs/RetryRun",
           "millrace.v1.Suspensions/SuspendProcessInstance",
           "millrace.v1.Suspensions/ResumeProcessInstance");
 

@@ -10,19 +10,35 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The uses of one run of a handler: which are open, whose turn it is, and how the run ends.
  * "Durable steps" in the worker protocol has the rules. Callers hold the lock of the journal,
- * except for {@link #stop} and {@link #finish}.
+ * except for {@link #stop}, {@link #orRefuse} and {@link #isPaused}.
  */
 final class Replay {
+  /** How long the handler's own threads must have made no use before they count as idle. */
+  static final long OWN_THREADS_MS = 1_000;
+
+  /**
+   * The call of the handler.
+   *
+   * @param variables those that it began with
+   * @param warn adds a warning to the log of the job
+   */
+  record Handler(
+      Thread thread, String jobId, String variables, Consumer<String> warn, Runnable beforePark) {}
+
   /** Why no use begins any more. */
   enum End {
     RETURNED,
     THREW,
     STOPPED,
     PARKED,
+    /** The broker has taken the job, to restart, undo or end its run. */
+    TAKEN,
     GIVEN_BACK,
     REFUSED
   }
@@ -33,32 +49,59 @@ final class Replay {
     final Branch branch = Branch.CURRENT.get();
     final Entries.Id id;
 
+    /** The place of the handler when it was made. */
+    final int place;
+
     /** The code of its step runs. */
     boolean isRunning;
 
-    Use(Entries.Id id) {
+    /** The thread of that code, which is another one for a step with a timeout. */
+    volatile Thread runner = thread;
+
+    /** It is new, and may not begin yet. */
+    boolean isHeld;
+
+    /** Only the broker can end it. */
+    boolean isOpen;
+
+    Use(Entries.Id id, int place) {
       this.id = id;
+      this.place = place;
     }
   }
 
   final Journal journal;
+  final Handler handler;
   final JournalWriter writer;
+  final ReplayChecks checks;
+  final Parking parking;
+  final Undos undos;
+  final Reruns reruns;
+  final UncommittedSteps uncommitted;
   final List<Use> uses = new ArrayList<>();
   final Set<Branch> branches = new HashSet<>();
 
-  /** Calls of all and race that are starting their branches. */
-  int forking;
+  /** Null before {@link #readJournal}. */
+  ReplayedPast past;
+
+  /**
+   * Above 0, nothing is handed over and the job is not parked, as while a fork starts or a fan-out
+   * is read.
+   */
+  int holds;
 
   /** Threads that the worker does not know have made uses, so it cannot see when they are idle. */
   boolean hasOwnThreads;
 
   long activeAt = System.nanoTime();
-  End end;
+  volatile End end;
+
+  /** What the job fails with after {@link End#REFUSED}. */
+  Exception refusal;
 
   /** The handler has got to what no earlier run has done. */
   volatile boolean isCaughtUp;
 
-  private final Thread handler;
   private final Map<Entries.Id, Integer> counts = new HashMap<>();
 
   /** Names of the waits that were not handed over. One that is dropped stays open at the broker. */
@@ -67,23 +110,68 @@ final class Replay {
   /** Threads that have got {@link RunEnded}. */
   private final Set<Thread> told = new HashSet<>();
 
-  private String refusal;
-
-  /** Set if the refusal may pass, so that the job keeps its retries. */
-  private CodecException outage;
-
+  private StepState state = StepState.REPLAYING;
   private boolean hasGoneOn;
 
-  Replay(Journal journal, Thread handler, Runnable beforePark) {
+  Replay(Journal journal, Handler handler) {
     this.journal = journal;
     this.handler = handler;
-    this.writer = new JournalWriter(this, beforePark);
+    checks = new ReplayChecks(this);
+    parking = new Parking(this);
+    writer = new JournalWriter(this);
+    undos = new Undos(this);
+    reruns = new Reruns(this);
+    uncommitted = new UncommittedSteps(this);
+  }
+
+  StepState state() {
+    return state;
+  }
+
+  /** A transition that the present state lacks has been overtaken, as by the end of the run. */
+  void moveTo(StepState next) {
+    if (state.leadsTo(next)) {
+      state = next;
+      isCaughtUp |= next == StepState.RUNNING;
+    }
+    journal.changed.signalAll();
+  }
+
+  void catchUp() {
+    if (state == StepState.REPLAYING) {
+      moveTo(StepState.RUNNING);
+    }
+  }
+
+  /**
+   * Takes in the latest delivery. It ends the run if that cannot be read, or the run was cancelled
+   * meanwhile.
+   */
+  void readJournal() {
+    try {
+      journal.refresh();
+    } catch (IllegalArgumentException e) {
+      refuse(e.getMessage());
+    } catch (CodecException e) {
+      fail(e);
+    }
+    if (past == null) {
+      past = new ReplayedPast(journal);
+      if (journal.isUndoing) {
+        moveTo(StepState.UNDOING);
+        undos.begin();
+      }
+    }
+    if (state != StepState.UNDOING
+        && (journal.isUndoing || journal.get(EntryNames.UNDOING) != null)) {
+      endWith(End.GIVEN_BACK);
+    }
   }
 
   /** Lets the present thread make a use or branches. */
   void enter() throws InterruptedException {
     var thread = Thread.currentThread();
-    while (writer.isParking && end == null) {
+    while (state == StepState.WAITING) {
       journal.changed.await();
     }
     if (end == End.PARKED) {
@@ -92,13 +180,20 @@ final class Replay {
       dropped(journal.session, journal.job);
     }
     check();
-    if (uses.stream().anyMatch(use -> use.isRunning && use.thread.equals(thread))) {
+    if (uses.stream().anyMatch(use -> use.isRunning && use.runner.equals(thread))) {
       throw refuse("expected no step, sleep, wait or call inside a step. Move it to the handler");
     }
-    if (journal.job.wire.getJobLeaseToken().isEmpty() || journal.session.lacksJournal()) {
+    if (journal.job.wire.getJobLeaseToken().isEmpty() && !journal.session.options.isDry
+        || journal.session.lacksJournal()) {
       throw refuse(JournalWriter.NO_JOURNAL);
     }
-    hasOwnThreads |= Branch.CURRENT.get() == null && !thread.equals(handler);
+    hasOwnThreads |= isInOwnThread();
+    readJournal();
+    check();
+  }
+
+  boolean isInOwnThread() {
+    return Branch.CURRENT.get() == null && !Thread.currentThread().equals(handler.thread());
   }
 
   static void dropped(Session session, Held job) {
@@ -107,17 +202,8 @@ final class Replay {
         .log("step after the end of the handler");
   }
 
-  /** Counts a use. The caller must {@link #leave} it. */
-  Use open(EntryKind kind, String name) throws InterruptedException {
-    enter();
-    try {
-      Entries.checkName(name);
-      journal.refresh();
-    } catch (IllegalArgumentException e) {
-      throw refuse(e.getMessage()); // NOPMD - The message says all.
-    } catch (CodecException e) {
-      throw fail(e);
-    }
+  /** Counts a use whose name no other may have at the same time. */
+  Entries.Id claim(EntryKind kind, String name) {
     if (uses.stream()
         .anyMatch(
             use ->
@@ -125,16 +211,34 @@ final class Replay {
       throw refuse(
           "expected one use of '"
               + name
-              + "' at a time. Give each parallel branch names of its own");
+              + "' at a time. Give each parallel branch names of its own, or use job.withKey(id)");
     }
     if (kind == EntryKind.ENTRY_KIND_WAIT && !openWaits.add(name)) {
       throw refuse(
           "expected the wait '"
               + name
-              + "' to get the next message, but an earlier one of that name was dropped and would take it. Use its timeout in place of a race");
+              + "' to get the next message, but an earlier one of that name was dropped and would take it. "
+              + "Use its timeout in place of a race");
     }
-    var occurrence = counts.merge(new Entries.Id(kind, name, 0), 1, Integer::sum);
-    var use = new Use(new Entries.Id(kind, name, occurrence));
+    return count(kind, name);
+  }
+
+  Entries.Id count(EntryKind kind, String name) {
+    var base = new Entries.Id(kind, name, 0);
+    return base.plus(counts.merge(base, 1, Integer::sum));
+  }
+
+  /** The sleep that would follow a failed try of this step. */
+  Entries.Id nextPause(String name) {
+    var base = new Entries.Id(EntryKind.ENTRY_KIND_SLEEP, name, 0);
+    return base.plus(counts.getOrDefault(base, 0) + 1);
+  }
+
+  /** Asks for an entry. The caller must {@link #leave} the use. */
+  Use open(Entries.Id id) {
+    var use = new Use(id, past.place);
+    past.noteAsked(id);
+    uncommitted.forgetEnded();
     uses.add(use);
     writer.addFailures();
     touch();
@@ -163,14 +267,53 @@ final class Replay {
     }
   }
 
+  /**
+   * Waits until the handler has rested for so long with all settled results that it has asked for.
+   *
+   * @param isBusy says that it does not rest after all
+   * @param isOver ends the wait at once
+   */
+  void awaitRest(long restMs, BooleanSupplier isBusy, BooleanSupplier isOver)
+      throws InterruptedException {
+    await(() -> true);
+    while (!isOver.getAsBoolean()) {
+      var left = nanosToRest(restMs);
+      if (!isIdle() || firstSettled() != null || isBusy.getAsBoolean()) {
+        journal.changed.await();
+      } else if (left > 0) {
+        journal.changed.awaitNanos(left);
+      } else {
+        return;
+      }
+      check();
+    }
+  }
+
+  long nanosToRest(long restMs) {
+    var ms = Math.max(restMs, hasOwnThreads ? OWN_THREADS_MS : 0);
+    return activeAt + TimeUnit.MILLISECONDS.toNanos(ms) - System.nanoTime();
+  }
+
   /** Waits until the entry has settled, and is the first in the journal that is asked for. */
   JournalEntry handOver(Use use) throws InterruptedException {
-    await(() -> isIdle() && writer.hasConfirmedFailures() && use.equals(firstSettled()));
+    parking.replayOwnTimeout(use);
+    await(() -> isIdle() && state != StepState.COMMITTING && use.equals(firstSettled()));
     var settled = journal.get(use.id);
     if (use.id.kind() == EntryKind.ENTRY_KIND_WAIT) {
       openWaits.remove(use.id.name());
     }
-    isCaughtUp |= settled.position() == journal.size() - 1;
+    past.place = settled.position();
+    if (journal.session.options.isDry
+        && journal.open.isEmpty()
+        && settled.position() == journal.size() - 1) {
+      // No run may have got further, and code outside of steps must not run here for the first
+      // time.
+      throw giveBack();
+    }
+    checks.hasReadCause.set(false);
+    if (settled.position() == journal.size() - 1) {
+      catchUp();
+    }
     return settled.entry();
   }
 
@@ -196,16 +339,25 @@ final class Replay {
   }
 
   boolean isIdle() {
-    return forking == 0 && !hasBusyBranch();
+    return holds == 0 && !undos.isRunning && !hasBusyBranch();
   }
 
   boolean hasBusyBranch() {
     return branches.stream().anyMatch(branch -> branch.isBusy && Branch.isLive(branch));
   }
 
+  boolean hasRunningStep() {
+    return uses.stream().anyMatch(use -> use.isRunning);
+  }
+
+  /** Whether the worker has ended this run, and a later one may go on from its journal. */
+  boolean isPaused() {
+    return end == End.PARKED || end == End.TAKEN || end == End.GIVEN_BACK || end == End.REFUSED;
+  }
+
   /** Throws if the present thread must not go on. */
   void check() throws InterruptedException {
-    if (end == End.PARKED || end == End.GIVEN_BACK || end == End.REFUSED) {
+    if (isPaused()) {
       throw ended();
     }
     if (end != null || !Branch.isLive(Branch.CURRENT.get())) {
@@ -213,38 +365,78 @@ final class Replay {
     }
   }
 
-  private RunEnded ended() {
+  RunEnded ended() {
     told.add(Thread.currentThread());
-    return new RunEnded(refusal == null ? end.name() : refusal);
+    return new RunEnded(refusal == null ? end.name() : refusal.getMessage());
   }
 
   void endWith(End how) {
     if (end == null) {
       end = how;
     }
-    journal.changed.signalAll();
+    moveTo(StepState.ENDING);
   }
 
-  /** Ends the run with an incident. */
-  RunEnded refuse(String reason) {
-    if (end == null || end == End.THREW) {
-      end = End.REFUSED;
-      refusal = reason;
-    }
-    journal.changed.signalAll();
+  RunEnded giveBack() {
+    endWith(End.GIVEN_BACK);
     return ended();
   }
 
+  /** Ends the run, and leaves the job no retries. */
+  RunEnded refuse(String reason) {
+    return fail(JobFailure.permanent(reason));
+  }
+
   /** Ends the run with a failure that the handler cannot take for that of a step. */
-  RunEnded fail(CodecException failure) {
-    if (end == null || end == End.THREW) {
-      outage = failure;
+  RunEnded fail(Exception failure) {
+    // The broker may refuse the write that was to take the job.
+    if (end == null || end == End.THREW || end == End.TAKEN && !journal.job.isParked) {
+      end = End.REFUSED;
+      refusal = failure;
     }
-    return refuse(failure.getMessage());
+    moveTo(StepState.ENDING);
+    return ended();
+  }
+
+  /**
+   * Mappers and the stores of a codec may be slow, so they are asked without the lock, as part of
+   * the use.
+   */
+  <T> T coded(Use use, Supplier<T> make) {
+    use.isRunning = true;
+    journal.lock.unlock();
+    try {
+      return orRefuse(use.id.name(), make);
+    } finally {
+      journal.lock.lock();
+      use.isRunning = false;
+    }
+  }
+
+  /** Bad arguments and values are no failure that a handler could catch. */
+  <T> T orRefuse(String name, Supplier<T> make) {
+    try {
+      return make.get();
+    } catch (RuntimeException e) {
+      journal.lock.lock();
+      try {
+        if (e instanceof CodecException failure && !failure.isFinal()) {
+          // A branch that has lost a race was interrupted, and decides nothing.
+          if (!Branch.isLive(Branch.CURRENT.get())) {
+            throw failure; // NOPMD - It is the same exception.
+          }
+          throw fail(failure); // NOPMD - The end of the run throws it.
+        }
+        var reason = "'" + name + "': " + JobFailure.textOf(e);
+        throw refuse(reason); // NOPMD - The reason says all.
+      } finally {
+        journal.lock.unlock();
+      }
+    }
   }
 
   /** A thread has gone on although the job is parked. */
-  private void goOn() {
+  void goOn() {
     if (hasGoneOn) {
       return;
     }
@@ -268,56 +460,6 @@ final class Replay {
       uses.stream().filter(use -> use.isRunning).forEach(use -> use.thread.interrupt());
     } finally {
       journal.lock.unlock();
-    }
-  }
-
-  /**
-   * Ends the run after the handler, and throws what its outcome is if that is not the handler's.
-   *
-   * @param thrown null if the handler has returned
-   */
-  void finish(Throwable thrown) throws Exception {
-    journal.lock.lock();
-    try {
-      settle(thrown == null);
-    } finally {
-      journal.lock.unlock();
-    }
-    if (end == End.PARKED || end == End.GIVEN_BACK) {
-      journal.session.locked(() -> journal.job.abort(Lost.CLOSING));
-    } else if (end == End.REFUSED) {
-      throw outage == null ? JobFailure.permanent(refusal) : outage;
-    } else if (thrown instanceof StepFailed failed) {
-      throw failed.isFinal
-          ? JobFailure.permanent(
-              "step '" + failed.getStep() + "' has failed for good: " + failed.getMessage())
-          : (Exception) failed.getCause();
-    }
-  }
-
-  private void settle(boolean hasReturned) throws InterruptedException {
-    while (writer.isParking) {
-      journal.changed.await();
-    }
-    if (hasReturned) {
-      uses.stream()
-          .filter(use -> Branch.isLive(use.branch))
-          .findFirst()
-          .ifPresent(
-              use ->
-                  refuse(
-                      "expected the handler to wait for '"
-                          + use.id.name()
-                          + "', but it has returned. Join its thread, or use job.race"));
-      if (end == End.PARKED) {
-        goOn();
-      }
-      endWith(End.RETURNED);
-      stop();
-    }
-    endWith(End.THREW);
-    while (writer.isActive || !hasReturned && uses.stream().anyMatch(use -> use.isRunning)) {
-      journal.changed.await();
     }
   }
 }

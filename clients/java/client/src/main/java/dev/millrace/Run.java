@@ -3,6 +3,7 @@ package dev.millrace;
 import dev.millrace.Counts.Ending;
 import dev.millrace.Outcomes.Verdict;
 import dev.millrace.contract.v1.LogLevel;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.MDC;
@@ -176,17 +177,29 @@ final class Run {
     try {
       result = task.handler().handle(fresh);
     } catch (Exception | Error e) {
-      finishSteps(attempt, e);
+      finishSteps(attempt, fresh, e);
       throw e;
     }
-    finishSteps(attempt, null);
+    finishSteps(attempt, fresh, null);
     return result;
   }
 
-  private static void finishSteps(Attempt attempt, Throwable thrown) throws Exception {
-    if (attempt.steps != null) {
-      attempt.steps.replay.finish(thrown);
+  private void finishSteps(Attempt attempt, Job fresh, Throwable thrown) throws Exception {
+    if (attempt.steps != null
+        || session.options.isDry
+        || Journal.wantsUndo(job.wire, session.client.json)) {
+      new HandlerEnd(steps(attempt, fresh).replay, thrown).finish();
     }
+  }
+
+  /** Calls the handler of a dry session. Returns why the worker would refuse the run. */
+  Optional<String> check() {
+    var verdict = verdictSafely();
+    var problem =
+        latest == null
+            ? verdict.failure()
+            : latest.steps == null ? null : latest.steps.replay.refusal;
+    return Optional.ofNullable(problem).map(JobFailure::textOf);
   }
 
   private static void stopSteps(Attempt attempt) {
@@ -210,11 +223,17 @@ final class Run {
         throw stopped(null);
       }
       if (journal == null) {
-        journal = new Journal(session, job, json.texts());
+        journal = new Journal(session, job, json);
       }
       if (attempt.steps == null) {
-        attempt.steps =
-            new Steps(new Replay(journal, attempt.thread, this::flushReports), json, id);
+        var handler =
+            new Replay.Handler(
+                attempt.thread,
+                id,
+                caller.wireVariables(),
+                text -> sendLine(attempt, LogLevel.LOG_LEVEL_WARN, text),
+                this::flushReports);
+        attempt.steps = new Steps(new Replay(journal, handler));
       }
       return attempt.steps;
     } finally {
@@ -222,14 +241,10 @@ final class Run {
     }
   }
 
-  Reporter reporter() {
+  /** It does not lock the session, because checks warn while they hold the lock of the journal. */
+  synchronized Reporter reporter() {
     if (reporter == null) {
-      session.locked(
-          () -> {
-            if (reporter == null) {
-              reporter = new Reporter(session, job);
-            }
-          });
+      reporter = new Reporter(session, job);
     }
     return reporter;
   }
@@ -481,15 +496,30 @@ final class Run {
   }
 
   Lost lost() {
-    return job.isParked ? Lost.CLOSING : job.lost;
+    var end = latest == null || latest.steps == null ? null : latest.steps.replay.end;
+    return job.isParked || job.lost == null && end == Replay.End.GIVEN_BACK
+        ? Lost.CLOSING
+        : job.lost;
   }
 
-  boolean isParked() {
-    return job.isParked;
+  /** Interceptors have no attempt. For them a refusal is a failure. */
+  boolean isParked(Attempt attempt) {
+    var steps = attempt == null ? null : attempt.steps;
+    return job.isParked
+        || steps != null
+            && (steps.replay.isPaused()
+                || job.lost == Lost.CLOSING
+                || job.lost == Lost.LEASE_ENDED);
   }
 
   /** Saves a checkpoint, unless a later attempt has begun. */
   boolean progress(Attempt attempt, Object variables) {
-    return checkpoints.write(json, variables, () -> attempt == null || attempt.equals(latest));
+    var steps = attempt == null || !attempt.isRunning ? null : attempt.steps;
+    var answer = steps == null ? Optional.<Boolean>empty() : steps.answerCheckpoint(variables);
+    return answer.orElseGet(
+        () ->
+            session.options.isDry
+                || checkpoints.write(
+                    json, variables, () -> attempt == null || attempt.equals(latest)));
   }
 }

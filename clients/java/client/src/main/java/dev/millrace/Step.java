@@ -1,5 +1,7 @@
 package dev.millrace;
 
+import java.io.Serializable;
+
 /**
  * What the code of a durable step gets. Its thread is interrupted when it has to stop.
  *
@@ -17,10 +19,26 @@ public record Step(String id) {
     T run(Step step) throws Exception;
   }
 
-  /** The code of a step without a result. */
+  /**
+   * The code of a step without a result. If a lambda or method reference ends with a call that
+   * returns a future, that is awaited. It is {@code Serializable} only so that the worker can find
+   * its code.
+   */
   @FunctionalInterface
-  public interface Action {
+  public interface Action extends Serializable {
     /** Does the work. */
     void run(Step step) throws Exception;
+  }
+
+  /**
+   * Takes back a finished step. It runs at least once, and a future at its end is awaited as for an
+   * {@link Action}.
+   *
+   * @param <T> the type of the step's result
+   */
+  @FunctionalInterface
+  public interface Undo<T> extends Serializable {
+    /** Does the work. It has an idempotency key of its own. What it throws fails the attempt. */
+    void run(Step step, T result) throws Exception;
   }
 }

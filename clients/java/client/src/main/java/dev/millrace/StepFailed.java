@@ -1,11 +1,13 @@
 package dev.millrace;
 
 import dev.millrace.contract.v1.EntryFailure;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A step or a call has failed. It is the same in each replay, except that only the run in which a
- * step failed has the original exception as its cause. Uncaught, it acts as the original would. If
- * the handler has made another step since, the failure is final, and raises an incident.
+ * A step or a call has failed. Decide by {@link #getType} and {@link #getCode}, which are the same
+ * in each replay. Uncaught, it acts as the original would. If the handler has made another step
+ * since, the failure is in the journal and raises an incident; with strict steps, the next attempt
+ * runs a step with one try again.
  */
 public final class StepFailed extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -17,12 +19,40 @@ public final class StepFailed extends RuntimeException {
   /** It is in the journal, so no attempt can change it. */
   volatile boolean isFinal;
 
-  StepFailed(String step, EntryFailure failure, Throwable cause, boolean isFinal) {
-    super(failure.getMessage(), cause);
+  final transient Origin origin;
+
+  /**
+   * Where a failure comes from.
+   *
+   * @param thrown null if the failure is from the journal
+   * @param cause what the handler sees as the cause, or null
+   * @param isRead set when the handler asks for the cause
+   */
+  record Origin(Exception thrown, Exception cause, AtomicBoolean isRead) {
+    static Origin ofBroker() {
+      return new Origin(null, null, new AtomicBoolean());
+    }
+  }
+
+  StepFailed(String step, EntryFailure failure, Origin origin) {
+    super(failure.getMessage(), origin.cause());
+    this.origin = origin;
     this.step = step;
     this.type = failure.getType();
     this.code = failure.getCode();
-    this.isFinal = isFinal;
+    this.isFinal = origin.thrown() == null;
+  }
+
+  /**
+   * Null with strict steps. Otherwise the original exception in the run in which the step failed. A
+   * replay has a new one of that class if the class has no fields of its own, and else null.
+   */
+  @Override
+  public Throwable getCause() {
+    if (origin != null) {
+      origin.isRead().set(true);
+    }
+    return super.getCause();
   }
 
   /** The name of the step or call. */
@@ -32,7 +62,8 @@ public final class StepFailed extends RuntimeException {
 
   /**
    * The simple name of the exception's class; {@code NonRetryable} for a permanent {@link
-   * JobFailure}, and {@code Canceled} for a call whose instance was cancelled.
+   * JobFailure}, {@code TimeoutError} after a timeout, {@code Canceled} for a call whose instance
+   * was cancelled, and {@code Failed} for one that has failed for good.
    */
   public String getType() {
     return type;

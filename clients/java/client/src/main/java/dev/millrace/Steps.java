@@ -1,14 +1,17 @@
 package dev.millrace;
 
-import dev.millrace.contract.v1.EntryFailure;
 import dev.millrace.contract.v1.EntryKind;
 import dev.millrace.contract.v1.JournalEntry;
 import dev.millrace.contract.v1.NewEntry;
-import dev.millrace.contract.v1.StepEntry;
 import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -17,47 +20,32 @@ import java.util.function.Supplier;
 final class Steps {
   final Replay replay;
 
+  /** The code of a step has begun in this run. The journal locks it. */
+  boolean hasRunCode;
+
   private final Journal journal;
   private final Json json;
-  private final String jobId;
 
-  /** One step through all its tries. */
-  private static final class Tries {
-    final StepOptions options;
-    int count;
-    String key;
-    Exception thrown;
-
-    Tries(StepOptions options) {
-      this.options = options;
-    }
-
-    boolean endWith(EntryFailure failure) {
-      return count >= options.tries || Entries.endsTries(failure);
-    }
-  }
-
-  Steps(Replay replay, Json json, String jobId) {
+  Steps(Replay replay) {
     this.replay = replay;
     this.journal = replay.journal;
-    this.json = json;
-    this.jobId = jobId;
+    this.json = journal.json;
   }
 
-  <T> T step(String name, Type type, StepOptions options, Step.Code<T> code)
-      throws InterruptedException {
-    var tries = new Tries(options);
-    while (true) {
-      var entry = tryOnce(name, tries, code);
-      if (!entry.hasFailure() || tries.endWith(entry.getFailure())) {
-        return valueOf(name, entry, type);
-      }
-      await(
-          EntryKind.ENTRY_KIND_SLEEP,
-          name,
-          Void.class,
-          () -> Entries.sleep(options.pauseAfter(tries.count, tries.thrown)));
-    }
+  <T> T step(StepCall<T> call) throws InterruptedException {
+    return new StepTries<>(this, call).result();
+  }
+
+  <O> JobRun<O> enqueue(String name, String key, NewJob<O> job) throws InterruptedException {
+    var enqueuer = new Enqueuer(journal.session.client);
+    Step.Code<Object> code =
+        step ->
+            Map.of(
+                "key",
+                Long.toString(
+                    enqueuer.enqueueOnce(job, step, json, journal.job.wire.getTenantId())));
+    var run = (Map<?, ?>) step(StepCall.of(name, key, Map.class, StepOptions.ONCE, code, null));
+    return new JobRun<>(Long.parseLong(run.get("key").toString()), false, job.resultType);
   }
 
   <T> T race(List<Callable<? extends T>> branches) throws Exception {
@@ -84,47 +72,93 @@ final class Steps {
   }
 
   /** A sleep, a wait or a call. */
-  <T> T await(EntryKind kind, String name, Type type, Supplier<NewEntry.Builder> make)
+  <T> T await(EntryKind kind, String name, String key, Type type, Supplier<NewEntry.Builder> make)
       throws InterruptedException {
     // A replay must not store the variables of a call again.
     var isCoded = kind == EntryKind.ENTRY_KIND_CALL && json.hasCodec();
-    var wanted = isCoded ? null : orRefuse(name, make);
+    var wanted = isCoded ? null : replay.orRefuse(name, make);
     JournalEntry entry;
     journal.lock.lock();
     try {
-      var use = replay.open(kind, name);
-      try {
-        if (journal.get(use.id) == null) {
-          replay.writer.add(use.id.named(isCoded ? coded(use, make) : wanted));
-        }
-        entry = replay.handOver(use);
-      } finally {
-        replay.leave(use);
-      }
-      if ("JournalFull".equals(entry.getFailure().getType())) {
-        throw replay.refuse(entry.getFailure().getMessage());
-      }
+      entry =
+          settle(
+              begin(kind, name, key),
+              true,
+              use -> List.of(isCoded ? replay.coded(use, make) : wanted));
     } finally {
       journal.lock.unlock();
     }
     return valueOf(name, entry, type);
   }
 
-  private JournalEntry tryOnce(String name, Tries tries, Step.Code<?> code)
+  Optional<ReceivedMessage> receive(List<String> names, Duration timeout)
       throws InterruptedException {
+    Comparator<String> byCodePoint =
+        Comparator.comparing(name -> name.codePoints().toArray(), Arrays::compare);
+    var sorted =
+        replay.orRefuse(
+            "receive", () -> List.copyOf(names).stream().distinct().sorted(byCodePoint).toList());
+    var name =
+        replay.orRefuse(
+            "receive", () -> EntryNames.of("receive:" + String.join(",", sorted), null));
+    JournalEntry entry;
     journal.lock.lock();
     try {
-      var use = replay.open(EntryKind.ENTRY_KIND_STEP, name);
+      replay.enter();
+      entry =
+          settle(
+              replay.count(EntryKind.ENTRY_KIND_WAIT, name),
+              true,
+              use -> List.of(Entries.receive(sorted, timeout)));
+    } finally {
+      journal.lock.unlock();
+    }
+    if (entry.hasFailure()) {
+      throw errorOf(name, entry);
+    }
+    return entry.getValue().isEmpty()
+        ? Optional.empty()
+        : Optional.of(new ReceivedMessage(json, entry.getValue()));
+  }
+
+  /**
+   * Only a true answer is written. A false one stays false, because the entries that show it stay.
+   */
+  boolean patched(String patch) throws InterruptedException {
+    var name =
+        replay.orRefuse(
+            patch, () -> EntryNames.of(EntryNames.PATCH + EntryNames.of(patch, null), null));
+    journal.lock.lock();
+    try {
+      replay.enter();
+      var id = replay.count(EntryKind.ENTRY_KIND_STEP, name);
+      if (!replay.past.has(id) && replay.past.next().isPresent()) {
+        return false;
+      }
+      settle(id, false, use -> List.of(Entries.step("true")));
+      return true;
+    } finally {
+      journal.lock.unlock();
+    }
+  }
+
+  /** Returns what unwinds the handler. Steps of other branches end first. */
+  RunEnded restart(Object input) throws InterruptedException {
+    journal.lock.lock();
+    try {
+      replay.enter();
+      var use = replay.open(new Entries.Id(EntryKind.ENTRY_KIND_CALL, EntryNames.RESTART, 1));
       try {
-        tries.count++;
-        tries.thrown = null;
-        if (tries.key == null) {
-          tries.key = jobId + ":" + use.id.name() + ":" + use.id.occurrence();
-        }
-        if (journal.get(use.id) == null) {
-          record(use, name, tries, outcomeOf(use, tries, code));
-        }
-        return replay.handOver(use);
+        replay.checks.admit(use, true);
+        var entry = replay.coded(use, () -> Entries.restart(json, input));
+        replay.await(
+            () -> replay.isIdle() && replay.firstSettled() == null && !replay.hasRunningStep());
+        replay
+            .uncommitted
+            .loss()
+            .ifPresentOrElse(replay::fail, () -> replay.writer.add(use.id.named(entry)));
+        replay.endWith(Replay.End.TAKEN);
+        return replay.ended();
       } finally {
         replay.leave(use);
       }
@@ -133,113 +167,63 @@ final class Steps {
     }
   }
 
-  private StepEntry outcomeOf(Replay.Use use, Tries tries, Step.Code<?> code)
-      throws InterruptedException {
-    var beganAt = System.nanoTime();
-    Supplier<StepEntry.Builder> outcome;
+  /** The answer to a checkpoint that is not to be saved. */
+  Optional<Boolean> answerCheckpoint(Object variables) {
+    journal.lock.lock();
     try {
-      var value = run(use, tries, code);
-      outcome = () -> Entries.result(json, value);
-    } catch (InterruptedException e) {
-      throw e;
-    } catch (Exception e) {
-      replay.check();
-      var thrown = Futures.unwrapped(e);
-      tries.thrown = thrown;
-      outcome = () -> Entries.failure(json, thrown);
+      return replay.checks.answerCheckpoint(() -> json.write(variables));
+    } catch (IllegalArgumentException e) {
+      // The write reports it.
+      return Optional.empty();
+    } finally {
+      journal.lock.unlock();
     }
-    return coded(use, outcome)
-        .setDurationMs(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganAt))
-        .build();
+  }
+
+  /** Counts and checks a use that the handler has named. The journal is locked. */
+  Entries.Id begin(EntryKind kind, String name, String key) throws InterruptedException {
+    replay.enter();
+    var id = replay.claim(kind, replay.orRefuse(name, () -> EntryNames.of(name, key)));
+    replay.checks.checkName(id, key != null);
+    return id;
   }
 
   /**
-   * Writes how a step has ended. Its last failure is thrown, and written if the handler goes on.
+   * Sends the parts of an entry unless it has settled, and waits for its turn. The journal is
+   * locked.
    */
-  private void record(Replay.Use use, String name, Tries tries, StepEntry step)
+  JournalEntry settle(
+      Entries.Id id, boolean isChecked, Function<Replay.Use, List<NewEntry.Builder>> parts)
       throws InterruptedException {
-    var writer = replay.writer;
-    var entry = use.id.named(NewEntry.newBuilder().setStep(step));
-    if (!step.hasFailure() || !tries.endWith(step.getFailure())) {
-      writer.add(entry);
-      return;
-    }
-    var error =
-        coded(
-            use,
-            () -> Entries.errorOf(json, name, step.getFailure(), step.getValue(), tries.thrown));
-    replay.await(
-        () -> replay.isIdle() && writer.confirmed == writer.added && replay.firstSettled() == null);
-    var seen = journal.size() + writer.failures.size();
-    writer.failures.add(new JournalWriter.Failure(use.id, entry, error, seen));
-    throw error;
-  }
-
-  private Object run(Replay.Use use, Tries tries, Step.Code<?> code) throws Exception {
-    var barrier = replay.writer.barrier;
-    // A result that waits may decide the race, and then a replay must not begin the loser's step.
-    var mayLose = use.branch != null && use.branch.isInRace;
-    replay.await(
-        () ->
-            replay.writer.confirmed >= barrier
-                && (!mayLose || replay.isIdle() && !replay.hasResultBeside(use)));
-    if (journal.session.demand.isDone()) {
-      replay.endWith(Replay.End.GIVEN_BACK);
-      replay.check();
-    }
-    replay.isCaughtUp = true;
-    use.isRunning = true;
-    journal.lock.unlock();
+    var use = replay.open(id);
     try {
-      return code.run(new Step(tries.key));
-    } finally {
-      journal.lock.lock();
-      use.isRunning = false;
-    }
-  }
-
-  private <T> T valueOf(String name, JournalEntry entry, Type type) {
-    if (entry.hasFailure()) {
-      throw orRefuse(
-          name, () -> Entries.errorOf(json, name, entry.getFailure(), entry.getValue(), null));
-    }
-    return orRefuse(name, () -> Entries.<T>valueOf(json, entry, type));
-  }
-
-  /** The stores of a codec may be slow, so they are asked without the lock, as part of the use. */
-  private <T> T coded(Replay.Use use, Supplier<T> make) {
-    if (!json.hasCodec()) {
-      return orRefuse(use.id.name(), make);
-    }
-    use.isRunning = true;
-    journal.lock.unlock();
-    try {
-      return orRefuse(use.id.name(), make);
-    } finally {
-      journal.lock.lock();
-      use.isRunning = false;
-    }
-  }
-
-  /** Bad arguments and values are no failure that a handler could catch. */
-  private <T> T orRefuse(String name, Supplier<T> make) {
-    try {
-      return make.get();
-    } catch (RuntimeException e) {
-      journal.lock.lock();
-      try {
-        if (e instanceof CodecException failure && !failure.isFinal()) {
-          // A branch that has lost a race was interrupted, and decides nothing.
-          if (!Branch.isLive(Branch.CURRENT.get())) {
-            throw failure; // NOPMD - It is the same exception.
-          }
-          throw replay.fail(failure); // NOPMD - The end of the run throws it.
-        }
-        var reason = "'" + name + "': " + JobFailure.textOf(e);
-        throw replay.refuse(reason); // NOPMD - The reason says all.
-      } finally {
-        journal.lock.unlock();
+      if (replay.checks.admit(use, isChecked)) {
+        parts.apply(use).forEach(part -> replay.writer.add(id.named(part)));
+        use.isOpen = id.kind() != EntryKind.ENTRY_KIND_STEP;
+        replay.writer.wake();
       }
+      var entry = replay.handOver(use);
+      if ("JournalFull".equals(entry.getFailure().getType())) {
+        throw replay.refuse(entry.getFailure().getMessage());
+      }
+      return entry;
+    } finally {
+      replay.leave(use);
     }
+  }
+
+  <T> T valueOf(String name, JournalEntry entry, Type type) {
+    if (entry.hasFailure()) {
+      throw errorOf(name, entry);
+    }
+    return replay.orRefuse(name, () -> Entries.<T>valueOf(json, entry, type));
+  }
+
+  RuntimeException errorOf(String name, JournalEntry entry) {
+    return replay.orRefuse(
+        name,
+        () ->
+            Entries.errorOf(
+                json, name, entry.getFailure(), entry.getValue(), StepFailed.Origin.ofBroker()));
   }
 }

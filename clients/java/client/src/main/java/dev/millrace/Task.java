@@ -5,8 +5,9 @@ import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 
-/** A job type with its handler, its settings and its figures. */
+/** A job type with its handler, its settings, its figures and the codes of its warnings. */
 record Task(
     String type,
     JobHandler handler,
@@ -14,7 +15,8 @@ record Task(
     TaskOptions options,
     Duration lease,
     int maxLostLeases,
-    Counts counts) {
+    Counts counts,
+    Set<String> warned) {
   private static final Metadata.Key<String> LOST_LEASES_MAX =
       Metadata.Key.of("millrace-lost-leases-max", Metadata.ASCII_STRING_MARSHALLER);
 

@@ -1,5 +1,7 @@
 package dev.millrace;
 
+import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -7,6 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.MDC;
 
 /** The threads of handlers and sources. */
 final class Threads implements Executor {
@@ -49,6 +52,18 @@ final class Threads implements Executor {
       if (!pool.isShutdown()) {
         timer.schedule(() -> execute(task), NO_THREAD_WAIT_MS, TimeUnit.MILLISECONDS);
       }
+    }
+  }
+
+  /** Runs code of a handler with the MDC of the thread that it comes from, which may be null. */
+  static <T> T withLogContext(Map<String, String> context, Callable<T> code) throws Exception {
+    if (context != null) {
+      MDC.setContextMap(context);
+    }
+    try {
+      return code.call();
+    } finally {
+      MDC.clear();
     }
   }
 

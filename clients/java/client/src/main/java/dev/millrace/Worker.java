@@ -6,7 +6,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -57,7 +59,16 @@ public final class Worker implements AutoCloseable {
           var lease = own.lease == null ? options.lease : own.lease;
           var lostMax = own.maxLostLeases == null ? options.maxLostLeases : own.maxLostLeases;
           var handler = Futures.awaiting(given);
-          tasks.add(new Task(type, handler, interceptors, own, lease, lostMax, new Counts()));
+          tasks.add(
+              new Task(
+                  type,
+                  handler,
+                  interceptors,
+                  own,
+                  lease,
+                  lostMax,
+                  new Counts(),
+                  ConcurrentHashMap.newKeySet()));
         });
     // Its thread is no daemon, so the program lives as long as the worker.
     var timer =
@@ -159,6 +170,31 @@ public final class Worker implements AutoCloseable {
     /** Whether what handlers write to {@link Job#log()} goes to the broker. Default: true. */
     public Builder sendLogs(boolean isSent) {
       options.sendsLogs = isSent;
+      return this;
+    }
+
+    /**
+     * Whether a run stops with an incident, before the effect, where its replay cannot be known to
+     * be right: at a name that repeats without {@link Job#withKey}, or new code without {@link
+     * Job#patched}. Default: false, which warns once.
+     */
+    public Builder strictSteps(boolean isStrict) {
+      options.hasStrictSteps = isStrict;
+      return this;
+    }
+
+    /**
+     * For tests: whether the job is given back between two steps, so that its handler is replayed.
+     * Default: false.
+     */
+    public Builder replayEachStep(boolean isReplayed) {
+      options.replaysEachStep = isReplayed;
+      return this;
+    }
+
+    /** Lets the worker notice a step inside an open transaction. Default: it sees none. */
+    public Builder transactions(TransactionProbe probe) {
+      options.transactions = Objects.requireNonNull(probe);
       return this;
     }
 

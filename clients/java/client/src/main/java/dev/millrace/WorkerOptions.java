@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** The settings of a worker, with their defaults. */
 final class WorkerOptions {
@@ -14,6 +15,13 @@ final class WorkerOptions {
   Duration backlogPoll = Duration.ofSeconds(30);
   Duration drainTimeout = Duration.ofSeconds(10);
   boolean sendsLogs = true;
+  boolean hasStrictSteps;
+  boolean replaysEachStep;
+
+  /** Handlers are only compared with their journals: nothing runs or is written. */
+  boolean isDry;
+
+  TransactionProbe transactions = Optional::empty;
   Source source = Source.AUTO;
   String name = hostName() + "-" + ProcessHandle.current().pid();
   List<String> tenants = List.of();

@@ -1,26 +1,66 @@
 package dev.millrace;
 
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 
 /** The variables of a job of the conformance tests that has a plan of durable steps. */
-record ConformancePlan(List<Action> plan) {
+record ConformancePlan(List<Action> plan, String planFile) {
   private static final int RETRIES = 3;
+  private static final Json JSON = new Json(Json.defaultMapper());
+
+  /** Made at the first request, since most scenarios have none. */
+  private static final class Http {
+    static final HttpClient CLIENT =
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  }
 
   record Action(
       String op,
       String name,
-      long ms,
+      Long ms,
       String gate,
       boolean fail,
       int attempts,
       boolean caught,
-      List<List<Action>> branches) {}
+      List<List<Action>> branches,
+      String key,
+      String url,
+      String undoUrl,
+      Long timeoutMs,
+      Long backoffMs,
+      String job,
+      Object variables,
+      List<String> names,
+      List<Object> inputs,
+      Integer concurrency) {
+    Duration time() {
+      return ms == null ? null : Duration.ofMillis(ms);
+    }
+
+    Job keyed(Job given) {
+      return key == null ? given : given.withKey(key);
+    }
+  }
+
+  List<Action> actions() throws IOException {
+    return planFile == null
+        ? plan
+        : List.of(JSON.<Action[]>read(Files.readString(Path.of(planFile)), Action[].class));
+  }
 
   /** Returns the value of each action. */
   static List<Object> follow(Job job, List<Action> plan) throws Exception {
@@ -39,26 +79,121 @@ record ConformancePlan(List<Action> plan) {
   }
 
   private static Object act(Job job, Action action) throws Exception {
-    var time = Duration.ofMillis(action.ms);
+    var keyed = action.keyed(job);
     return switch (action.op) {
-      case "step" -> {
-        var options = StepOptions.attempts(Math.max(1, action.attempts));
-        yield job.step(action.name, String.class, options, step -> runStep(job, action, step));
-      }
-      case "wait" -> job.waitFor(action.name, "key", time, Map.class).orElse(null);
-      case "call" -> job.call(action.name, NewJob.of("other", Map.of("n", 1)));
+      case "step" -> step(keyed, action);
+      case "wait" -> keyed.waitFor(action.name, "key", action.time(), Map.class).orElse(null);
+      case "call" ->
+          keyed.call(
+              action.name,
+              action.job == null
+                  ? NewJob.of("other", Map.of("n", 1))
+                  : NewJob.of(action.job, action.variables));
+      case "callAll" -> callAll(keyed, action);
+      case "patched" -> follow(job, action.branches.get(job.patched(action.name) ? 0 : 1));
+      case "catch" -> withFallback(job, action);
+      case "finally" -> withCleanUp(job, action);
+      case "loop" -> loop(job, action);
+      case "receive" ->
+          job.receive(action.names, action.time())
+              .map(one -> Map.of("name", one.name(), "data", one.data(Object.class)))
+              .orElse(null);
+      case "restart" -> job.restart(action.variables);
       case "all", "race" -> fork(job, action);
       case "attempt" -> job.attempt();
       default -> {
-        actWithoutValue(job, action);
+        actWithoutValue(keyed, action);
         yield null;
       }
     };
   }
 
-  private static void actWithoutValue(Job job, Action action) throws InterruptedException {
+  private static Object step(Job job, Action action) throws InterruptedException {
+    var options = StepOptions.attempts(Math.max(1, action.attempts));
+    if (action.timeoutMs != null) {
+      options = options.timeout(Duration.ofMillis(action.timeoutMs));
+    }
+    if (action.backoffMs != null) {
+      options =
+          options.backoff(Duration.ofMillis(action.backoffMs), Duration.ofMillis(action.backoffMs));
+    }
+    return job.step(
+        action.name,
+        String.class,
+        options,
+        step -> action.url == null ? runStep(job, action, step) : get(action.url + hex(step.id())),
+        action.undoUrl == null
+            ? null
+            : (step, value) -> get(action.undoUrl + hex(step.id()) + "/" + hex(value)));
+  }
+
+  private static String hex(String text) {
+    return HexFormat.of().formatHex(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String get(String url) throws IOException, InterruptedException {
+    var answer =
+        Http.CLIENT.send(
+            HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.ofString());
+    return switch (answer.statusCode()) {
+      case HttpURLConnection.HTTP_OK -> answer.body();
+      case HttpURLConnection.HTTP_GONE -> throw JobFailure.permanent("asked to");
+      default -> throw new IllegalStateException("asked to");
+    };
+  }
+
+  private static Object callAll(Job job, Action action) throws InterruptedException {
+    var child = JobDefinition.of(action.job, Object.class, Object.class);
+    return job
+        .callAll(
+            action.name,
+            child,
+            action.inputs,
+            Objects.requireNonNullElse(action.concurrency, CallAll.CONCURRENCY))
+        .stream()
+        .map(
+            one ->
+                one.error() == null
+                    ? Map.of("result", one.result())
+                    : Map.of(
+                        "error",
+                        one.error() instanceof StepFailed failed ? failed.getType() : "BpmnError"))
+        .toList();
+  }
+
+  private static Object withFallback(Job job, Action action) throws Exception {
+    try {
+      return follow(job, action.branches.get(0));
+    } catch (StepFailed | BpmnError e) {
+      return follow(job, action.branches.get(1));
+    }
+  }
+
+  private static Object withCleanUp(Job job, Action action) throws Exception {
+    try {
+      return follow(job, action.branches.get(0));
+    } finally {
+      if (!job.isParked()) {
+        follow(job, action.branches.get(1));
+      }
+    }
+  }
+
+  private static Object loop(Job job, Action action) throws Exception {
+    var first = (Number) job.<Map<String, Object>>variables(Map.class).getOrDefault(action.name, 0);
+    var values = new ArrayList<>();
+    for (var round = first.intValue(); round < action.branches.size(); round++) {
+      values.add(follow(job, action.branches.get(round)));
+      job.progress(Map.of(action.name, round + 1));
+    }
+    return values;
+  }
+
+  private static void actWithoutValue(Job job, Action action)
+      throws InterruptedException, IOException {
     switch (action.op) {
-      case "sleep" -> job.sleep(action.name, Duration.ofMillis(action.ms));
+      case "sleep" -> job.sleep(action.name, action.time());
+      case "probe" -> get(action.url);
       case "log" -> job.log().info(action.name);
       case "report" -> job.report(1, 2, action.name);
       default -> failAtFirst(job);

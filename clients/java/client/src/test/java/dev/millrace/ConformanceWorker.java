@@ -62,7 +62,7 @@ public final class ConformanceWorker {
       }
       case "plan" -> {
         ConformancePlan given = job.variables(ConformancePlan.class);
-        return Map.of("value", ConformancePlan.follow(job, given.plan()));
+        return Map.of("value", ConformancePlan.follow(job, given.actions()));
       }
       case "compute" -> {
         var endsAt = System.nanoTime() + wish.ms * 1_000_000;
@@ -135,6 +135,7 @@ public final class ConformanceWorker {
         .max(Integer.parseInt(setting("MAX")))
         .lease(Duration.ofMillis(Long.parseLong(setting("LEASE_MS"))))
         .longPoll(Duration.ofMillis(Long.parseLong(setting("POLL_MS"))))
+        .strictSteps("strict".equals(setting("STEPS")))
         .drainTimeout(Duration.ofSeconds(5))
         .source(arguments.length == 0 ? Source.AUTO : Source.valueOf(arguments[0]))
         .handle(setting("TYPE"), ConformanceWorker::handle, ConformanceWorker::limit)

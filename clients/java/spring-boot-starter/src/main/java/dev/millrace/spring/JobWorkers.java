@@ -23,6 +23,7 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.util.ClassUtils;
 
 /** Runs one worker for all methods with {@link JobWorker}, as long as the application runs. */
 final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered {
@@ -54,7 +55,14 @@ final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClo
             .lease(settings.lease())
             .maxLostLeases(settings.maxLostLeases())
             .drainTimeout(settings.drainTimeout())
+            .strictSteps(settings.strictSteps())
+            .replayEachStep(settings.replayEachStep())
             .source(settings.source());
+    if (ClassUtils.isPresent(
+        "org.springframework.transaction.support.TransactionSynchronization",
+        beans.getBeanClassLoader())) {
+      builder.transactions(new SpringTransactions());
+    }
     interceptors.orderedStream().forEach(builder::intercept);
     var isEmpty = true;
     for (var name : beans.getBeanNamesForType(Object.class, false, false)) {

@@ -34,6 +34,8 @@ public record MillraceProperties(
    * @param source how jobs come from the broker
    * @param maxLostLeases leases of a job that may end in a row without an outcome before it gets an
    *     incident; 0 for no limit
+   * @param strictSteps whether a run stops where its replay cannot be known to be right
+   * @param replayEachStep for tests: whether handlers are replayed after every step
    */
   public record Worker(
       @DefaultValue("true") boolean enabled,
@@ -41,10 +43,23 @@ public record MillraceProperties(
       @DefaultValue("1m") Duration lease,
       @DefaultValue("10s") Duration drainTimeout,
       @DefaultValue("auto") Source source,
-      @DefaultValue("5") int maxLostLeases) {
+      @DefaultValue("5") int maxLostLeases,
+      @DefaultValue("false") boolean strictSteps,
+      @DefaultValue("false") boolean replayEachStep) {
     /** Makes the settings. */
     @ConstructorBinding
     public Worker {}
+
+    /** Settings with the defaults for steps. */
+    public Worker(
+        boolean enabled,
+        int max,
+        Duration lease,
+        Duration drainTimeout,
+        Source source,
+        int maxLostLeases) {
+      this(enabled, max, lease, drainTimeout, source, maxLostLeases, false, false);
+    }
 
     /** Settings with the default of {@code maxLostLeases}. */
     public Worker(boolean enabled, int max, Duration lease, Duration drainTimeout, Source source) {

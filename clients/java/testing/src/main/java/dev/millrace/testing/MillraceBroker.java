@@ -1,9 +1,15 @@
 package dev.millrace.testing;
 
 import dev.millrace.Authentication;
+import dev.millrace.JobRun;
 import dev.millrace.MillraceClient;
+import dev.millrace.Worker;
 import dev.millrace.contract.v1.AdvanceClockRequest;
 import dev.millrace.contract.v1.CommandsGrpc;
+import dev.millrace.contract.v1.GetRunRequest;
+import dev.millrace.contract.v1.RunRef;
+import dev.millrace.contract.v1.RunState;
+import dev.millrace.contract.v1.RunsGrpc;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -50,6 +56,9 @@ public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
+  private static final Duration SLEEP_TIMEOUT = Duration.ofSeconds(30);
+  private static final long POLL_MS = 10;
+
   private static final Pattern ADDRESS = Pattern.compile("\"gateway\":\"([^\"]+)\"");
   private static final String CURE = "Set MILLRACE_BROKER to the command that starts it";
 
@@ -85,6 +94,39 @@ public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
   /** A client of this broker. It is closed with the broker. */
   public MillraceClient client() {
     return client;
+  }
+
+  /**
+   * A worker with strict steps that replays its handlers after every step, so that a test finds
+   * what a replay would get wrong.
+   */
+  public Worker.Builder worker() {
+    return Worker.builder(client).strictSteps(true).replayEachStep(true);
+  }
+
+  /**
+   * Waits until a run is parked at a sleep, a wait or a call, so that {@link #advance} counts for
+   * it.
+   *
+   * @throws IllegalStateException if it fails or ends first, or after 30 s
+   */
+  public void awaitSleeping(JobRun<?> run) throws InterruptedException {
+    var request = GetRunRequest.newBuilder().setRef(RunRef.newBuilder().setKey(run.key())).build();
+    var endsAt = System.nanoTime() + SLEEP_TIMEOUT.toNanos();
+    while (true) {
+      var found = client.call(RunsGrpc.getGetRunMethod(), request).getRun();
+      if (found.getState() == RunState.RUN_STATE_SLEEPING) {
+        return;
+      }
+      if (found.getHasIncident() || found.hasEndedAtMs() || System.nanoTime() - endsAt >= 0) {
+        throw new IllegalStateException(
+            "expected the run to sleep, but it is in "
+                + found.getState()
+                + ". "
+                + found.getError());
+      }
+      Thread.sleep(POLL_MS);
+    }
   }
 
   /** Moves the clock of the broker. Timers that are due by then fire. */

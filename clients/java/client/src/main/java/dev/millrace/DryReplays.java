@@ -1,0 +1,154 @@
+package dev.millrace;
+
+import dev.millrace.contract.gateway.ActivatedJob;
+import dev.millrace.contract.v1.GetRunJournalRequest;
+import dev.millrace.contract.v1.GetRunJournalResponse;
+import dev.millrace.contract.v1.JournalState;
+import dev.millrace.contract.v1.ListRunsRequest;
+import dev.millrace.contract.v1.RunFilter;
+import dev.millrace.contract.v1.RunState;
+import dev.millrace.contract.v1.RunsGrpc;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Replays the journals of open runs in a session that takes no jobs and writes nothing. */
+final class DryReplays {
+  private static final Duration RUN_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Nothing renews it, so it outlasts the timeout. */
+  private static final Duration LEASE = RUN_TIMEOUT.multipliedBy(2);
+
+  /** A failed run is open while it has an incident. */
+  private static final List<RunState> OPEN =
+      List.of(
+          RunState.RUN_STATE_DELAYED,
+          RunState.RUN_STATE_WAITING,
+          RunState.RUN_STATE_RUNNING,
+          RunState.RUN_STATE_SLEEPING,
+          RunState.RUN_STATE_RETRYING,
+          RunState.RUN_STATE_FAILED);
+
+  private final Session session;
+  private final List<ReplayReport.Departure> departures = new ArrayList<>();
+  private int checked;
+
+  private DryReplays(Session session) {
+    this.session = session;
+  }
+
+  static ReplayReport check(MillraceClient client, String type, JobHandler handler)
+      throws InterruptedException {
+    var options = new WorkerOptions();
+    options.hasStrictSteps = true;
+    options.isDry = true;
+    var task =
+        new Task(
+            type,
+            Futures.awaiting(handler),
+            List.of(),
+            new TaskOptions(),
+            LEASE,
+            0,
+            new Counts(),
+            Set.of());
+    var session = new Session(client, options, List.of(task), new ScheduledThreadPoolExecutor(1));
+    try {
+      return new DryReplays(session).checkAll(type);
+    } finally {
+      session.threads.shutdownNow();
+      session.timer.shutdownNow();
+    }
+  }
+
+  private ReplayReport checkAll(String type) throws InterruptedException {
+    var filter =
+        RunFilter.newBuilder()
+            .addTypes(type)
+            .addAllStates(OPEN)
+            .setTenantId(session.client.tenant(null));
+    var request = ListRunsRequest.newBuilder().setFilter(filter);
+    do {
+      var page = session.client.call(RunsGrpc.getListRunsMethod(), request.build());
+      for (var run : page.getRunsList()) {
+        var state = run.hasEndedAtMs() ? null : journalOf(run.getKey());
+        if (state != null && hasPast(state.getJournal())) {
+          checked++;
+          problemOf(jobOf(run, state))
+              .ifPresent(
+                  problem ->
+                      departures.add(
+                          new ReplayReport.Departure(run.getKey(), run.getId(), problem)));
+        }
+      }
+      request.setPageToken(page.getNextPageToken());
+    } while (!request.getPageToken().isEmpty());
+    return new ReplayReport(checked, List.copyOf(departures));
+  }
+
+  /** Code outside of steps must not run here for the first time. */
+  private static boolean hasPast(JournalState journal) {
+    return !journal.getUndoing()
+        && journal.getSettledCount() + journal.getOpen().getEntriesCount() > 0;
+  }
+
+  /** Null if the run has ended meanwhile. */
+  private GetRunJournalResponse journalOf(long key) {
+    try {
+      return session.client.call(
+          RunsGrpc.getGetRunJournalMethod(),
+          GetRunJournalRequest.newBuilder().setRef(RunAddress.of(key).wire).build());
+    } catch (MillraceException e) {
+      if (e.code() == ErrorCode.NOT_FOUND) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private static ActivatedJob jobOf(dev.millrace.contract.v1.Run run, GetRunJournalResponse state) {
+    var headers =
+        Map.of(
+            Journal.HEADER,
+            Base64.getEncoder().encodeToString(state.getJournal().toByteArray()),
+            "millrace:attempt",
+            Integer.toString(run.getAttempt()));
+    return ActivatedJob.newBuilder()
+        .setKey(state.getJobKey())
+        .setType(run.getType())
+        .setProcessInstanceKey(run.getKey())
+        .setTenantId(run.getTenantId())
+        .setRetries(1)
+        .setVariables(state.getVariables())
+        .setCustomHeaders(Tree.text(headers))
+        .build();
+  }
+
+  private Optional<String> problemOf(ActivatedJob wire) throws InterruptedException {
+    var job = new Held(wire, 0, System.nanoTime(), LEASE, Duration.ZERO);
+    var replay = new FutureTask<>(() -> new Run(session, job).check());
+    session.threads.execute(replay);
+    try {
+      return replay.get(RUN_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    } catch (TimeoutException e) {
+      return Optional.of(
+          "expected the replay to end within "
+              + RUN_TIMEOUT.toSeconds()
+              + " s. Move what the handler waits for into a step");
+    } catch (ExecutionException e) {
+      return Optional.of(JobFailure.textOf(e));
+    } finally {
+      session.locked(() -> job.abort(Lost.CLOSING));
+      replay.cancel(true);
+    }
+  }
+}

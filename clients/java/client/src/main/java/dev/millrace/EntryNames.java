@@ -1,0 +1,122 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EntryKind;
+import java.nio.charset.StandardCharsets;
+import java.time.temporal.TemporalAccessor;
+import java.util.UUID;
+
+/**
+ * The names of entries. A key is part of the name, so brokers and codecs need not know about keys.
+ */
+final class EntryNames {
+  static final String PATCH = "millrace:patch:";
+  static final String RESTART = "millrace:restart";
+  static final Entries.Id UNDO = step("millrace:undo", 1);
+  static final Entries.Id UNDOING = step("millrace:undoing", 1);
+  static final Entries.Id UNDONE = step("millrace:undone", 1);
+
+  private static final int LENGTH_MAX = 256;
+
+  /** No handler counts so far, and the checks of all SDKs skip such entries. */
+  private static final int NOTE_OCCURRENCE = 1_000_000;
+
+  private EntryNames() {}
+
+  /** Throws for a name or key that cannot be. The key may be null. */
+  static String of(String name, String key) {
+    if (!isValid(name)) {
+      throw new IllegalArgumentException(
+          "expected a name of 1 to " + LENGTH_MAX + " valid characters");
+    }
+    if (key == null) {
+      return name;
+    }
+    var whole = name + "[" + key + "]";
+    if (name.contains("[") || !isValid(whole)) {
+      throw new IllegalArgumentException(
+          "expected a name without '[' that has at most "
+              + (LENGTH_MAX - 2)
+              + " valid characters with its key. Use a hash as key");
+    }
+    return whole;
+  }
+
+  private static boolean isValid(String name) {
+    return name != null
+        && !name.isEmpty()
+        && name.length() <= LENGTH_MAX
+        && StandardCharsets.UTF_8.newEncoder().canEncode(name);
+  }
+
+  /** The text of any other object may contain its address, or change with a deployment. */
+  static String keyText(Object key) {
+    if (key instanceof Enum<?> constant) {
+      return constant.name();
+    }
+    var isStable =
+        key instanceof CharSequence
+            || key instanceof Number
+            || key instanceof UUID
+            || key instanceof TemporalAccessor;
+    if (!isStable || key.toString().isEmpty()) {
+      throw JobFailure.permanent(
+          "expected a key that is a number, UUID, enum, date or non-empty text. Pass the id of the item");
+    }
+    return key.toString();
+  }
+
+  static String baseOf(String name) {
+    var at = name.endsWith("]") ? name.indexOf('[') : -1;
+    return at < 0 ? name : name.substring(0, at);
+  }
+
+  /** With its brackets. Empty if the name has none. */
+  static String keyOf(String name) {
+    return name.substring(baseOf(name).length());
+  }
+
+  /**
+   * Says that the failure at this position has ended an attempt. A step would renew the attempts.
+   */
+  static Entries.Id rerunMark(int position) {
+    return new Entries.Id(EntryKind.ENTRY_KIND_SLEEP, "millrace:rerun", position + 1);
+  }
+
+  static Entries.Id rerun(String name, int position) {
+    return step(suffixed(name, " (rerun)"), position + 1);
+  }
+
+  static Entries.Id undo(String name, int position) {
+    return step(suffixed(name, " (undo)"), position + 1);
+  }
+
+  /** Holds the Java type of a step's result. A name that must be cut keeps a hash of the rest. */
+  static Entries.Id typeNote(Entries.Id step) {
+    var name = step.name() + " (type)";
+    var fitting = isValid(name) ? name : suffixed(name, " (type " + name.hashCode() + ")");
+    return step(fitting, NOTE_OCCURRENCE + step.occurrence());
+  }
+
+  /** Holds the Java class of the failures of this type. */
+  static Entries.Id causeNote(String type) {
+    return step(suffixed(type, " (class)"), NOTE_OCCURRENCE + 1);
+  }
+
+  /** Whether no handler asks for this entry. */
+  static boolean isInternal(Entries.Id id) {
+    return id.occurrence() >= NOTE_OCCURRENCE
+        || id.name().startsWith(Secrets.MARK)
+        || UNDO.equals(id)
+        || UNDOING.equals(id);
+  }
+
+  private static Entries.Id step(String name, int occurrence) {
+    return new Entries.Id(EntryKind.ENTRY_KIND_STEP, name, occurrence);
+  }
+
+  private static String suffixed(String name, String suffix) {
+    var end = Math.min(name.length(), LENGTH_MAX - suffix.length());
+    var cutsPair = end > 0 && Character.isHighSurrogate(name.charAt(end - 1));
+    return name.substring(0, cutsPair ? end - 1 : end) + suffix;
+  }
+}

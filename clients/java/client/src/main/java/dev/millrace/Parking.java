@@ -1,0 +1,162 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EntryKind;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Decides when a waiting handler is parked, and how long it may stay in the worker before that. */
+final class Parking {
+  private static final long STAY_MS = 2_000;
+
+  /** A shorter journal is cheap to replay. */
+  private static final int STAY_ENTRIES_MIN = 16;
+
+  /** Staying may use up one in so many parts of the task's timeout and lifetime. */
+  private static final int STAY_PARTS = 10;
+
+  /** How long a timeout of the handler's own, as in {@code Future.get}, puts parking off. */
+  private static final long TIMED_WAIT_MAX_MS = 15_000;
+
+  /** No signal tells when the state of a thread changes. */
+  private static final long THREAD_POLL_MS = 10;
+
+  private static final String CODE = "worker-wait-in-thread";
+  private static final String NOT_DURABLE =
+      "The handler waits for it through a thread of its own, and a timeout around that stands still while the job is parked. "
+          + "Use the timeout of the wait or call, job.race or job.all";
+
+  private final Replay replay;
+  private final Journal journal;
+  private final Task task;
+  private boolean hasWaitedInVain;
+
+  Parking(Replay replay) {
+    this.replay = replay;
+    this.journal = replay.journal;
+    this.task = journal.session.tasks.get(journal.job.task);
+  }
+
+  Stream<Replay.Use> openUses() {
+    return replay.uses.stream()
+        .filter(use -> use.isOpen && journal.get(use.id) == null && Branch.isLive(use.branch));
+  }
+
+  /** {@code Long.MAX_VALUE} while the handler can do more than wait. */
+  long nanosLeft() {
+    if (replay.state() != StepState.RUNNING
+        || !replay.isIdle()
+        || replay.uses.stream()
+            .anyMatch(use -> use.isRunning || !use.isOpen && Branch.isLive(use.branch))
+        || openUses().findAny().isEmpty()
+        || replay.firstSettled() != null) {
+      return Long.MAX_VALUE;
+    }
+    var timedMs = hasOwnTimeout() && !replay.checks.isStrict ? timedWaitMs() : 0;
+    return replay.nanosToRest(Math.max(journal.parkDelayMs, timedMs));
+  }
+
+  private long timedWaitMs() {
+    return Math.min(TIMED_WAIT_MAX_MS, limitMs() / 2 - journal.job.ageMs());
+  }
+
+  /**
+   * Holds back a result that came after the handler had gone on, so that a {@code Future.get}
+   * around it times out again.
+   */
+  void replayOwnTimeout(Replay.Use use) throws InterruptedException {
+    var settled = journal.get(use.id);
+    if (settled == null || !replay.isInOwnThread()) {
+      return;
+    }
+    var endsAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timedWaitMs());
+    while (!hasWaitedInVain
+        && replay.past.lacksBetween(use.place, settled.position())
+        && replay.handler.thread().getState() != Thread.State.WAITING) {
+      journal.changed.await(THREAD_POLL_MS, TimeUnit.MILLISECONDS);
+      replay.check();
+      hasWaitedInVain |= System.nanoTime() - endsAt >= 0;
+    }
+  }
+
+  private boolean waitsForOwnThreads() {
+    return replay.hasOwnThreads
+        && replay.branches.isEmpty()
+        && replay.uses.stream().noneMatch(use -> use.thread.equals(replay.handler.thread()));
+  }
+
+  private boolean hasOwnTimeout() {
+    return waitsForOwnThreads() && replay.handler.thread().getState() == Thread.State.TIMED_WAITING;
+  }
+
+  /**
+   * Stops, or warns of, a timeout around a wait or call. A replay would not see that it has passed.
+   */
+  void checkOwnTimeout() {
+    if (!hasOwnTimeout()) {
+      return;
+    }
+    endlessUse()
+        .ifPresent(
+            label -> {
+              if (replay.checks.isStrict) {
+                replay.checks.stop(label, NOT_DURABLE);
+              } else {
+                replay.checks.warnOnce(CODE, "check " + label + ". " + NOT_DURABLE);
+              }
+            });
+  }
+
+  /**
+   * Not every timeout shows in the state of a thread, so each job that might never wake says so in
+   * its own log.
+   */
+  void warnBeforePark() {
+    replay.checks.warnOfDepartures();
+    if (waitsForOwnThreads()) {
+      endlessUse()
+          .map(label -> "parked at " + label + ". " + NOT_DURABLE)
+          .filter(text -> !replay.checks.warnOnce(CODE, text))
+          .ifPresent(replay.handler.warn());
+    }
+  }
+
+  private Optional<String> endlessUse() {
+    return openUses()
+        .filter(use -> use.id.kind() != EntryKind.ENTRY_KIND_SLEEP)
+        .map(use -> use.id.label())
+        .findFirst();
+  }
+
+  /** 0 if the handler may not stay. It is called without the lock of the journal. */
+  int stayMs(int settled) {
+    var session = journal.session;
+    var job = journal.job;
+    // A timeout or an interceptor would notice that the run takes longer.
+    if (settled < STAY_ENTRIES_MIN
+        || !replay.checks.isStrict
+            && (!journal.isOfRun
+                || task.options().timeout != null
+                || !task.interceptors().isEmpty())) {
+      return 0;
+    }
+    session.lock.lock();
+    try {
+      var mayStay =
+          !session.demand.isDone()
+              && session.credits.hasRoom(job.task)
+              && job.mayRenew(System.nanoTime());
+      return mayStay
+          ? (int) Math.max(0, Math.min(STAY_MS, limitMs() / STAY_PARTS - job.ageMs()))
+          : 0;
+    } finally {
+      session.lock.unlock();
+    }
+  }
+
+  private long limitMs() {
+    var options = task.options();
+    var isShorter = options.timeout != null && options.timeout.compareTo(options.maxLifetime) < 0;
+    return (isShorter ? options.timeout : options.maxLifetime).toMillis();
+  }
+}

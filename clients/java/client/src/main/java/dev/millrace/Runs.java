@@ -1,0 +1,82 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.CancelRunRequest;
+import dev.millrace.contract.v1.RetryRunRequest;
+import dev.millrace.contract.v1.RunRef;
+import dev.millrace.contract.v1.RunsGrpc;
+import dev.millrace.contract.v1.SendToRunRequest;
+import java.util.UUID;
+
+/** Sends messages to runs, and cancels and retries them. It needs Millrace at feature level 4. */
+public final class Runs {
+  private final MillraceClient client;
+
+  Runs(MillraceClient client) {
+    this.client = client;
+  }
+
+  /**
+   * Adds a message to the mailbox of a run, where it stays until {@link Job#receive} takes it.
+   * Retries of the call add no second one.
+   *
+   * @param data what Jackson writes as an object, or null
+   * @return the key of the run
+   * @throws MillraceException with {@link ErrorCode#NOT_FOUND} if the run has ended or does not
+   *     exist, and {@link ErrorCode#FAILED_PRECONDITION} if its mailbox is full
+   */
+  public long send(RunAddress run, String name, Object data) {
+    return client.call(RunsGrpc.getSendToRunMethod(), message(run, name, data).build()).getKey();
+  }
+
+  /**
+   * Sends to the open run with the id of this job. If there is none, the same command enqueues the
+   * job.
+   */
+  public <O> JobRun<O> sendOrEnqueue(NewJob<O> job, String name, Object data) {
+    var request =
+        message(RunAddress.of(job.request.getType(), job.request.getId()), name, data)
+            .setOrEnqueue(new Enqueuer(client).requestOf(job));
+    var answer = client.call(RunsGrpc.getSendToRunMethod(), request.build());
+    return new JobRun<>(answer.getKey(), !answer.getEnqueued(), job.resultType);
+  }
+
+  /**
+   * Cancels a run and what it has called, and has its steps undone. Returns false if there is no
+   * open run.
+   */
+  public boolean cancel(RunAddress run) {
+    return client
+        .call(
+            RunsGrpc.getCancelRunMethod(), CancelRunRequest.newBuilder().setRef(refOf(run)).build())
+        .hasRun();
+  }
+
+  /**
+   * Tries a run again now. A failed one goes on from its journal, and any other that has ended
+   * begins anew. Returns its key.
+   */
+  public long retry(RunAddress run) {
+    return retry(run, "");
+  }
+
+  /**
+   * The same, but the first entry with this name and all later ones run again. With a key, the name
+   * is {@code name[key]}.
+   */
+  public long retry(RunAddress run, String fromStep) {
+    var request = RetryRunRequest.newBuilder().setRef(refOf(run)).setFromStep(fromStep);
+    return client.call(RunsGrpc.getRetryRunMethod(), request.build()).getRun().getKey();
+  }
+
+  private SendToRunRequest.Builder message(RunAddress run, String name, Object data) {
+    return SendToRunRequest.newBuilder()
+        .setRef(refOf(run))
+        .setName(name)
+        .setData(client.write(data, name, run.wire.getId()))
+        .setRequestId(UUID.randomUUID().toString());
+  }
+
+  private RunRef refOf(RunAddress run) {
+    return run.wire.toBuilder().setTenantId(client.tenant(null)).build();
+  }
+}

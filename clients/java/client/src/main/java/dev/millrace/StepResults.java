@@ -1,0 +1,150 @@
+package dev.millrace;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonSerializable;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import dev.millrace.contract.v1.JournalEntry;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Writes the result of a step, and sees to it that the handler gets back what the code has
+ * returned.
+ */
+final class StepResults {
+  /** What Jackson may read as another class, as an item or key of a raw collection. */
+  private static final List<Class<?>> NUMBERS =
+      List.of(
+          Long.class,
+          Integer.class,
+          Short.class,
+          Byte.class,
+          Float.class,
+          BigInteger.class,
+          BigDecimal.class);
+
+  /**
+   * A result for the journal.
+   *
+   * @param exactType the class that the declared type leaves open, if it is needed to read the
+   *     result; else null
+   * @param change how it differs when it is read, or null
+   */
+  record Written(String text, String exactType, String change) {}
+
+  /** Inside a map, Jackson would leave out the type ids that the declared type asks for. */
+  private record Typed(Object value, JavaType declared) implements JsonSerializable {
+    @Override
+    public void serialize(JsonGenerator generator, SerializerProvider provider) throws IOException {
+      var type =
+          declared.isContainerType()
+              ? declared
+              : provider.constructSpecializedType(declared, value.getClass());
+      provider.findTypedValueSerializer(type, true, null).serialize(value, generator, provider);
+    }
+
+    @Override
+    public void serializeWithType(
+        JsonGenerator generator, SerializerProvider provider, TypeSerializer types)
+        throws IOException {
+      serialize(generator, provider);
+    }
+  }
+
+  private StepResults() {}
+
+  /** Throws if the value cannot be written, or not be read as its type. */
+  static Written of(Json json, Object value, Type type) {
+    if (value == null) {
+      return new Written("", null, null);
+    }
+    var declared = json.types().constructType(type);
+    var isTyped = !(type instanceof Class<?> plain) || isOfApplication(plain);
+    var result =
+        json
+        .new Result(
+            isTyped ? new Typed(value, declared) : value,
+            !declared.isJavaLangObject() && !isRaw(type));
+    if (declared.isJavaLangObject() || fits(result, value, type)) {
+      return new Written(result.encoded(), null, null);
+    }
+    var exact = exactClassOf(value, type);
+    if (fits(result, value, narrowed(json, type, exact))) {
+      return new Written(result.encoded(), exact, null);
+    }
+    var change = Differences.between(value, result.readAs(type));
+    return new Written(result.encoded(), null, change);
+  }
+
+  /** What the value of an entry is read as. The journal is locked. */
+  static Type typeOf(Journal journal, JournalEntry entry, Type declared) {
+    return narrowed(
+        journal.json, declared, journal.note(EntryNames.typeNote(Entries.Id.of(entry))));
+  }
+
+  private static boolean fits(Json.Result result, Object value, Type type) {
+    try {
+      return Differences.between(value, result.readAs(type)) == null;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  private static String exactClassOf(Object value, Type type) {
+    if (!isRaw(type)) {
+      return value.getClass().getName();
+    }
+    Collection<?> items = value instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) value;
+    return items.stream()
+        .filter(Objects::nonNull)
+        .map(item -> item.getClass().getName())
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** A journal can name only a number, or a subclass of a declared class of the application. */
+  private static Type narrowed(Json json, Type type, String exact) {
+    if (exact == null || !(type instanceof Class<?> declared)) {
+      return type;
+    }
+    if (isRaw(type)) {
+      return NUMBERS.stream()
+          .filter(number -> number.getName().equals(exact))
+          .<Type>map(
+              number ->
+                  Map.class.isAssignableFrom(declared)
+                      ? json.types().constructParametricType(declared, number, Object.class)
+                      : json.types().constructParametricType(declared, number))
+          .findFirst()
+          .orElse(type);
+    }
+    try {
+      var found =
+          isOfApplication(declared)
+              ? Class.forName(exact, false, Thread.currentThread().getContextClassLoader())
+              : declared;
+      return declared.isAssignableFrom(found) ? found : type;
+    } catch (ClassNotFoundException e) {
+      return type;
+    }
+  }
+
+  private static boolean isRaw(Type type) {
+    return type instanceof Class<?> plain
+        && !isOfApplication(plain)
+        && plain.getTypeParameters().length > 0
+        && (Collection.class.isAssignableFrom(plain) || Map.class.isAssignableFrom(plain));
+  }
+
+  private static boolean isOfApplication(Class<?> type) {
+    return !type.isArray() && !type.getPackageName().matches("javax?\\..*");
+  }
+}

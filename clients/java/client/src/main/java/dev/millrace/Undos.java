@@ -1,0 +1,139 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.JournalEntry;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * Finds the undos of a run by replaying its handler, and runs them. Callers hold the lock of the
+ * journal.
+ */
+final class Undos {
+  boolean isRunning;
+
+  private record Noted(StepCall<?> call, String key, JournalEntry entry) {}
+
+  private final Replay replay;
+  private final Journal journal;
+
+  /** Both are by position. */
+  private final NavigableMap<Integer, Entries.Id> missing = new TreeMap<>();
+
+  private final NavigableMap<Integer, Noted> noted = new TreeMap<>();
+  private boolean isAnnounced;
+
+  Undos(Replay replay) {
+    this.replay = replay;
+    this.journal = replay.journal;
+  }
+
+  /**
+   * The broker must know before the first such step begins, or a cancellation would end the run at
+   * once.
+   */
+  void announce() {
+    if (!isAnnounced && journal.get(EntryNames.UNDO) == null) {
+      replay.writer.add(EntryNames.UNDO.named(Entries.undo(false)));
+    }
+    isAnnounced = true;
+  }
+
+  void begin() {
+    for (var settled : journal.entries()) {
+      if (settled.entry().getHasUndo()) {
+        missing.put(settled.position(), Entries.Id.of(settled.entry()));
+      }
+    }
+    if (missing.isEmpty()) {
+      finish();
+    }
+  }
+
+  /**
+   * A step is noted when it is asked for, since the loser of a race never gets its result. The last
+   * one runs the undos, while the handler still has its resources.
+   */
+  void note(Replay.Use use, StepCall<?> call, String key) throws InterruptedException {
+    var settled = journal.get(use.id);
+    if (settled == null || call.undo() == null || missing.remove(settled.position()) == null) {
+      return;
+    }
+    noted.put(settled.position(), new Noted(call, key, settled.entry()));
+    if (!missing.isEmpty()) {
+      return;
+    }
+    isRunning = true;
+    try {
+      for (var one : noted.descendingMap().entrySet()) {
+        var id = EntryNames.undo(one.getValue().entry().getName(), one.getKey());
+        if (journal.get(id) == null) {
+          run(use, id, one.getValue());
+        }
+      }
+      finish();
+    } finally {
+      isRunning = false;
+    }
+    replay.check();
+  }
+
+  private void run(Replay.Use use, Entries.Id id, Noted one) throws InterruptedException {
+    if (journal.session.demand.isDone()) {
+      throw replay.giveBack();
+    }
+    if (journal.session.options.transactions.current().isPresent()) {
+      throw replay.checks.stop(
+          id.label(), "It is inside an open transaction. " + UncommittedSteps.CURE);
+    }
+    var type = StepResults.typeOf(journal, one.entry(), one.call().type());
+    replay.isCaughtUp = true;
+    try {
+      StepCode.run(
+          replay,
+          use,
+          one.call().options().timeout,
+          () -> {
+            one.call().runUndo(new Step(one.key() + ":undo"), journal.json, one.entry(), type);
+            return null;
+          });
+    } catch (Exception
+        | Error e) { // NOPMD - The handler must not take it for a failure of the step.
+      throw replay.fail(failureOf(id, e));
+    }
+    replay.writer.add(id.named(Entries.step("")));
+    while (replay.writer.isActive) {
+      journal.changed.await();
+    }
+    replay.check();
+  }
+
+  private static Exception failureOf(Entries.Id id, Throwable thrown) {
+    var inner = thrown instanceof Exception exception ? Futures.unwrapped(exception) : thrown;
+    return inner instanceof JobFailure known
+        ? known
+        : new ExecutionException(id.label() + " has failed", inner);
+  }
+
+  private void finish() {
+    replay.writer.add(EntryNames.UNDONE.named(Entries.undo(true)));
+    replay.endWith(Replay.End.TAKEN);
+  }
+
+  /** A new use neither begins nor returns. The run stops if no other branch gets any further. */
+  RunEnded standStill() throws InterruptedException {
+    replay.awaitRest(Replay.OWN_THREADS_MS, () -> false, () -> false);
+    return stopAtMissing();
+  }
+
+  RunEnded stopAtMissing() {
+    if (missing.isEmpty()) {
+      return replay.giveBack();
+    }
+    return replay.checks.stop(
+        "to undo the run",
+        "The handler has not reached "
+            + missing.firstEntry().getValue().label()
+            + " with its undo. Restore that code and retry the run, or cancel it to end it without undo");
+  }
+}

@@ -1,0 +1,107 @@
+package dev.millrace.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.millrace.Job;
+import dev.millrace.NewJob;
+import dev.millrace.NoResult;
+import dev.millrace.testing.MillraceBroker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+
+/** Steps in a method with a transaction around it. */
+class TransactionsTest {
+  @RegisterExtension static final MillraceBroker BROKER = MillraceBroker.start();
+
+  private static final List<String> SEEN = new CopyOnWriteArrayList<>();
+
+  @EnableTransactionManagement
+  static class Manager extends AbstractPlatformTransactionManager {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    protected Object doGetTransaction() {
+      return new Object();
+    }
+
+    @Override
+    protected void doBegin(Object transaction, TransactionDefinition definition) {
+      SEEN.clear();
+    }
+
+    @Override
+    protected void doCommit(DefaultTransactionStatus status) {
+      SEEN.add("commit");
+    }
+
+    @Override
+    protected void doRollback(DefaultTransactionStatus status) {
+      SEEN.add("rollback");
+    }
+  }
+
+  static class Ledger {
+    @JobWorker("book")
+    @Transactional
+    void book(Job job, Map<String, Boolean> wishes) throws InterruptedException {
+      job.step("debit", step -> SEEN.add("debit"));
+      if (wishes.containsKey("sleep")) {
+        job.sleep("clearing", Duration.ofDays(1));
+      }
+      if (wishes.containsKey("fail")) {
+        throw new IllegalStateException("it is busy");
+      }
+    }
+  }
+
+  private static ApplicationContextRunner application(boolean isStrict) {
+    return new ApplicationContextRunner()
+        .withConfiguration(AutoConfigurations.of(MillraceAutoConfiguration.class))
+        .withUserConfiguration(Manager.class, Ledger.class)
+        .withPropertyValues(
+            "millrace.address=" + BROKER.address(), "millrace.worker.strict-steps=" + isStrict);
+  }
+
+  private static void book(String wish) {
+    BROKER
+        .client()
+        .result(
+            BROKER.client().enqueue(NewJob.of("book", Map.of(wish, true))), Duration.ofSeconds(50));
+  }
+
+  private static void assertStops(String wish) {
+    var message = assertThrows(NoResult.class, () -> book(wish)).getMessage();
+    assertTrue(message.contains("'debit'") && message.contains("@Transactional"), message);
+  }
+
+  @Test
+  void aRunStopsOnlyIfItsStepIsRolledBack() {
+    application(false)
+        .run(
+            context -> {
+              book("complete");
+              assertEquals(List.of("debit", "commit"), SEEN);
+              assertStops("sleep");
+              assertStops("fail");
+            });
+  }
+
+  @Test
+  void strictStepsStopBeforeTheEffect() {
+    application(true).run(context -> assertStops("complete"));
+    assertEquals(List.of("rollback"), SEEN);
+  }
+}

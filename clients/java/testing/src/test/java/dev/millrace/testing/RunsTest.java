@@ -1,0 +1,175 @@
+package dev.millrace.testing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.millrace.Job;
+import dev.millrace.JobDefinition;
+import dev.millrace.JobFailure;
+import dev.millrace.JobHandler;
+import dev.millrace.MillraceClient;
+import dev.millrace.NewJob;
+import dev.millrace.ReplayReport;
+import dev.millrace.RunAddress;
+import dev.millrace.StepFailed;
+import dev.millrace.StepOptions;
+import dev.millrace.SubjectKeyStore;
+import dev.millrace.VariableCodec;
+import dev.millrace.Worker;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What Java has around the step machine, whose transitions all SDKs test with the same files. */
+@Timeout(60)
+class RunsTest {
+  @RegisterExtension static final MillraceBroker BROKER = MillraceBroker.start();
+
+  @RegisterExtension final OneRun one = new OneRun(BROKER);
+
+  private final List<Object> seen = one.seen;
+
+  private Object note(Job job, String name) throws InterruptedException {
+    job.step(name, step -> seen.add(name));
+    return null;
+  }
+
+  record Count(int value) {}
+
+  private Object order(Job job, boolean hasFee) throws InterruptedException {
+    if (hasFee) {
+      note(job, "fee");
+    }
+    job.sleep("pause", OneRun.DAY);
+    return note(job, "ship");
+  }
+
+  @Test
+  void checkReplayNamesTheRunsThatWouldStop() throws InterruptedException {
+    JobHandler patched = job -> order(job, job.patched("fee"));
+    one.strict(job -> order(job, false));
+    BROKER.awaitSleeping(one.run);
+    assertEquals(new ReplayReport(1, List.of()), BROKER.client().checkReplay(one.type, patched));
+    for (var handler :
+        List.<JobHandler>of(
+            job -> order(job, true),
+            job -> {
+              throw new IOException("it is down");
+            })) {
+      var departure = BROKER.client().checkReplay(one.type, handler).departures().get(0);
+      assertEquals("id", departure.id());
+      assertTrue(departure.problem().contains("the sleep 'pause'"), departure.problem());
+    }
+    one.strict(job -> order(job, true));
+    one.assertNoResult("job.patched");
+    one.strict(patched);
+    BROKER.client().runs().retry(one.address());
+    one.assertEffects("ship");
+  }
+
+  @Test
+  void messagesOutliveARestart() {
+    one.strict(
+        job -> {
+          var sum = job.<Count>variables(Count.class).value();
+          var message = job.receive(List.of("end", "add"), null).orElseThrow();
+          return "end".equals(message.name())
+              ? new Count(sum)
+              : job.restart(new Count(sum + message.data(Count.class).value()));
+        });
+    var runs = BROKER.client().runs();
+    runs.send(one.address(), "add", new Count(2));
+    assertTrue(
+        runs.sendOrEnqueue(NewJob.of(one.type, null).id("id"), "add", new Count(3)).isRepeated());
+    runs.send(RunAddress.of(one.run.key()), "end", null);
+    assertEquals(Map.of("value", 5), one.result());
+  }
+
+  @Test
+  void aCancellationUndoesTheLastStepFirst() throws InterruptedException {
+    one.strict(
+        job -> {
+          job.step(
+              "hold",
+              Count.class,
+              StepOptions.once(),
+              step -> new Count(4),
+              (step, held) -> seen.add(held));
+          job.withKey("a")
+              .withKey(1)
+              .step(
+                  "book",
+                  StepOptions.once(),
+                  step -> {},
+                  step -> seen.add(step.id().replace(job.id(), "")));
+          return order(job, false);
+        });
+    BROKER.awaitSleeping(one.run);
+    assertTrue(BROKER.client().runs().cancel(one.address()));
+    one.assertNoResult("cancelled");
+    assertEquals(List.of(":book[a/1]:1:undo", new Count(4)), seen);
+  }
+
+  @Test
+  void aHandlerEnqueuesAndCallsWithOptions() {
+    var child = JobDefinition.of(one.type + "-child", Count.class, Count.class).withAttempts(1);
+    one.deploy(
+        BROKER.worker().handle(child, (job, count) -> new Count(6 / count.value())),
+        job -> {
+          var run = job.enqueue("later", child.job(new Count(1)).tags("org:7"));
+          var all = job.callAll("parts", child, List.of(new Count(2), new Count(0)));
+          var failed = assertThrows(StepFailed.class, () -> all.get(1).orElseThrow());
+          try {
+            return job.call("slow", NewJob.of("nobody", null).delay(OneRun.DAY), OneRun.DAY);
+          } catch (StepFailed e) {
+            seen.addAll(
+                List.of(
+                    BROKER.client().result(run, OneRun.DAY),
+                    all.get(0).orElseThrow(),
+                    failed.getType(),
+                    e.getType()));
+            return null;
+          }
+        });
+    one.assertEffects(new Count(6), new Count(3), "Failed", "TimeoutError");
+  }
+
+  @Test
+  void aSealedJournalHasMessagesFanOutsAndUndos(@TempDir Path keys) {
+    var codec =
+        VariableCodec.create()
+            .encrypt(SubjectKeyStore.folder(keys), "customerId", "value")
+            .sealTexts();
+    var child = JobDefinition.of(one.type + "-child", Count.class, Count.class);
+    try (var client =
+        MillraceClient.builder().address("grpc://" + BROKER.address()).codec(codec).build()) {
+      var run =
+          NewJob.of(one.type, Map.of("customerId", 17, "value", 1))
+              .id("id")
+              .failWhenExhausted(true);
+      one.run = client.runs().sendOrEnqueue(run, "add", Map.of("customerId", 17, "value", 5));
+      one.deploy(
+          Worker.builder(client).strictSteps(true).handle(child, (job, count) -> count),
+          job -> {
+            job.step(
+                "hold",
+                List.class,
+                StepOptions.once(),
+                step -> List.of(7L),
+                (step, held) -> seen.add(held));
+            var count = job.receive(List.of("add"), null).orElseThrow().data(Count.class);
+            seen.add(job.callAll("parts", child, List.of(count)).get(0).orElseThrow());
+            throw JobFailure.permanent("no stock");
+          });
+      one.assertNoResult("has failed");
+      one.worker.close();
+    }
+    assertEquals(List.of(new Count(5), List.of(7L)), seen);
+  }
+}
