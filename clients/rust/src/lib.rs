@@ -60,13 +60,13 @@ use no_codec as coding;
 pub use auth::{Auth, OAuth};
 pub use client::{
     Client, ClientBuilder, Failure, Instance, JobDefinition, JobLimit, JobLimitUse, JobLimits, JobRun, Message, Missed, NewInstance,
-    NewJob, NewSchedule, Overlap, ResultError, RunState, Schedule, ScheduleList, ScheduleRun, Schedules,
+    NewJob, NewSchedule, Overlap, ResultError, RunRef, RunState, Schedule, ScheduleList, ScheduleRun, Schedules,
 };
 pub use error::Error;
 pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{
-    DrainError, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next, Settled, Signal, Source, Step, StepFailed, StopReason, Task,
-    Tries, TypeMetrics, Wait, Worker, shutdown_signal,
+    CallOptions, Departure, DrainError, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next, Received, ReplayReport, Settled,
+    Signal, Source, Step, StepFailed, StopReason, Task, Tries, TypeMetrics, Wait, Worker, keyed, shutdown_signal,
 };
 
 /// The generated client of the gateway, for [`Client::call`].

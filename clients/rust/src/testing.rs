@@ -23,14 +23,18 @@ use std::time::{Duration, Instant};
 
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use crate::contract::millrace::v1::AdvanceClockRequest;
+use crate::contract::millrace::v1::latest::{GetRunRequest, RunRef, RunState};
 use crate::{Auth, Client};
 
 /// How long the broker may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long it may take to end after it was killed.
+/// How long a run may take until it sleeps, and how often its state is read meanwhile.
+const ASLEEP_TIMEOUT: Duration = Duration::from_secs(30);
+const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// How long the broker may take to end after it was killed.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A broker with a data folder of its own. It ends when it is dropped. Its methods panic when they fail, which
@@ -67,6 +71,22 @@ impl Broker {
     pub async fn advance(&self, duration: Duration) {
         let request = AdvanceClockRequest { duration_ms: duration.as_millis() as i64 };
         self.client.stream_commands().advance_clock(request).await.expect("the broker moves its clock");
+    }
+
+    /// Waits up to 30 s until the run with this key only sleeps, waits or calls. A sleep that begins after
+    /// [`advance`](Self::advance) is not shortened by it.
+    pub async fn until_sleeping(&self, key: i64) {
+        let (request, began_at) = (GetRunRequest { r#ref: Some(RunRef { key, ..Default::default() }) }, Instant::now());
+        loop {
+            let found = self.client.runs().get_run(request.clone()).await.expect("the broker finds runs").into_inner();
+            let run = found.run.expect("the key is that of a run");
+            if run.state() == RunState::Sleeping {
+                return;
+            }
+            let may_sleep = run.ended_at_ms.is_none() && !run.has_incident && began_at.elapsed() < ASLEEP_TIMEOUT;
+            assert!(may_sleep, "expected the run to sleep, but it is {:?}. {}", run.state(), run.error());
+            sleep(LOOK_EVERY).await;
+        }
     }
 
     /// Kills the broker, as a crash does, and starts it again at the same address with its data.

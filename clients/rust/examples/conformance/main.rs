@@ -1,6 +1,7 @@
 //! The program for the conformance tests: `cargo build --example conformance`. With the argument `poll` it
 //! only polls.
 
+mod effects;
 mod plan;
 
 use std::collections::HashMap;
@@ -21,14 +22,16 @@ fn number(name: &str) -> u64 {
 
 /// What the variables of a job want from the handler.
 #[derive(Default, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 struct Wish {
     r#do: String,
     ms: u64,
     fail: bool,
-    page: Option<u32>,
     plan: Vec<plan::Action>,
+    plan_file: Option<String>,
     value: Option<Box<RawValue>>,
+    #[serde(flatten)]
+    checkpoints: HashMap<String, serde_json::Value>,
 }
 
 /// Prints a line when it is dropped with the future of its handler.
@@ -68,13 +71,17 @@ async fn work(job: Job<Wish>) -> Result<Box<RawValue>, JobError> {
             println!("told");
         }),
         "checkpoint" => {
-            if let Some(page) = wish.page {
+            if let Some(page) = wish.checkpoints.get("page") {
                 return Ok(to_raw_value(&json!({ "value": page }))?);
             }
             job.progress(&json!({ "page": 1 })).await;
             return Err(std::io::Error::other("asked to").into());
         }
-        "plan" => return Ok(to_raw_value(&json!({ "value": plan::follow(&job, &wish.plan).await? }))?),
+        "plan" => {
+            let file = wish.plan_file.as_ref().map(std::fs::read).transpose()?;
+            let plan: Option<Vec<_>> = file.map(|text| serde_json::from_slice(&text)).transpose()?;
+            return Ok(to_raw_value(&json!({ "value": plan::follow(&job, plan.as_ref().unwrap_or(&wish.plan)).await? }))?);
+        }
         "compute" => {
             let compute = move || {
                 let began_at = Instant::now();
@@ -99,6 +106,7 @@ async fn main() {
         .long_poll(Duration::from_millis(number("POLL_MS")))
         .drain_timeout(Duration::from_secs(5))
         .source(if std::env::args().any(|argument| argument == "poll") { Source::Poll } else { Source::Auto });
+    let worker = if std::env::var("MILLRACE_CONFORMANCE_STEPS").as_deref() == Ok("strict") { worker.strict_steps() } else { worker };
     let types = format!("{},{}", std::env::var("MILLRACE_CONFORMANCE_IDLE_TYPES").unwrap_or_default(), setting("TYPE"));
     let timeout = std::env::var("MILLRACE_CONFORMANCE_TIMEOUT_MS").ok().and_then(|text| text.parse().ok()).map(Duration::from_millis);
     let task = |name| timeout.into_iter().fold(Task::new(name, work), Task::timeout);

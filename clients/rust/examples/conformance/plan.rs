@@ -6,23 +6,34 @@ use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use millrace::{Job, JobError, LogLevel, NewJob, Step, Tries, Wait};
+use millrace::{CallOptions, Job, JobDefinition, JobError, LogLevel, NewJob, Step, Tries, Wait, keyed};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::Wish;
+use super::effects::{get, hex};
 
 #[derive(Default, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 pub struct Action {
     op: String,
     name: String,
-    ms: u64,
+    key: Option<String>,
+    ms: Option<u64>,
     gate: Option<PathBuf>,
     fail: bool,
     attempts: u32,
     caught: bool,
     branches: Vec<Vec<Action>>,
+    url: String,
+    undo_url: Option<String>,
+    timeout_ms: Option<u64>,
+    backoff_ms: Option<u64>,
+    job: Option<String>,
+    variables: Option<Value>,
+    inputs: Vec<Value>,
+    concurrency: Option<u32>,
+    names: Vec<String>,
 }
 
 type Branch<'a> = Pin<Box<dyn Future<Output = Result<Vec<Value>, JobError>> + Send + 'a>>;
@@ -42,12 +53,24 @@ pub fn follow<'a>(job: &'a Job<Wish>, plan: &'a [Action]) -> Branch<'a> {
 }
 
 async fn act(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {
-    let (name, time) = (action.name.as_str(), Duration::from_millis(action.ms));
+    let name = &action.key.as_ref().map_or_else(|| action.name.clone(), |key| keyed(&action.name, key));
+    let time = action.ms.map(Duration::from_millis);
     match action.op.as_str() {
-        "step" => return job.step_with(name, Tries::new(action.attempts.max(1)), |step| run_step(job, action, step)).await,
-        "sleep" => job.sleep(name, time).await,
-        "wait" => return Ok(job.wait_for(name, Wait::key("key").timeout(time)).await.unwrap_or_default()),
-        "call" => return job.call(name, NewJob::of("other").variables(&json!({ "n": 1 }))).await,
+        "step" => return step(job, name, action).await,
+        "sleep" => job.sleep(name, time.unwrap_or_default()).await,
+        "wait" => return Ok(job.wait_for(name, time.into_iter().fold(Wait::key("key"), Wait::timeout)).await.unwrap_or_default()),
+        "call" => {
+            let called = NewJob::of(action.job.as_deref().unwrap_or("other"));
+            return job.call(name, called.variables(action.variables.as_ref().unwrap_or(&json!({ "n": 1 })))).await;
+        }
+        "callAll" => return Ok(call_all(job, name, action).await),
+        "receive" => {
+            let mail = job.receive::<Value>(action.names.clone(), time).await?;
+            return Ok(mail.map(|mail| json!({ "name": mail.name, "data": mail.data })).into());
+        }
+        "restart" => return job.restart(&action.variables).await,
+        "probe" => drop(get(action.url.clone()).await?),
+        "patched" | "catch" | "finally" | "loop" => return Ok(choose(job, action).await?.into()),
         "all" | "race" => return fork(job, action).await,
         "attempt" => return Ok(job.attempt().into()),
         "log" => job.log(LogLevel::Info, name),
@@ -55,6 +78,51 @@ async fn act(job: &Job<Wish>, action: &Action) -> Result<Value, JobError> {
         _ => fail_at_first(job)?,
     }
     Ok(Value::Null)
+}
+
+/// Follows some of the branches, one after the other.
+async fn choose(job: &Job<Wish>, action: &Action) -> Result<Vec<Value>, JobError> {
+    let branch = |index: usize| follow(job, &action.branches[index]);
+    match action.op.as_str() {
+        "patched" => branch(if job.patched(&action.name).await { 0 } else { 1 }).await,
+        "catch" => match branch(0).await {
+            Err(error) if error.step_failure().is_some() || error.bpmn_code().is_some() => branch(1).await,
+            result => result,
+        },
+        "finally" => {
+            let result = branch(0).await;
+            branch(1).await.and(result)
+        }
+        _ => {
+            let (first, mut values) = (job.variables.checkpoints.get(&action.name).and_then(Value::as_u64), Vec::new());
+            for round in first.unwrap_or(0) as usize..action.branches.len() {
+                values.push(branch(round).await?.into());
+                job.progress(&json!({ &action.name: round + 1 })).await;
+            }
+            Ok(values)
+        }
+    }
+}
+
+async fn step(job: &Job<Wish>, name: &str, action: &Action) -> Result<Value, JobError> {
+    let tries = action.timeout_ms.map(Duration::from_millis).into_iter().fold(Tries::new(action.attempts.max(1)), Tries::timeout);
+    let tries = action.backoff_ms.map(Duration::from_millis).map_or(tries, |pause| tries.backoff(pause, pause));
+    let code = |step| run_step(job, action, step);
+    let Some(url) = action.undo_url.clone() else { return job.step_with(name, tries, code).await };
+    let undo = |value: Value, step: Step| async move {
+        get(format!("{url}{}/{}", hex(&step.id), hex(value.as_str().unwrap_or_default()))).await.map(drop)
+    };
+    job.step_with_undo(name, tries, code, undo).await
+}
+
+async fn call_all(job: &Job<Wish>, name: &str, action: &Action) -> Value {
+    let called = JobDefinition::<Value, Value>::new(action.job.clone().unwrap_or_default().leak());
+    let options = action.concurrency.into_iter().fold(CallOptions::new(), CallOptions::concurrency);
+    let value_of = |outcome: Result<Value, JobError>| match outcome {
+        Ok(result) => json!({ "result": result }),
+        Err(error) => json!({ "error": error.step_failure().map_or("BpmnError", |failed| &failed.error_type) }),
+    };
+    job.call_all(name, called, &action.inputs, options).await.into_iter().map(value_of).collect()
 }
 
 /// What `try_join!` and `select!` do, for any number of branches.
@@ -82,6 +150,9 @@ fn fail_at_first(job: &Job<Wish>) -> Result<(), JobError> {
 }
 
 async fn run_step(job: &Job<Wish>, action: &Action, step: Step) -> Result<Value, JobError> {
+    if !action.url.is_empty() {
+        return Ok(get(format!("{}{}", action.url, hex(&step.id))).await?.into());
+    }
     println!("{}", action.name);
     while action.gate.as_ref().is_some_and(|gate| !gate.exists()) {
         tokio::time::sleep(Duration::from_millis(10)).await;

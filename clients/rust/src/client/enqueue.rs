@@ -29,6 +29,10 @@ pub struct JobRun<Out = serde_json::Value> {
 }
 
 impl<Out> JobRun<Out> {
+    pub(crate) fn with_key(key: i64) -> Self {
+        Self { key, repeated: false, result: PhantomData }
+    }
+
     fn of(run: wire::EnqueueJobResponse) -> Self {
         Self { key: run.process_instance_key, repeated: run.repeated, result: PhantomData }
     }
@@ -44,7 +48,7 @@ impl Client {
         self.enqueue_one(self.encode_job(job).await?).await.map(JobRun::of)
     }
 
-    async fn encode_job(&self, job: Result<wire::EnqueueJobRequest, Error>) -> Result<wire::EnqueueJobRequest, Error> {
+    pub(super) async fn encode_job(&self, job: Result<wire::EnqueueJobRequest, Error>) -> Result<wire::EnqueueJobRequest, Error> {
         let job = job?;
         Ok(wire::EnqueueJobRequest { variables: self.encode_for(&job.tenant_id, job.variables, &[&job.id]).await?, ..job })
     }
@@ -137,7 +141,7 @@ impl Client {
     }
 
     /// While no try can have been written, each has a new request id: that leads past a partition that is down.
-    async fn enqueue_one(&self, job: wire::EnqueueJobRequest) -> Result<wire::EnqueueJobResponse, Error> {
+    pub(crate) async fn enqueue_one(&self, job: wire::EnqueueJobRequest) -> Result<wire::EnqueueJobResponse, Error> {
         let bound_id = Mutex::new(Some(job.request_id.clone()).filter(|id| !id.is_empty()));
         let bound_id = || bound_id.lock().expect("no call panics here");
         let send = |mut request: Request<wire::EnqueueJobRequest>| async move {
@@ -171,7 +175,7 @@ fn may_join(group: &[wire::EnqueueJobRequest], job: &wire::EnqueueJobRequest) ->
 }
 
 /// A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome.
-fn last_error(mut error: Error, job: &wire::EnqueueJobRequest) -> Error {
+pub(super) fn last_error(mut error: Error, job: &wire::EnqueueJobRequest) -> Error {
     let is_unknown = error.is_retryable() && !error.is_unsent() && error.code() != Code::ResourceExhausted;
     if is_unknown || error.is_maybe_written() {
         error.end_unknown(!job.id.is_empty());

@@ -7,6 +7,7 @@ mod instances;
 mod limits;
 mod new_job;
 mod results;
+mod runs;
 mod schedule;
 mod schedules;
 mod suspensions;
@@ -35,6 +36,7 @@ pub use instances::{Instance, NewInstance};
 pub use limits::{JobLimit, JobLimitUse, JobLimits};
 pub use new_job::{JobDefinition, NewJob};
 pub use results::ResultError;
+pub use runs::RunRef;
 pub use schedule::{Missed, NewSchedule, Overlap, RunState, Schedule, ScheduleRun};
 pub use schedules::{ScheduleList, Schedules};
 

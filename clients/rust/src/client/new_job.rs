@@ -82,7 +82,11 @@ impl<In, Out> JobDefinition<In, Out> {
     where
         In: Serialize,
     {
-        NewJob::new(self.job_type.to_owned(), self.options).variables(input)
+        self.without_input().variables(input)
+    }
+
+    pub(crate) fn without_input(&self) -> NewJob<Out> {
+        NewJob::new(self.job_type.to_owned(), self.options)
     }
 }
 
@@ -183,7 +187,7 @@ impl<Out> NewJob<Out> {
     }
 
     /// `tenant_id` is the default.
-    pub(super) fn wire(self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
+    pub(crate) fn wire(self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
         if self.id.as_deref() == Some("") {
             return Err(Error::invalid("expected the id of a job, but it is empty"));
         }
@@ -201,10 +205,9 @@ impl<Out> NewJob<Out> {
     }
 
     /// For a call or a schedule of this tenant, which decides itself when a run begins.
-    pub(crate) fn wire_within(self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
+    pub(crate) fn wire_within(self, tenant_id: &str, cure: &str) -> Result<wire::EnqueueJobRequest, Error> {
         let job = self.wire(tenant_id)?;
         if !job.id.is_empty() || job.keep_id_ms.is_some() || job.delay_ms > 0 || job.debounce_ms > 0 {
-            let cure = "Only enqueue takes these";
             return Err(Error::invalid(format!("expected a job without id, delay and debounce, but '{}' has one. {cure}", job.r#type)));
         }
         if job.tenant_id != tenant_id {

@@ -108,7 +108,7 @@ impl<Out> NewSchedule<Out> {
     pub(super) fn wire(self, tenant_id: &str) -> Result<wire::SetScheduleRequest, Error> {
         let mut settings = wire::ScheduleSettings { variables: self.variables.text()?, ..self.settings };
         if let Some(job) = self.job {
-            let job = job.wire_within(tenant_id)?;
+            let job = job.wire_within(tenant_id, "Only enqueue takes these")?;
             (settings.job_type, settings.job_options, settings.variables) = (job.r#type, job.options, job.variables);
         }
         Ok(wire::SetScheduleRequest { id: self.id, tenant_id: tenant_id.to_owned(), settings: Some(settings) })

@@ -12,7 +12,7 @@ use super::subjects::Subjects;
 use super::text::{Parts, parts_of};
 use super::writer::Writer;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry, StepEntry};
+use crate::contract::millrace::v1::latest::{CallEntry, JournalEntry, NewEntry, StepEntry};
 
 /// An earlier codec refuses this version. It would not find the step by its alias, and would run it again.
 const ALIAS_HEAD: &str = r#"[{"millrace:codec":{"v":2}},"#;
@@ -41,6 +41,10 @@ pub(super) fn write(subjects: &Subjects, entries: Vec<NewEntry>, has_journal: bo
     let seals_all = *subjects.aliases().seals_all.get_or_insert(subjects.codec.seals_texts && subject.is_some() && !has_journal);
     let (mut contents, mut written) = (Contents::new(&subjects.codec), Vec::new());
     for mut entry in entries {
+        if entry.undo.is_some() {
+            written.push(entry);
+            continue;
+        }
         // In any other journal the entry may be open already.
         check(subjects, &keys_of(&mut entry), seals_all && subjects.codec.seals_texts)?;
         if let Some(subject) = subject.as_ref().filter(|_| seals_all) {
@@ -58,6 +62,9 @@ pub(super) fn write(subjects: &Subjects, entries: Vec<NewEntry>, has_journal: bo
 
 /// What the broker must match. A wait gets the name of its message, for which an alias could not stand.
 fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
+    fn tags_of(call: &CallEntry) -> impl Iterator<Item = &String> {
+        call.tags.iter().flat_map(|tags| &tags.values)
+    }
     match &mut entry.kind {
         Some(Kind::Wait(wait)) => {
             if wait.message_name.is_empty() {
@@ -66,7 +73,11 @@ fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
             vec![&wait.message_name, &wait.correlation_key]
         }
         Some(Kind::Step(step)) => step.failure.iter().map(|failure| &failure.code).collect(),
-        _ => Vec::new(),
+        Some(Kind::Call(call)) => tags_of(call).collect(),
+        _ => {
+            let tags = entry.call_all.iter().flat_map(|all| &all.call).flat_map(tags_of);
+            entry.receive.iter().flat_map(|receive| &receive.names).chain(tags).collect()
+        }
     }
 }
 
@@ -74,6 +85,10 @@ fn keys_of(entry: &mut NewEntry) -> Vec<&String> {
 fn write_open(subjects: &Subjects, entry: &mut NewEntry, seals_all: bool) -> Coded<Option<NewEntry>> {
     if let Some(Kind::Call(call)) = &mut entry.kind {
         call.variables = Writer::new(subjects).call(&call.variables)?;
+    }
+    let inputs = entry.call_all.iter_mut().flat_map(|all| &mut all.inputs);
+    for input in inputs.chain(entry.restart.as_mut().map(|restart| &mut restart.variables)) {
+        *input = Writer::new(subjects).call(input)?;
     }
     // The sleep between two tries has the alias of its step.
     let alias = subjects.aliases().by_name.get(&entry.name).filter(|_| seals_all || matches!(entry.kind, Some(Kind::Sleep(_)))).cloned();
@@ -83,7 +98,7 @@ fn write_open(subjects: &Subjects, entry: &mut NewEntry, seals_all: bool) -> Cod
         return Ok(None);
     }
     write_step(subjects, &mut name, &mut step)?;
-    Ok(Some(NewEntry { name, occurrence: HOLDER_OCCURRENCE, kind: Some(Kind::Step(step)) }))
+    Ok(Some(NewEntry { name, occurrence: HOLDER_OCCURRENCE, kind: Some(Kind::Step(step)), ..Default::default() }))
 }
 
 fn write_step(subjects: &Subjects, name: &mut String, step: &mut StepEntry) -> Coded<()> {

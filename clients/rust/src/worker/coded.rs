@@ -35,8 +35,8 @@ impl Claim {
         Ok(outcome)
     }
 
-    pub(super) async fn encode_entries(&self, entries: &mut Vec<NewEntry>) -> Result<(), JobError> {
-        *entries = self.coding.encode_entries(std::mem::take(entries), self.has_journal).await.map_err(|error| failure_of(&error))?;
+    pub(super) async fn encode_entries(&self, entries: &mut Vec<NewEntry>, has_names: bool) -> Result<(), JobError> {
+        *entries = self.coding.encode_entries(std::mem::take(entries), has_names).await.map_err(|error| failure_of(&error))?;
         Ok(())
     }
 }

@@ -36,7 +36,7 @@ impl FailureLog {
                     process_instance_key,
                     process_id,
                     element_id,
-                    retries_left = fail.retries,
+                    retries_left = fail.retries.max(0),
                     next_try_in_ms = (!has_stored_backoff).then_some(fail.backoff_ms),
                     failures_not_shown = hidden,
                     error = fail.message,
@@ -44,7 +44,7 @@ impl FailureLog {
                 )
             };
         }
-        if fail.retries == 0 { write_as!(error) } else { write_as!(warn) }
+        if fail.retries <= 0 { write_as!(error) } else { write_as!(warn) }
     }
 
     /// Returns how many failures were hidden before this one, or `None` when it is hidden as well.

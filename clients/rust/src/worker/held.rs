@@ -60,7 +60,7 @@ pub(super) struct Claim {
     pub(super) has_backoff: bool,
     /// The job has come with a journal.
     pub(super) has_journal: bool,
-    pub(super) journal: OnceLock<Box<Journal>>,
+    pub(super) journal: OnceLock<Arc<Journal>>,
     pub(super) log: OnceLock<Box<JobLog>>,
 }
 
@@ -85,11 +85,11 @@ pub(super) struct Held {
     pub(super) signal: WeakSignal,
     /// When the running handler exceeds its timeout.
     pub(super) times_out_at: Option<Instant>,
-    arrived_at: Instant,
+    pub(super) arrived_at: Instant,
     pub(super) ends_at: Instant,
     /// The time of the next renewal, or the end of the lease.
     next_at: Instant,
-    lifetime: Duration,
+    pub(super) lifetime: Duration,
     is_renewing: bool,
     is_leaked: bool,
     /// The same job and its arrival, if it came again before the result of its last outcome.

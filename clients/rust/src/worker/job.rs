@@ -1,5 +1,6 @@
 //! What a handler gets, and how it can fail.
 
+use std::any::{Any, type_name};
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::collections::HashMap;
 use std::fmt;
@@ -11,10 +12,10 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::held::Claim;
 use super::signal::Signal;
-use super::steps::{JOURNAL_HEADER, StepFailed};
+use super::steps::{JOURNAL_HEADER, StepFailed, id_of};
 use crate::client::object_text;
 use crate::contract::gateway_protocol::latest::ActivatedJob;
-use crate::contract::millrace::v1::latest::{EntryFailure, EntryKind, JournalEntry};
+use crate::contract::millrace::v1::latest::{EntryFailure, JournalEntry};
 use crate::contract::worker::millrace::v1::outcome::Kind;
 use crate::contract::worker::millrace::v1::{FailOutcome, ThrowErrorOutcome};
 
@@ -63,6 +64,8 @@ pub(super) const BACKOFF_HEADER: &str = "millrace:backoff";
 /// The types of the SDK's own errors in a journal, which are the same in all languages.
 pub(super) const BPMN_ERROR: &str = "BpmnError";
 pub(super) const NON_RETRYABLE: &str = "NonRetryable";
+/// The retries with which a job gets an incident, even if it would otherwise end as failed.
+const ALWAYS_INCIDENT: i32 = -1;
 /// Longest type of a failure that a journal keeps, in characters.
 const TYPE_MAX: usize = 256;
 
@@ -151,11 +154,11 @@ impl Job<String> {
     /// permanent.
     pub fn read<T: DeserializeOwned>(mut self) -> Result<Job<T>, JobError> {
         let text = std::mem::take(&mut self.variables);
-        let is_coded = self.claim.as_ref().is_some_and(|claim| claim.coding.is_on());
-        if let Some(problem) = (!is_coded).then(|| crate::unopened::problem_of::<T>(&text)).flatten() {
+        let coding = self.coding();
+        if let Some(problem) = (!coding.is_on()).then(|| crate::unopened::problem_of::<T>(&text)).flatten() {
             return Err(JobError::permanent(problem));
         }
-        let problem = |error| self.claim.as_ref().map(|claim| claim.coding.clone()).unwrap_or_default().problem(&error);
+        let problem = |error| coding.problem(&error);
         let variables = crate::json::read_object(&text)
             .map_err(|error| JobError::permanent(format!("expected variables that fit the types, but {}", problem(error))))?;
         Ok(self.with(variables))
@@ -167,8 +170,15 @@ impl Job<String> {
 /// Every error converts into a failure, so `?` works in a handler. The job then has one retry less, and
 /// the next attempt comes after 1 s with 3 or more retries left, after 10 s with 2, and after 2 minutes
 /// with 1. A job with a stored backoff waits for that instead.
-#[derive(Debug)]
 pub struct JobError(Reason);
+
+impl fmt::Debug for JobError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A replay lacks the rest of a step's error, and a handler must see the same in each run.
+        let shown: &dyn fmt::Debug = if let Some(failed) = self.step_failure() { failed } else { &self.0 };
+        f.debug_tuple("JobError").field(shown).finish()
+    }
+}
 
 #[derive(Debug)]
 enum Reason {
@@ -222,7 +232,45 @@ impl JobError {
 
     /// The job has one retry less.
     pub(super) fn failure(message: String) -> Self {
-        Self(Reason::Failure { message, retries: None, backoff: None, trace: String::new(), origin: Origin::Type("Error") })
+        Self::of_type("Error", message)
+    }
+
+    /// The same, with its type in a journal.
+    pub(super) fn of_type(error_type: &'static str, message: String) -> Self {
+        Self(Reason::Failure { message, retries: None, backoff: None, trace: String::new(), origin: Origin::Type(error_type) })
+    }
+
+    /// The code does not fit the journal. A bad deployment must end and undo nothing.
+    pub(super) fn stopped(problem: &str) -> Self {
+        let (message, origin) = (problem.to_owned(), Origin::Type(NON_RETRYABLE));
+        Self(Reason::Failure { message, retries: Some(ALWAYS_INCIDENT), backoff: None, trace: String::new(), origin })
+    }
+
+    pub(super) fn panicked(reason: &(dyn Any + Send)) -> Self {
+        Self::failure(format!("the handler panicked: {}", text_of_panic(reason)))
+    }
+
+    /// Adds a sentence to the message of a failure.
+    pub(super) fn with_note(mut self, note: &str) -> Self {
+        if let Reason::Failure { message, .. } = &mut self.0 {
+            *message = format!("{message}. {note}");
+        }
+        self
+    }
+
+    /// For code whose BPMN error nothing could catch.
+    pub(super) fn into_failure(self) -> Self {
+        if self.bpmn_code().is_some() { Self::permanent(self) } else { self }
+    }
+
+    /// Whether another replay may end otherwise.
+    pub(super) fn may_pass(&self) -> bool {
+        matches!(self.0, Reason::Failure { retries: None, origin: Origin::Type(_), .. })
+    }
+
+    /// Whether it is the error of `tokio::time::timeout`.
+    pub(super) fn is_elapsed(&self) -> bool {
+        matches!(self.0, Reason::Failure { origin: Origin::Type(path), .. } if path == type_name::<tokio::time::error::Elapsed>())
     }
 
     /// The failure of a handler that has exceeded its time.
@@ -266,18 +314,19 @@ impl JobError {
     }
 
     /// What the handler gets for an entry that has failed. Only the run in which the step failed has the original.
-    pub(super) fn of_entry(entry: JournalEntry, original: Option<Self>) -> Self {
-        let place = (entry.kind() == EntryKind::Step, entry.occurrence);
+    pub(super) fn of_entry(name: &str, entry: JournalEntry, original: Option<Self>, is_repeatable: bool) -> Self {
+        let id = id_of(&entry);
         let EntryFailure { r#type: error_type, message, code } = entry.failure.unwrap_or_default();
         if error_type == BPMN_ERROR {
             return Self(Reason::Bpmn { code, message, variables: entry.value });
         }
         let (retries, backoff, trace) = match original {
             Some(Self(Reason::Failure { retries, backoff, trace, .. })) => (retries, backoff, trace),
-            _ => (Some(0), None, String::new()),
+            _ => ((!is_repeatable).then_some(0), None, String::new()),
         };
-        let text = format!("'{}' failed: {message}", entry.name);
-        let failed = StepFailed { step: entry.name, error_type, message, code: Some(code).filter(|code| !code.is_empty()), place };
+        let text = format!("'{name}' failed: {message}");
+        let code = Some(code).filter(|code| !code.is_empty());
+        let failed = StepFailed { step: name.to_owned(), error_type, message, code, entry: id, is_repeatable };
         Self(Reason::Failure { message: text, retries, backoff, trace, origin: Origin::Step(Box::new(failed)) })
     }
 
@@ -288,8 +337,8 @@ impl JobError {
                 Kind::ThrowError(ThrowErrorOutcome { code, message: shortened(message), variables })
             }
             Reason::Failure { message, retries: wanted, backoff, trace, .. } => {
-                let left = wanted.unwrap_or(retries - 1).max(0);
-                let wait = if left == 0 { Duration::ZERO } else { backoff.unwrap_or_else(|| default_backoff(left)) };
+                let left = wanted.unwrap_or((retries - 1).max(0));
+                let wait = if left <= 0 { Duration::ZERO } else { backoff.unwrap_or_else(|| default_backoff(left)) };
                 Kind::Fail(FailOutcome {
                     retries: left,
                     backoff_ms: wait.as_millis() as i64,
@@ -300,6 +349,10 @@ impl JobError {
             }
         }
     }
+}
+
+pub(super) fn text_of_panic(reason: &(dyn Any + Send)) -> &str {
+    reason.downcast_ref::<&str>().copied().or_else(|| reason.downcast_ref::<String>().map(String::as_str)).unwrap_or("without a text")
 }
 
 /// Where the caller is, if `RUST_BACKTRACE` or `RUST_LIB_BACKTRACE` asks for it. Otherwise it is empty, and costs nothing.
@@ -339,13 +392,7 @@ impl<E: std::error::Error> From<E> for JobError {
             message = format!("{message}: {one}");
             cause = one.source();
         }
-        Self(Reason::Failure {
-            message,
-            retries: None,
-            backoff: None,
-            trace: backtrace(),
-            origin: Origin::Type(std::any::type_name::<E>()),
-        })
+        Self(Reason::Failure { message, retries: None, backoff: None, trace: backtrace(), origin: Origin::Type(type_name::<E>()) })
     }
 }
 

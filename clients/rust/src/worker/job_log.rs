@@ -11,6 +11,7 @@ use tracing::{debug, error, info, warn};
 
 use super::held::Claim;
 use super::job::Job;
+use super::session::Session;
 use crate::contract::millrace::v1::latest as wire;
 
 /// Lines that wait to be sent. Older ones are dropped, and counted.
@@ -19,6 +20,8 @@ const LINES_MAX: usize = 100;
 const TEXT_MAX: usize = 1_001;
 /// The largest number that the broker takes.
 const UNITS_MAX: u64 = (1 << 53) - 1;
+/// A worker remembers so many warnings. Then it forgets them, and may repeat one.
+const WARNINGS_MAX: usize = 1_000;
 const SEND_AFTER: Duration = Duration::from_secs(1);
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long an outcome waits for the rest.
@@ -106,17 +109,43 @@ impl<T> Job<T> {
         if !is_wanted || (level == LogLevel::Info && self.is_replaying()) {
             return;
         }
-        claim.note(|unsent| {
-            if unsent.lines.len() == LINES_MAX {
-                unsent.lines.pop_front();
-                unsent.dropped = unsent.dropped.saturating_add(1);
-            }
-            unsent.lines.push_back(wire::LogLine { level: sent_level.into(), message: cut(&claim.coding.redact_line(&message)) });
-        });
+        claim.add_line(sent_level, &message);
+    }
+}
+
+impl Session {
+    /// Writes a warning of the worker to `tracing` and to the log of a job.
+    pub(super) fn warn(&self, claim: &Arc<Claim>, code: &str, message: &str) {
+        warn!(code, r#type = self.tasks[claim.task].job_type, job_key = claim.key, "{message}");
+        if self.settings.send_logs {
+            claim.add_line(wire::LogLevel::Warn, message);
+        }
+    }
+
+    /// The same, once for each job type.
+    pub(super) fn warn_once(&self, claim: &Arc<Claim>, code: &str, message: &str) {
+        let mut state = self.lock();
+        if state.warned.len() == WARNINGS_MAX {
+            state.warned.clear();
+        }
+        if state.warned.insert((claim.task, message.to_owned())) {
+            drop(state);
+            self.warn(claim, code, message);
+        }
     }
 }
 
 impl Claim {
+    fn add_line(self: &Arc<Self>, level: wire::LogLevel, message: &str) {
+        self.note(|unsent| {
+            if unsent.lines.len() == LINES_MAX {
+                unsent.lines.pop_front();
+                unsent.dropped = unsent.dropped.saturating_add(1);
+            }
+            unsent.lines.push_back(wire::LogLine { level: level.into(), message: cut(&self.coding.redact_line(message)) });
+        });
+    }
+
     fn note(self: &Arc<Self>, add: impl FnOnce(&mut Unsent)) {
         let Some(session) = self.session.upgrade() else { return };
         let mut unsent = self.log.get_or_init(Box::default).lock();

@@ -42,7 +42,7 @@ pub use metrics::{Metrics, Monitor, Settled, TypeMetrics};
 use session::Session;
 pub use signal::{Lost, Signal, StopReason};
 pub use sources::Source;
-pub use steps::{Step, StepFailed, Tries, Wait};
+pub use steps::{CallOptions, Departure, Received, ReplayReport, Step, StepFailed, Tries, Wait, keyed};
 pub use task::{Next, Task};
 
 /// How long it may take after the drain timeout until the broker has the jobs of stopped handlers back.
@@ -64,6 +64,7 @@ struct Settings {
     drain_timeout: Duration,
     source: Source,
     send_logs: bool,
+    steps: steps::Rules,
     name: String,
     tenants: Vec<String>,
 }
@@ -90,6 +91,7 @@ impl Worker {
             drain_timeout: Duration::from_secs(10),
             source: Source::default(),
             send_logs: true,
+            steps: steps::Rules::default(),
             name: format!("{}-{}", host_name(), std::process::id()),
             tenants: Vec::new(),
         };
@@ -132,6 +134,21 @@ impl Worker {
     /// Whether the lines of [`Job::log`] go to the broker. Default: they do.
     pub fn send_logs(mut self, is_on: bool) -> Self {
         self.settings.send_logs = is_on;
+        self
+    }
+
+    /// Stops a run with an incident before an effect that cannot be known to be right: when a name repeats without a [key](keyed),
+    /// or when a replay departs from its journal without [`Job::patched`]. The run goes on after a retry with fitting code.
+    /// Default: the worker warns once, and goes on.
+    pub fn strict_steps(mut self) -> Self {
+        self.settings.steps.is_strict = true;
+        self
+    }
+
+    /// For tests: gives each job back between two steps, so that a handler that is not fit for a replay shows it.
+    #[cfg(feature = "testing")]
+    pub fn replay_each_step(mut self) -> Self {
+        self.settings.steps.replays_each_step = true;
         self
     }
 

@@ -75,12 +75,19 @@ impl<T> Job<T> {
     /// own. Checkpoints are written in order and before the outcome, and each call to the broker takes 10 s at most.
     ///
     /// The result says whether the broker has it. A failure is logged as `worker-progress-failed`, and does not
-    /// fail the job. For a job that a test has made, nothing happens and the result is `true`.
+    /// fail the job. For a job that a test has made, nothing happens and the result is `true`. The same holds between
+    /// [strict steps](crate::Worker::strict_steps), where the journal keeps the position.
     pub fn progress<V: Serialize>(&self, variables: &V) -> impl Future<Output = bool> + Send + use<T, V> {
         let (claim, text, signal) = (self.claim.clone(), object_text(variables), self.signal.clone());
         let (key, job_type) = (self.key, self.job_type.clone());
         async move {
             let Some(claim) = claim else { return true };
+            if let (Some(replay), Ok(text)) = (signal.replay().get(), &text)
+                && !signal.is_over()
+                && !replay.admit_checkpoint(text)
+            {
+                return true;
+            }
             let written = if signal.is_over() { Err(ENDED.to_owned()) } else { claim.save(text).await };
             if let Err(error) = &written {
                 // A handler may stop on `false`, so it counts as told.

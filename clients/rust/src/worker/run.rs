@@ -117,10 +117,7 @@ impl Session {
                 }
                 work.as_mut().map_or(Poll::Pending, |work| Pin::new(work).poll(context))
             };
-            let polled = catch_unwind(AssertUnwindSafe(step)).unwrap_or_else(|reason| {
-                let text = reason.downcast_ref::<&str>().copied().or_else(|| reason.downcast_ref::<String>().map(String::as_str));
-                Poll::Ready(Err(JobError::failure(format!("the handler panicked: {}", text.unwrap_or("without a text")))))
-            });
+            let polled = catch_unwind(AssertUnwindSafe(step)).unwrap_or_else(|reason| Poll::Ready(Err(JobError::panicked(&*reason))));
             polled.map(Some)
         })
         .await

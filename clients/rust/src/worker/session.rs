@@ -1,6 +1,6 @@
 //! One run of a worker: what its tasks share, and the arrival of jobs.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -45,6 +45,8 @@ pub(super) struct State {
     pub(super) abandoned: Vec<WeakSignal>,
     /// When the broker last said that it keeps no journals.
     pub(super) no_journal_at: Option<Instant>,
+    /// The warnings that were logged, with their job types.
+    pub(super) warned: HashSet<(usize, String)>,
     is_turn_awaited: bool,
 }
 
@@ -80,6 +82,7 @@ impl Session {
             is_quick: vec![false; tasks.len()],
             abandoned: Vec::new(),
             no_journal_at: None,
+            warned: HashSet::new(),
             is_turn_awaited: false,
         };
         Arc::new(Self {

@@ -59,6 +59,7 @@ pub struct Task {
     /// The subject variable is fetched only for the codec.
     pub(super) hides_subject: bool,
     pub(super) backoff: Option<Backoff>,
+    pub(super) is_intercepted: bool,
 }
 
 impl Task {
@@ -89,6 +90,7 @@ impl Task {
             names: crate::unopened::names_of::<In>(),
             hides_subject: false,
             backoff: None,
+            is_intercepted: false,
         }
     }
 
@@ -164,6 +166,7 @@ impl Task {
         F: Fn(Job<String>, Next) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<String, JobError>> + Send + 'static,
     {
+        self.is_intercepted = true;
         let next = Next(self.handler);
         self.handler = Arc::new(move |job| Box::pin(interceptor(job, next.clone())));
         self

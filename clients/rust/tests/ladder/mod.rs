@@ -6,6 +6,8 @@ mod codec;
 mod codec_names;
 mod enqueued;
 mod failures;
+mod habits;
+mod runs;
 mod steps;
 
 use std::sync::{Arc, Mutex};
@@ -85,14 +87,22 @@ impl Case {
     }
 }
 
+/// Without optimization, the futures of all scenarios do not fit on the stack of the test.
+fn boxed<Fut>(make: impl FnOnce() -> Fut) -> std::pin::Pin<Box<Fut>> {
+    Box::pin(make())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn jobs_steps_and_schedules() {
     let (broker, client) = start_broker().await;
     tokio::join!(enqueued::run(&client, broker.address()), steps::run(&client), failures::run(&client));
+    tokio::join!(boxed(|| habits::run(&client)), boxed(|| runs::run(&broker)));
     #[cfg(feature = "codec")]
     codec_names::run(broker.address()).await;
     #[cfg(feature = "codec")]
     codec::no_plain_value_reaches_the_broker(broker.address()).await;
+    #[cfg(feature = "codec")]
+    boxed(|| runs::sealed(broker.address())).await;
     // It ends the leases of all others.
     steps::the_clock_of_the_test_ends_sleeps_and_waits(&broker).await;
 }

@@ -1,264 +1,230 @@
-//! Polls a handler, and acts for its uses whenever it is idle.
+//! Runs a handler, and does what its step machine asks for whenever it is idle.
 
-use std::cell::Cell;
 use std::future::{pending, poll_fn};
 use std::pin::Pin;
-use std::sync::atomic::Ordering;
-use std::sync::{Arc, Weak};
-use std::task::{Context, Poll, Wake, Waker};
-use std::time::Duration;
+use std::sync::Arc;
+use std::task::Poll;
 
 use tokio::task::yield_now;
-use tokio::time::{Instant, sleep_until};
-use tracing::warn;
 
-use super::journal::{AWAITS_NO_STEP, Write, id_of};
-use super::replay::{Action, Idle, Replay};
-use crate::contract::millrace::v1::latest::EntryKind;
-use crate::worker::attempt::Contained;
+use super::checkpoint_watch::CheckpointWatch;
+use super::journal::{Entries, Write};
+use super::replay::{Action, Replay, Run, State};
+use super::turns::{Awaits, PolledHandler, Scope};
+use super::waiting::{AWAITS_NO_STEP, HIDES_BRANCHES, Idle};
+use crate::contract::millrace::v1::latest::new_entry::Kind;
+use crate::worker::attempt::{Contained, is_failure};
 use crate::worker::coded::failure_of;
 use crate::worker::held::Claim;
 use crate::worker::job::JobError;
 use crate::worker::session::Session;
 use crate::worker::signal::{Signal, StopReason};
 
-/// Parking drops the handler with all that it awaits. So one that awaits something besides its uses gets this long to go on.
-const FOREIGN_GRACE: Duration = Duration::from_secs(60);
-/// The same for one whose branches have wakers of their own, as in `FuturesUnordered`. They hide what they await.
-const HIDDEN_GRACE: Duration = Duration::from_secs(5);
-/// A handler that keeps waking itself counts as idle after so many polls, so that its uses get on.
-const BUSY_POLLS_MAX: u32 = 64;
+type Outcome = Result<String, JobError>;
 
-/// What this thread polls.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Scope {
-    Other,
-    /// The handler whose signal has this identity.
-    Handler(usize),
-    /// The code of one of its steps.
-    Step(usize),
-}
-
-thread_local! {
-    static SCOPE: Cell<Scope> = const { Cell::new(Scope::Other) };
-}
-
-impl Scope {
-    pub(super) fn current() -> Self {
-        SCOPE.get()
-    }
-
-    pub(super) fn enter<R>(self, code: impl FnOnce() -> R) -> R {
-        struct Restore(Scope);
-        impl Drop for Restore {
-            fn drop(&mut self) {
-                SCOPE.set(self.0);
-            }
-        }
-        let _restore = Restore(SCOPE.replace(self));
-        code()
-    }
-}
-
-/// The waker of one poll of the handler. Its clones show whether the handler awaits anything besides its uses.
-struct Turn(Weak<Replay>);
-
-impl Wake for Turn {
-    fn wake(self: Arc<Self>) {
-        if let Some(replay) = self.0.upgrade() {
-            replay.woken.store(true, Ordering::SeqCst);
-            replay.changed.notify_one();
-        }
-    }
-}
-
-/// Runs a handler. Until its first use, this only polls it.
-pub(in crate::worker) async fn drive(mut work: Contained, claim: Option<&Arc<Claim>>, signal: &Signal) -> Result<String, JobError> {
+/// Runs a handler. One that is replayed has a `watch`. Any other is only polled until its first use.
+pub(in crate::worker) async fn drive(
+    mut work: Contained,
+    claim: Option<&Arc<Claim>>,
+    signal: &Signal,
+    watch: Option<CheckpointWatch>,
+) -> Outcome {
     let scope = Scope::Handler(signal.identity());
-    let result = poll_fn(|context| match scope.enter(|| Pin::new(&mut work).poll(context)) {
+    let until_first_use = poll_fn(|context| match scope.enter(|| Pin::new(&mut work).poll(context)) {
         Poll::Pending if signal.replay().get().is_none() => Poll::Pending,
         polled => Poll::Ready(polled),
     });
-    let result = result.await;
-    let (Some(replay), Some(claim)) = (signal.replay().get(), claim) else {
-        return if let Poll::Ready(result) = result { result } else { work.await };
+    let (polled, replay) =
+        if watch.is_some() { (Poll::Pending, Replay::of(claim, signal)) } else { (until_first_use.await, signal.replay().get()) };
+    let (Some(replay), Some(claim)) = (replay, claim) else {
+        return if let Poll::Ready(result) = polled { result } else { work.await };
     };
     // The worker is gone, and drops this future.
     let Some(session) = claim.session.upgrade() else { return pending().await };
-    Box::pin(Driver { session, claim, replay, scope }.run(work, result)).await
+    Box::pin(Driver { session, claim, replay, signal }.run(work, polled, watch)).await
 }
 
-struct Driver<'a> {
-    session: Arc<Session>,
-    claim: &'a Arc<Claim>,
-    replay: &'a Arc<Replay>,
-    scope: Scope,
+pub(super) struct Driver<'a> {
+    pub(super) session: Arc<Session>,
+    pub(super) claim: &'a Arc<Claim>,
+    pub(super) replay: &'a Arc<Replay>,
+    pub(super) signal: &'a Signal,
 }
 
 impl Drop for Driver<'_> {
     fn drop(&mut self) {
-        self.replay.lock().has_ended = true;
+        let _dropped_after_the_lock = {
+            let mut run = self.replay.lock();
+            run.enter(State::Ended);
+            // An undo may own a clone of its job, which owns this run.
+            std::mem::take(&mut run.undos)
+        };
     }
 }
 
 impl Driver<'_> {
-    async fn run(self, work: Contained, polled: Poll<Result<String, JobError>>) -> Result<String, JobError> {
+    async fn run(self, work: Contained, polled: Poll<Outcome>, watch: Option<CheckpointWatch>) -> Outcome {
         // A write of an earlier run may park the job, or bring a result.
         self.written().await;
-        let result = match polled {
-            Poll::Ready(result) => result,
+        if let Some(watch) = watch {
+            self.replay.decode_past().await.map_err(|error| failure_of(&error))?;
+            self.replay.with(|run, journal| run.begin(journal, watch));
+        }
+        let ended = match polled {
+            Poll::Ready(result) => Ok(result),
             Poll::Pending => self.poll_to_end(work).await,
         };
-        let refusal = {
-            let mut run = self.replay.lock();
-            if result.is_ok() {
-                // They have lost a race.
-                run.unsent.clear();
-            }
-            let forgotten = run.forgotten.take().filter(|_| result.is_ok());
-            run.refusal.take().or(forgotten.map(|label| format!("the handler has returned, but it never awaited {label}. Add `.await`")))
+        let result = match ended {
+            Ok(result) if self.replay.lock().state() == State::Undoing => return self.undo(result.err()).await,
+            ended => ended.and_then(|result| result),
         };
+        self.replay.lock().enter(State::Ending);
         self.written().await;
-        let write = self.replay.lock().write_results(&mut self.claim.journal().lock());
-        if let Some(write) = write {
+        let result = self.replay.with(|run, journal| run.outcome_of(journal, result));
+        self.log_warnings();
+        if let Some(write) = self.replay.with(Run::write_results) {
             self.send(write);
             self.written().await;
         }
-        match refusal {
-            Some(refusal) => Err(JobError::permanent(refusal)),
-            None => result.map_err(|error| self.uncaught(error)),
-        }
+        result
     }
 
-    /// No attempt can change a failure that the journal has.
-    fn uncaught(&self, error: JobError) -> JobError {
-        let Some(failed) = error.step_failure() else { return error };
-        let (is_step, occurrence) = failed.place;
-        let id = (if is_step { EntryKind::Step } else { EntryKind::Call }, failed.step.clone(), occurrence);
-        if !self.claim.journal().lock().positions.contains_key(&id) {
-            return error;
-        }
-        let cure = "The failure is in the journal, so each attempt gets it again. Handle it, or rename it to run it anew";
-        JobError::permanent(format!("{error}. {cure}"))
-    }
-
-    async fn poll_to_end(&self, mut work: Contained) -> Result<String, JobError> {
+    /// Returns how the handler has ended. The error says why the worker could not go on with it.
+    async fn poll_to_end(&self, work: Contained) -> Result<Outcome, JobError> {
         if let Some(problem) = self.session.journal_problem(self.claim) {
             return Err(JobError::permanent(problem));
         }
-        self.replay.lock().replayed = self.claim.journal().lock().settled.len();
-        self.replay.woken.store(true, Ordering::SeqCst);
-        let mut idle = Idle { since: Instant::now(), grace: Duration::ZERO, is_draining: false };
+        let mut handler = PolledHandler::new(work, self.signal, self.replay);
         loop {
-            for _ in 0..BUSY_POLLS_MAX {
-                if !self.replay.woken.swap(false, Ordering::SeqCst) {
-                    break;
-                }
-                match self.poll(&mut work) {
-                    Ok(result) => return result,
-                    Err(grace) => (idle.since, idle.grace) = (Instant::now(), grace),
-                }
-                // The runtime defers the wakes of a handler that yields.
-                yield_now().await;
-                idle.grace = if self.replay.is_woken() { FOREIGN_GRACE } else { idle.grace };
+            self.replay.decode_entries().await.map_err(|error| failure_of(&error))?;
+            if let Some(result) = handler.until_idle().await {
+                return Ok(result);
             }
-            idle.is_draining = self.session.demand.is_cancelled();
-            self.decode_entries().await?;
-            match self.advance(&idle)? {
-                Action::Wake(wakers) => {
-                    wakers.into_iter().for_each(Waker::wake);
-                    // No step may begin after the end of the lease. The worker drops this future while it yields.
-                    self.claim.check_lease();
-                    yield_now().await;
+            let (awaits, is_draining) = (handler.awaits(), self.session.demand.is_cancelled());
+            let has_room = awaits == Awaits::Unknown && self.session.has_room(self.claim);
+            let action = self.advance(&Idle { since: handler.idle_since, awaits, has_room, is_draining })?;
+            self.log_warnings();
+            match action {
+                Action::Wake(uses) => {
+                    handler.wake(uses);
+                    self.check_lease().await;
                 }
-                Action::Write(write) if write.parks_after.is_some() => self.park(write, &idle).await,
+                Action::Write(write) if write.parks_after.is_some() => self.park(write, awaits).await,
                 Action::Write(write) => self.send(write),
-                Action::Wait(until) => self.wait(until).await,
-                Action::GiveBack => {
-                    if let Some(held) = self.session.lock().claimed(self.claim) {
-                        self.session.stop(held, StopReason::Closing);
-                    }
-                    return pending().await;
+                Action::ReadOutcomes(number, fan_out) => {
+                    let read = |offset| self.session.outcomes_page(self.claim, fan_out.number, offset);
+                    self.replay.read_outcomes(number, fan_out, read).await.map_err(|error| failure_of(&error))?;
                 }
+                Action::Wait(until) => self.replay.wait(until).await,
+                Action::Finish => return Ok(Err(JobError::permanent("the handler was dropped before its end"))),
+                Action::GiveBack => return self.give_back().await,
             }
         }
-    }
-
-    /// Entries are read before the handler can get them, so that a slow store does not change their order.
-    async fn decode_entries(&self) -> Result<(), JobError> {
-        let next = || {
-            let journal = self.claim.journal().lock();
-            journal.settled.get(journal.decoded).map(|entry| (journal.decoded, entry.clone()))
-        };
-        while let Some((position, entry)) = self.claim.coding.is_on().then(next).flatten() {
-            let plain = self.claim.coding.decode_entry(entry).await.map_err(|error| failure_of(&error))?;
-            let mut journal = self.claim.journal().lock();
-            if journal.decoded == position {
-                // Two workers can write one step under two aliases. The first counts.
-                journal.positions.entry(id_of(&plain)).or_insert(position);
-                (journal.settled[position], journal.decoded) = (plain, position + 1);
-            }
-        }
-        Ok(())
     }
 
     /// The error is the refusal of the job, or a failure of the codec.
     fn advance(&self, idle: &Idle) -> Result<Action, JobError> {
-        let (mut run, mut journal) = (self.replay.lock(), self.claim.journal().lock());
-        if let Some(failure) = journal.codec_failure.take() {
-            return Err(failure);
-        }
-        match run.refusal.as_ref().or(journal.refusal.as_ref()) {
-            Some(refusal) => Err(JobError::permanent(refusal)),
-            None if self.claim.coding.is_on() && journal.decoded < journal.settled.len() => Ok(Action::Wake(Vec::new())),
-            None => Ok(run.advance(&mut journal, idle)),
-        }
-    }
-
-    /// Returns the result of the handler, or how long it must be idle before it is parked.
-    fn poll(&self, work: &mut Contained) -> Result<Result<String, JobError>, Duration> {
-        self.replay.lock().turn += 1;
-        let turn = Arc::new(Turn(Arc::downgrade(self.replay)));
-        let polled = self.scope.enter(|| Pin::new(work).poll(&mut Context::from_waker(&Waker::from(turn.clone()))));
-        if let Poll::Ready(result) = polled {
-            return Ok(result);
-        }
-        let run = self.replay.lock();
-        let wakers = || run.requests.values().filter_map(|request| request.waker.as_ref());
-        let own = wakers().filter(|waker| waker.data() == Arc::as_ptr(&turn).cast()).count();
-        Err(match Arc::strong_count(&turn) - 1 > own {
-            false => Duration::ZERO,
-            true if own < wakers().count() => HIDDEN_GRACE,
-            true => FOREIGN_GRACE,
+        self.replay.with(|run, journal| {
+            journal.check()?;
+            match &run.refusal {
+                Some(_) => Ok(Action::Finish),
+                None if self.replay.coding.is_on() && journal.decoded < journal.settled.len() => Ok(Action::Wake(Vec::new())),
+                None => Ok(run.advance(journal, idle)),
+            }
         })
     }
 
+    /// No step may begin after the end of the lease. The worker drops this future while it yields.
+    pub(super) async fn check_lease(&self) {
+        self.claim.check_lease();
+        if self.signal.peek().is_some() {
+            yield_now().await;
+        }
+    }
+
+    fn log_warnings(&self) {
+        let warnings = std::mem::take(&mut self.replay.lock().warnings);
+        warnings.into_iter().for_each(|(code, message)| self.session.warn_once(self.claim, code, &message));
+    }
+
     /// The handler stands still until the answer. If that is `parked`, the worker drops this future.
-    async fn park(&self, write: Write, idle: &Idle) {
-        if idle.grace == FOREIGN_GRACE {
-            let (job_type, job_key) = (&self.session.tasks[self.claim.task].job_type, self.claim.key);
-            warn!(code = "worker-parked-early", r#type = job_type, job_key, problem = AWAITS_NO_STEP, "job parked too early");
+    async fn park(&self, mut write: Write, awaits: Awaits) {
+        let (code, may_never_wake) = ("worker-parked-early", self.replay.lock().waits_for_message());
+        match awaits {
+            Awaits::OnlyUses => write.stay = self.session.stay_for(self.claim, write.known),
+            Awaits::SomethingElse => self.session.warn(self.claim, code, &format!("job parked too early: {AWAITS_NO_STEP}")),
+            Awaits::Unknown if may_never_wake => self.session.warn(self.claim, code, HIDES_BRANCHES),
+            Awaits::Unknown => self.session.warn_once(self.claim, code, HIDES_BRANCHES),
         }
         self.send(write);
         self.written().await;
     }
 
-    fn send(&self, write: Write) {
+    pub(super) async fn give_back<V>(&self) -> V {
+        if let Some(held) = self.session.lock().claimed(self.claim) {
+            self.session.stop(held, StopReason::Closing);
+        }
+        pending().await
+    }
+
+    pub(super) fn send(&self, write: Write) {
         self.session.runtime.spawn(self.session.clone().write_journal(self.claim.clone(), self.replay.clone(), write));
     }
 
-    async fn written(&self) {
-        let journal = self.claim.journal();
+    pub(super) async fn written(&self) {
+        let journal = &self.replay.journal;
         while journal.lock().is_writing {
             journal.changed.notified().await;
         }
     }
+}
 
-    async fn wait(&self, until: Option<Instant>) {
-        tokio::select! {
-            () = self.replay.changed.notified() => {}
-            () = self.claim.journal().changed.notified() => {}
-            () = sleep_until(until.unwrap_or_else(Instant::now)), if until.is_some() => {}
+impl Run {
+    /// What becomes of the job when its handler has ended so.
+    fn outcome_of(&mut self, journal: &Entries, result: Outcome) -> Outcome {
+        if !is_failure(&result) {
+            self.check_end(journal);
         }
+        if let Some((problem, _)) = &self.stopped {
+            return Err(JobError::stopped(problem));
+        }
+        if result.is_ok() {
+            // They have lost a race, and matter only if the run is being canceled.
+            self.unsent.retain(|entry| matches!(&entry.kind, Some(Kind::Step(step)) if step.has_undo()));
+        }
+        let forgotten = self.forgotten.take().filter(|_| result.is_ok());
+        match self.refusal.take().or(forgotten.map(|label| format!("the handler has returned, but it never awaited {label}. Add `.await`")))
+        {
+            Some(refusal) => Err(JobError::permanent(refusal)),
+            None => result.map_err(|error| self.uncaught(journal, error)),
+        }
+    }
+
+    /// A failure that the journal has comes again in each attempt, unless it is marked.
+    fn uncaught(&mut self, journal: &Entries, error: JobError) -> JobError {
+        let Some(failed) = error.step_failure() else { return self.after_drop(journal, error) };
+        let Some(position) = journal.position(&failed.entry) else { return error };
+        if !failed.is_repeatable {
+            let cure = "so each attempt gets it again. Handle it, or retry the run from that step";
+            return JobError::permanent(format!("{error}. The failure is in the journal, {cure}"));
+        }
+        self.mark_for_rerun(position);
+        if self.rules.is_strict {
+            return error;
+        }
+        // The handler may have taken its earlier steps back, and rely on the incident.
+        let cure = "A retry runs the step again; with Worker::strict_steps, the next attempt does";
+        JobError::permanent(format!("{error}. The failure is in the journal, because the handler went on after it. {cure}"))
+    }
+
+    /// The same for a time-out around a use. An error that comes with an entry is not that of a later timer.
+    fn after_drop(&mut self, journal: &Entries, error: JobError) -> JobError {
+        let Some(position) = self.drops.last_mark.filter(|_| self.drops.unwritten.is_empty()) else { return error };
+        if error.is_elapsed() && self.drops.follows_entry {
+            self.mark_for_rerun(position);
+            return error;
+        }
+        let mark = &journal.settled[position].name;
+        error.with_note(&format!("No attempt runs what the handler has dropped before it went on. For that, retry from the step '{mark}'"))
     }
 }

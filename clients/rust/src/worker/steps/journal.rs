@@ -11,9 +11,12 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 use tracing::{error, warn};
 
+use super::fan_out::in_parts;
+use super::names::{EntryId, UNDO, id_of};
 use super::replay::Replay;
+use super::waiting::AWAITS_NO_STEP;
 use crate::Error;
-use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, JournalState, NewEntry, WriteJournalRequest, WriteJournalResponse};
+use crate::contract::millrace::v1::latest::{JournalEntry, JournalState, NewEntry, WriteJournalRequest, WriteJournalResponse};
 use crate::worker::health::{backoff_after, concerns_one_call};
 use crate::worker::held::{Claim, Phase};
 use crate::worker::job::JobError;
@@ -24,9 +27,9 @@ use crate::worker::signal::StopReason;
 pub(in crate::worker) const JOURNAL_HEADER: &str = "millrace:journal";
 
 /// Longest time for one try of a write.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Most bytes of the entries in one request, unless it has only one. A gateway takes 4 MiB.
-const PART_BYTES_MAX: usize = 1_000_000;
+pub(super) const PART_BYTES_MAX: usize = 1_000_000;
 /// How long the worker tries to wake a job that it has parked too early.
 const RESUME_TIMEOUT: Duration = Duration::from_secs(600);
 /// The broker accepts no longer park delay.
@@ -38,14 +41,6 @@ const UNSUPPORTED_FOR: Duration = Duration::from_secs(60);
 
 const NO_JOURNAL: &str = "expected a broker that keeps journals for durable steps, but this one has none. Use a Millrace broker at \
     feature level 3 or higher ('millrace admin finalize' raises it), or take steps, sleeps, waits and calls out of the handler";
-pub(super) const AWAITS_NO_STEP: &str = "it awaited something that is no step while a sleep, wait or call was open. Put that into a step";
-
-/// Kind, name and occurrence.
-pub(super) type EntryId = (EntryKind, String, u32);
-
-pub(super) fn id_of(entry: &JournalEntry) -> EntryId {
-    (entry.kind(), entry.name.clone(), entry.occurrence)
-}
 
 #[derive(Default)]
 pub(in crate::worker) struct Journal {
@@ -60,7 +55,10 @@ pub(super) struct Entries {
     headers: Option<String>,
     /// In the order in which they have settled.
     pub(super) settled: Vec<JournalEntry>,
-    pub(super) positions: HashMap<EntryId, usize>,
+    positions: HashMap<EntryId, usize>,
+    /// The calls that were open at the latest delivery.
+    pub(super) open: Vec<JournalEntry>,
+    pub(super) is_undoing: bool,
     pub(super) park_delay: Duration,
     /// When the next open sleep or timeout is due, by the last answer.
     pub(super) next_due_at: Option<Instant>,
@@ -69,7 +67,7 @@ pub(super) struct Entries {
     /// Why nothing can be written.
     pub(super) refusal: Option<String>,
     /// Why the codec could not write the last entries. It ends the run.
-    pub(super) codec_failure: Option<JobError>,
+    codec_failure: Option<JobError>,
     /// So many of the settled entries have plain values.
     pub(super) decoded: usize,
 }
@@ -84,10 +82,7 @@ impl Journal {
     pub(super) fn lock(&self) -> MutexGuard<'_, Entries> {
         let mut entries = self.entries.lock().expect("no call panics here");
         match entries.headers.take().map(|headers| read_header(&headers)) {
-            Some(Ok(state)) => {
-                entries.park_delay = entries.park_delay.max(Duration::from_millis(state.park_delay_ms.into()));
-                entries.add(state.settled);
-            }
+            Some(Ok(state)) => entries.take_state(state),
             Some(Err(error)) => entries.refusal = Some(format!("expected a journal in the header {JOURNAL_HEADER}, but {error}")),
             None => {}
         }
@@ -100,7 +95,54 @@ fn read_header(headers: &str) -> Result<JournalState, Box<dyn std::error::Error>
     Ok(JournalState::decode(BASE64_STANDARD.decode(headers.remove(JOURNAL_HEADER).unwrap_or_default())?.as_slice())?)
 }
 
+impl Replay {
+    /// Entries are read before the handler can get them, so that a slow store does not change their order.
+    pub(super) async fn decode_entries(&self) -> Result<(), Error> {
+        let next = || {
+            let journal = self.journal.lock();
+            journal.settled.get(journal.decoded).map(|entry| (journal.decoded, entry.clone()))
+        };
+        while let Some((position, entry)) = self.coding.is_on().then(next).flatten() {
+            let plain = self.coding.decode_entry(entry).await?;
+            let mut journal = self.journal.lock();
+            if journal.decoded == position {
+                // Two workers can write one step under two aliases. The first counts.
+                journal.positions.entry(id_of(&plain)).or_insert(position);
+                (journal.settled[position], journal.decoded) = (plain, position + 1);
+            }
+        }
+        Ok(())
+    }
+
+    /// Also reads the names of the open entries, which settled ones hold.
+    pub(super) async fn decode_past(&self) -> Result<(), Error> {
+        self.decode_entries().await?;
+        let mut open = self.journal.lock().open.clone();
+        for entry in &mut open {
+            *entry = self.coding.decode_entry(std::mem::take(entry)).await?;
+        }
+        self.journal.lock().open = open;
+        Ok(())
+    }
+}
+
 impl Entries {
+    pub(super) fn position(&self, id: &EntryId) -> Option<usize> {
+        self.positions.get(id).copied()
+    }
+
+    /// Fails if a write has.
+    pub(super) fn check(&mut self) -> Result<(), JobError> {
+        self.codec_failure.take().or_else(|| self.refusal.as_ref().map(JobError::permanent)).map_or(Ok(()), Err)
+    }
+
+    pub(super) fn take_state(&mut self, state: JournalState) {
+        self.park_delay = self.park_delay.max(Duration::from_millis(state.park_delay_ms.into()));
+        self.is_undoing = state.undoing();
+        self.open = state.open.unwrap_or_default().entries;
+        self.add(state.settled);
+    }
+
     fn add(&mut self, entries: Vec<JournalEntry>) {
         for entry in entries {
             let next = self.settled.len();
@@ -118,27 +160,30 @@ pub(super) struct Write {
     pub(super) known: u32,
     /// If it parks the job: how long the handler has been idle.
     pub(super) parks_after: Option<Duration>,
+    /// How long the broker may hold such a write.
+    pub(super) stay: Option<Duration>,
 }
 
-/// Moves the entries that fit into a request.
+/// Moves the entries that fit into a request. It has at most one part of a fan-out.
 fn take_part(entries: &mut Vec<NewEntry>) -> Vec<NewEntry> {
-    let mut size = 0;
+    let (mut size, mut fan_outs) = (0, 0);
     let fitting = entries.iter().take_while(|entry| {
         let is_first = size == 0;
         size += entry.encoded_len();
-        is_first || size <= PART_BYTES_MAX
+        fan_outs += usize::from(entry.call_all.is_some());
+        is_first || (size <= PART_BYTES_MAX && fan_outs <= 1)
     });
     let count = fitting.count();
     entries.drain(..count).collect()
 }
 
 impl Claim {
-    pub(in crate::worker) fn journal(&self) -> &Journal {
-        self.journal.get_or_init(Box::default)
+    pub(in crate::worker) fn journal(&self) -> &Arc<Journal> {
+        self.journal.get_or_init(Arc::default)
     }
 }
 
-fn is_refusal(error: &Error) -> bool {
+pub(super) fn is_refusal(error: &Error) -> bool {
     error.is_too_large() || (concerns_one_call(error.code()) && error.code() != Code::Cancelled)
 }
 
@@ -154,28 +199,33 @@ impl Session {
     /// could overtake a later one.
     pub(super) async fn write_journal(self: Arc<Self>, claim: Arc<Claim>, replay: Arc<Replay>, mut write: Write) {
         let (began_at, park) = (Instant::now(), write.parks_after.is_some());
-        if let Err(error) = claim.encode_entries(&mut write.entries).await {
+        // The announcement of an undo is never sealed, so it does not show whether the names of this journal are.
+        let has_names = claim.has_journal && !matches!(&claim.journal().lock().settled[..], [only] if only.name == UNDO);
+        if let Err(error) = claim.encode_entries(&mut write.entries, has_names).await {
             let mut entries = claim.journal().lock();
             (entries.codec_failure, entries.is_writing) = (Some(error), false);
             return claim.journal().changed.notify_one();
         }
-        if park {
+        let restarts = write.entries.iter().any(|entry| entry.restart.is_some());
+        if park || restarts {
             claim.checkpoints.flush().await;
             claim.flush_log(false).await;
         }
+        write.entries = write.entries.into_iter().flat_map(in_parts).collect();
         let entries = take_part(&mut write.entries);
         let mut request = WriteJournalRequest { job_key: claim.key, known: write.known, entries, ..Default::default() };
         let mut failures = 0;
         while let Some(token) = self.token_of_attempt(&claim) {
             (request.lease_token, request.park) = (token, park && write.entries.is_empty());
+            request.stay_ms = write.stay.filter(|_| request.park && !restarts).map(|stay| stay.as_millis() as u32);
             match self.call_journal(request.clone()).await {
                 // The answer to the last part has all that has settled beyond `known`.
-                Ok(_) if !write.entries.is_empty() => {
+                Ok(answer) if !answer.parked && !write.entries.is_empty() => {
                     request.entries = take_part(&mut write.entries);
                     continue;
                 }
                 Ok(answer) => {
-                    let has_gone_on = replay.is_woken();
+                    let has_gone_on = request.park && !restarts && replay.is_woken();
                     if answer.parked && self.stop_holder(&claim, &request.lease_token, StopReason::Parked) {
                         if has_gone_on {
                             self.resume(&claim, request, write.parks_after.unwrap_or_default() + began_at.elapsed()).await;
@@ -212,21 +262,22 @@ impl Session {
     }
 
     /// `None` when the attempt has ended.
-    fn token_of_attempt(&self, claim: &Claim) -> Option<String> {
+    pub(super) fn token_of_attempt(&self, claim: &Claim) -> Option<String> {
         claim.check_lease();
         self.lock().claimed(claim).filter(|held| matches!(held.phase, Phase::Working(_)))?.token.clone()
     }
 
     /// Ends the attempt unless the job has come again with another token. Returns whether the token is the newest.
-    fn stop_holder(self: &Arc<Self>, claim: &Claim, token: &str, reason: StopReason) -> bool {
+    pub(super) fn stop_holder(self: &Arc<Self>, claim: &Claim, token: &str, reason: StopReason) -> bool {
         let mut state = self.lock();
         state.claimed(claim).filter(|held| held.token.as_deref() == Some(token)).map(|held| self.stop(held, reason)).is_some()
     }
 
     async fn call_journal(&self, request: WriteJournalRequest) -> Result<WriteJournalResponse, Error> {
+        let limit = WRITE_TIMEOUT + Duration::from_millis(request.stay_ms().into());
         let call =
             self.client.once("WriteJournal", request, |_, request| async move { self.client.journal().write_journal(request).await });
-        timeout(WRITE_TIMEOUT, call).await.unwrap_or_else(|_| Err(late()))
+        timeout(limit, call).await.unwrap_or_else(|_| Err(late()))
     }
 
     /// Wakes a parked job whose handler would have gone on.
@@ -234,7 +285,8 @@ impl Session {
         let (job_type, park_delay_ms) = (&self.tasks[claim.task].job_type, (2 * idle + PARK_MARGIN).min(PARK_DELAY_MAX).as_millis() as u32);
         let job_key = claim.key;
         warn!(code = "worker-parked-early", r#type = job_type, job_key, park_delay_ms, problem = AWAITS_NO_STEP, "job parked too early");
-        let request = WriteJournalRequest { entries: Vec::new(), park: false, resume_with_park_delay_ms: park_delay_ms, ..parking };
+        let request =
+            WriteJournalRequest { entries: Vec::new(), park: false, stay_ms: None, resume_with_park_delay_ms: park_delay_ms, ..parking };
         let began_at = Instant::now();
         for failures in 1.. {
             match self.call_journal(request.clone()).await {

@@ -3,33 +3,61 @@
 //! A step, sleep, wait or call is a *use*: a future that asks the [`Replay`] of its attempt for its entry. The driver polls the
 //! handler, and whenever that is idle, hands one result over, lets steps begin, or writes to the journal.
 
+mod call_options;
+mod calls;
+mod check_replay;
+mod checkpoint_watch;
+mod checks;
+mod digest;
 mod driver;
+mod drops;
+mod fan_out;
 mod journal;
+mod names;
 mod options;
+mod past;
+mod read_back;
 mod replay;
+mod requests;
+mod tries;
+mod turns;
+mod undo;
 mod uses;
+mod waiting;
 
+use std::collections::BTreeSet;
+use std::future::ready;
 use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::job::{Job, JobError};
-use crate::NewJob;
-use crate::client::{epoch_millis, millis, object_text};
+use crate::client::{epoch_millis, object_text};
+use crate::coding::Coding;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
-use crate::contract::millrace::v1::latest::{CallEntry, SleepEntry, call_entry, sleep_entry};
+use crate::contract::millrace::v1::latest::{SleepEntry, sleep_entry};
+pub use call_options::CallOptions;
+pub use check_replay::{Departure, ReplayReport};
+pub(super) use checkpoint_watch::CheckpointWatch;
+pub(super) use checks::Rules;
 pub(super) use driver::drive;
 pub(super) use journal::{JOURNAL_HEADER, Journal};
-pub use options::{Step, StepFailed, Tries, Wait};
+pub(super) use names::id_of;
+pub use names::keyed;
+use names::{PATCH_PREFIX, RESTART};
+pub use options::{Received, Step, StepFailed, Tries, Wait};
+use read_back::read_result;
 pub(super) use replay::Replay;
-use uses::Use;
+use undo::UndoWork;
+use uses::{Use, decode, opening, sleep_of};
 
 impl<T> Job<T> {
     /// Runs `code` and keeps its result in the job's journal, so that later runs of the handler get the result without the code.
     /// The code runs at least once: give [`Step::id`] to what it calls. The result is always decoded from its JSON.
     ///
-    /// The name has 1 to 256 characters. It may repeat in a loop, but steps that overlap need different names. An error that
+    /// The name has 1 to 256 characters. In a loop, give it the [key](keyed) of its item. Steps that overlap need different names.
+    /// An error that
     /// the handler returns acts as the original would, and the next attempt runs the step again. If the handler goes on instead,
     /// the journal keeps the failure: see [`JobError::step_failure`].
     ///
@@ -63,18 +91,53 @@ impl<T> Job<T> {
         F: FnMut(Step) -> Fut,
         Fut: Future<Output = Result<V, JobError>>,
     {
-        Use::new(self, name.into()).step(self.id(), tries, code)
+        Use::new(self, name.into()).step(self.id(), tries, code, None)
+    }
+
+    /// Like [`step_with`](Self::step_with), with code that takes the step back when the run is canceled or fails for good. It needs
+    /// feature level 4, and is refused in the task of a process.
+    ///
+    /// Undos run one at a time, the last step first, with the timeout of their step. Each gets the step's result, and its
+    /// idempotency key followed by `:undo`. An error fails the attempt. The handler is dropped by then, so an undo owns what it uses.
+    pub fn step_with_undo<V, F, Fut, U, UndoFut>(
+        &self,
+        name: impl Into<String>,
+        tries: Tries,
+        code: F,
+        undo: U,
+    ) -> impl Future<Output = Result<V, JobError>>
+    where
+        V: Serialize + DeserializeOwned,
+        F: FnMut(Step) -> Fut,
+        Fut: Future<Output = Result<V, JobError>>,
+        U: FnOnce(V, Step) -> UndoFut + Send + Sync + 'static,
+        UndoFut: Future<Output = Result<(), JobError>> + Send + 'static,
+    {
+        let coding = self.coding();
+        let undo = move |result: &str, step| -> UndoWork {
+            match decode(&coding, result, read_result) {
+                Ok(result) => Box::pin(undo(result, step)),
+                Err(problem) => Box::pin(ready(Err(JobError::stopped(&problem)))),
+            }
+        };
+        Use::new(self, name.into()).step(self.id(), tries, code, Some(Box::new(undo)))
+    }
+
+    /// Guards a change of the code while runs are open: `false` where this run had passed the place before the change, and
+    /// otherwise `true`. Each replay gets the same answer. The name has 1 to 241 characters.
+    pub fn patched(&self, name: &str) -> impl Future<Output = bool> + use<T> {
+        Use::new(self, format!("{PATCH_PREFIX}{name}")).patched()
     }
 
     /// Sleeps by the clock of the broker. When the handler only sleeps, waits and calls, its job is parked: the handler is
     /// dropped, and later runs again from the top. For a job that a test has made, it returns at once.
     pub fn sleep(&self, name: impl Into<String>, duration: Duration) -> impl Future<Output = ()> {
-        Use::new(self, name.into()).sleep(SleepEntry { end: Some(sleep_entry::End::DurationMs(millis(duration))) })
+        Use::new(self, name.into()).sleep(sleep_of(duration))
     }
 
     /// Like [`sleep`](Self::sleep), until a time.
     pub fn sleep_until(&self, name: impl Into<String>, time: SystemTime) -> impl Future<Output = ()> {
-        Use::new(self, name.into()).sleep(SleepEntry { end: Some(sleep_entry::End::UntilMs(epoch_millis(time))) })
+        Use::new(self, name.into()).sleep(opening(Kind::Sleep(SleepEntry { end: Some(sleep_entry::End::UntilMs(epoch_millis(time))) })))
     }
 
     /// Waits for a message, and returns its variables; `None` after the timeout. A message that comes before the wait needs a
@@ -83,37 +146,30 @@ impl<T> Job<T> {
         Use::new(self, name.into()).wait(wait.0)
     }
 
-    /// Starts a job, and waits for its result. It is canceled when this job ends first. It may have no id, delay, debounce or
-    /// other tenant. The call fails when that job is canceled or throws a BPMN error; its incidents keep this one waiting.
-    pub fn call<Out: DeserializeOwned>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<Out, JobError>> {
-        let entry = job.wire_within(&self.tenant_id).map_err(|error| error.message().to_owned()).and_then(|job| {
-            let options = job.options.unwrap_or_default();
-            if [options.attempts.map(i64::from), options.backoff_from_ms, options.backoff_to_ms].contains(&Some(0)) {
-                return Err("expected attempts and a backoff above 0".to_owned());
-            }
-            Ok(Kind::Call(CallEntry {
-                target: Some(call_entry::Target::JobType(job.r#type)),
-                variables: job.variables,
-                attempts: options.attempts.unwrap_or(0),
-                backoff_from_ms: options.backoff_from_ms.unwrap_or(0),
-                backoff_to_ms: options.backoff_to_ms.unwrap_or(0),
-                priority: options.priority,
-                ..Default::default()
-            }))
-        });
-        Use::new(self, name.into()).call(entry)
+    /// Takes the oldest message with one of these names out of the run's mailbox; `None` after the timeout.
+    /// [`Client::send_to_run`](crate::Client::send_to_run) adds messages. It needs feature level 4, and no key in a loop.
+    ///
+    /// One that has lost a race takes nothing, and fails with the type `Lost` if it is still awaited. Data that does not fit
+    /// the type raises an incident, and so do names of more than 248 characters together.
+    pub fn receive<V: DeserializeOwned>(
+        &self,
+        names: impl IntoIterator<Item = impl Into<String>>,
+        timeout: Option<Duration>,
+    ) -> impl Future<Output = Result<Option<Received<V>>, JobError>> {
+        let names: Vec<String> = names.into_iter().map(Into::into).collect::<BTreeSet<_>>().into_iter().collect();
+        Use::new(self, format!("receive:{}", names.join(","))).receive(names, timeout)
     }
 
-    /// Like [`call`](Self::call), for the latest version of a process. The result is its variables.
-    pub fn call_process<Out: DeserializeOwned>(
-        &self,
-        name: impl Into<String>,
-        process_id: impl Into<String>,
-        variables: impl Serialize,
-    ) -> impl Future<Output = Result<Out, JobError>> {
-        let target = Some(call_entry::Target::ProcessId(process_id.into()));
-        let entry = object_text(&variables).map(|variables| Kind::Call(CallEntry { target, variables, ..Default::default() }));
-        Use::new(self, name.into()).call(entry)
+    /// Begins the run anew with this input, an empty journal and other idempotency keys, so that an endless loop meets no limit.
+    /// Its key, id and mailbox stay. It never returns: write `return job.restart(next).await`. It needs feature level 4.
+    pub fn restart<Out>(&self, input: impl Serialize) -> impl Future<Output = Result<Out, JobError>> {
+        Use::new(self, RESTART.to_owned()).restart(object_text(&input))
+    }
+
+    /// A job that is only checked has no claim.
+    pub(super) fn coding(&self) -> Coding {
+        let of_replay = || self.signal.replay().get().map(|replay| &replay.coding);
+        self.claim.as_ref().map(|claim| &claim.coding).or_else(of_replay).cloned().unwrap_or_default()
     }
 
     /// Whether the handler repeats what an earlier run has done.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::names::EntryId;
 use crate::Signal;
 use crate::client::millis;
 use crate::contract::millrace::v1::latest::WaitEntry;
@@ -23,12 +24,13 @@ pub struct Tries {
     pub(super) attempts: u32,
     from: Duration,
     to: Duration,
+    pub(super) timeout: Option<Duration>,
 }
 
 impl Tries {
     /// So many tries in all, at least 1.
     pub const fn new(attempts: u32) -> Self {
-        Self { attempts, from: Duration::from_secs(1), to: Duration::from_secs(60) }
+        Self { attempts, from: Duration::from_secs(1), to: Duration::from_secs(60), timeout: None }
     }
 
     /// The pause after a failure doubles from `from` to `to`. Default: from 1 s to 1 minute.
@@ -37,7 +39,17 @@ impl Tries {
         self
     }
 
+    /// The longest time of one try, above 0. Then its signal is set, its future is dropped, and it fails with the type
+    /// `TimeoutError`. Default: no limit.
+    pub const fn timeout(mut self, timeout: Duration) -> Self {
+        self.timeout = Some(timeout);
+        self
+    }
+
     pub(super) fn problem(&self) -> Option<String> {
+        if self.timeout == Some(Duration::ZERO) {
+            return Some("expected a timeout above 0".to_owned());
+        }
         let is_valid = self.attempts > 0 && self.from <= self.to;
         (!is_valid).then(|| format!("expected at least 1 try and a backoff that rises, but got {self:?}"))
     }
@@ -64,18 +76,28 @@ impl Wait {
         self
     }
 
-    /// The name of the message. Default: the name of the wait.
+    /// The name of the message. Default: the name of the wait, without its [key](crate::keyed).
     pub fn message(mut self, name: impl Into<String>) -> Self {
         self.0.message_name = name.into();
         self
     }
 }
 
+/// A message from the mailbox of a run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Received<V> {
+    /// One of the names that the handler has asked for.
+    pub name: String,
+    /// What the sender has passed.
+    pub data: V,
+}
+
 /// The failure of a step or a call. It is the same in the first run and in each replay.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StepFailed {
-    /// The name of the step or the call.
+    /// The name of the step or the call, with its key.
     pub step: String,
     /// The name of the error's type without its path, such as `ParseIntError`. `NonRetryable` for [`permanent`](crate::JobError::permanent),
     /// `Retryable` for [`retry_after`](crate::JobError::retry_after), and `Canceled` for a call whose instance was canceled.
@@ -84,6 +106,7 @@ pub struct StepFailed {
     pub message: String,
     /// The code of an error from a worker in another language.
     pub code: Option<String>,
-    /// Whether it is a step, and its occurrence.
-    pub(in crate::worker) place: (bool, u32),
+    pub(in crate::worker) entry: EntryId,
+    /// It is a step without tries of its own, which the attempts of the job repeat.
+    pub(in crate::worker) is_repeatable: bool,
 }

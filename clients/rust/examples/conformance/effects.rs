@@ -1,0 +1,23 @@
+//! The requests by which the runner sees the effects of a plan, and steers them.
+
+use http_body_util::{BodyExt, Empty};
+use hyper::body::Bytes;
+use hyper_util::client::legacy::Client;
+use hyper_util::rt::TokioExecutor;
+use millrace::JobError;
+
+pub fn hex(text: &str) -> String {
+    text.bytes().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// Each request has a connection of its own, which ends when it is dropped.
+pub async fn get(url: String) -> Result<String, JobError> {
+    let client = Client::builder(TokioExecutor::new()).build_http::<Empty<Bytes>>();
+    let (head, body) = client.get(url.parse()?).await?.into_parts();
+    let text = String::from_utf8(body.collect().await?.to_bytes().into())?;
+    match head.status.as_u16() {
+        200 => Ok(text),
+        410 => Err(JobError::permanent(text)),
+        _ => Err(std::io::Error::other(text).into()),
+    }
+}

@@ -1,0 +1,97 @@
+//! The options of a call, and the entry that they make with its job.
+
+use std::time::{Duration, SystemTime};
+
+use crate::NewJob;
+use crate::client::{epoch_millis, millis};
+use crate::contract::millrace::v1::latest::{CallEntry, CallTags, call_entry};
+
+/// What [`call_with`](crate::Job::call_with) and [`call_all`](crate::Job::call_all) take beside the attempts, backoff and priority
+/// of their job. Each option needs feature level 4.
+#[derive(Debug, Clone, Default)]
+#[must_use]
+pub struct CallOptions {
+    pub(super) call: CallEntry,
+    pub(super) concurrency: Option<u32>,
+}
+
+impl CallOptions {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Whether the job ends after its last attempt, so that the call fails with the type `Failed`. Otherwise it gets an incident,
+    /// and the caller waits. Default: only for `call_all`.
+    pub fn fail_when_exhausted(mut self, fails: bool) -> Self {
+        self.call.fail_when_exhausted = Some(fails);
+        self
+    }
+
+    /// After so long the job is canceled, and the call fails with the type `TimeoutError`. Not for `call_all`. Default: no limit.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.call.timeout_ms = Some(millis(timeout));
+        self
+    }
+
+    /// The time until workers get the job. Default: none.
+    pub fn delay(mut self, time: Duration) -> Self {
+        self.call.delay_ms = Some(millis(time));
+        self
+    }
+
+    /// When workers get the job. With a delay, the later time counts.
+    pub fn at(mut self, time: SystemTime) -> Self {
+        self.call.at_ms = Some(epoch_millis(time));
+        self
+    }
+
+    /// The runs of a queue share a limit and a suspension. Default: none.
+    pub fn queue(mut self, name: impl Into<String>) -> Self {
+        self.call.queue = Some(name.into());
+        self
+    }
+
+    /// Tags beside those of the caller.
+    pub fn tags<S: Into<String>>(mut self, tags: impl IntoIterator<Item = S>) -> Self {
+        self.call.tags = Some(CallTags { values: tags.into_iter().map(Into::into).collect() });
+        self
+    }
+
+    /// How long the history keeps the run after it has completed. Default, and at most: the broker's `--keep`.
+    pub fn keep_completed(mut self, time: Duration) -> Self {
+        self.call.keep_completed_ms = Some(millis(time));
+        self
+    }
+
+    /// The same after it has failed.
+    pub fn keep_failed(mut self, time: Duration) -> Self {
+        self.call.keep_failed_ms = Some(millis(time));
+        self
+    }
+
+    /// Only for `call_all`: the most jobs that are open at a time, from 1 to 1,000. Default: 100.
+    pub fn concurrency(mut self, jobs: u32) -> Self {
+        self.concurrency = Some(jobs);
+        self
+    }
+
+    pub(super) fn entry_for<Out>(self, job: NewJob<Out>, tenant_id: &str) -> Result<CallEntry, String> {
+        let job = job.wire_within(tenant_id, "Use job.enqueue, or CallOptions::delay").map_err(|error| error.message().to_owned())?;
+        let options = job.options.unwrap_or_default();
+        if [options.attempts.map(i64::from), options.backoff_from_ms, options.backoff_to_ms].contains(&Some(0)) {
+            return Err("expected attempts and a backoff above 0".to_owned());
+        }
+        let is_newer = self.call != CallEntry::default();
+        Ok(CallEntry {
+            newer_job_type: is_newer.then(|| job.r#type.clone()),
+            target: (!is_newer).then_some(call_entry::Target::JobType(job.r#type)),
+            variables: job.variables,
+            attempts: options.attempts.unwrap_or(0),
+            backoff_from_ms: options.backoff_from_ms.unwrap_or(0),
+            backoff_to_ms: options.backoff_to_ms.unwrap_or(0),
+            priority: options.priority,
+            ..self.call
+        })
+    }
+}

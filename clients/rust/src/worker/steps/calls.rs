@@ -1,0 +1,94 @@
+//! How a handler starts one job or process.
+
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
+use ring::digest::{SHA256, digest};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use tonic::Code;
+
+use super::call_options::CallOptions;
+use super::options::Step;
+use super::requests::Check;
+use super::uses::{Use, opening};
+use crate::client::object_text;
+use crate::contract::millrace::v1::latest::new_entry::Kind;
+use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, call_entry};
+use crate::json::read_object;
+use crate::worker::coded::failure_of;
+use crate::{Job, JobError, JobRun, NewJob};
+
+/// The result of the step that enqueues, as all languages write it.
+#[derive(Serialize, Deserialize)]
+struct Enqueued {
+    key: String,
+}
+
+impl<T> Job<T> {
+    /// Starts a job, and waits for its result. It is canceled when this job ends first. It may have no id, delay, debounce or
+    /// other tenant. The call fails when that job is canceled or throws a BPMN error; its incidents keep this one waiting.
+    pub fn call<Out: DeserializeOwned>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<Out, JobError>> {
+        self.call_with(name, job, CallOptions::new())
+    }
+
+    /// Like [`call`](Self::call), with options such as a timeout.
+    pub fn call_with<Out: DeserializeOwned>(
+        &self,
+        name: impl Into<String>,
+        job: NewJob<Out>,
+        options: CallOptions,
+    ) -> impl Future<Output = Result<Out, JobError>> {
+        Use::new(self, name.into()).call(match options.concurrency {
+            Some(_) => Err("expected no concurrency for one call. Use call_all".to_owned()),
+            None => options.entry_for(job, &self.tenant_id),
+        })
+    }
+
+    /// Like [`call`](Self::call), for the latest version of a process. The result is its variables.
+    pub fn call_process<Out: DeserializeOwned>(
+        &self,
+        name: impl Into<String>,
+        process_id: impl Into<String>,
+        variables: impl Serialize,
+    ) -> impl Future<Output = Result<Out, JobError>> {
+        let target = Some(call_entry::Target::ProcessId(process_id.into()));
+        Use::new(self, name.into()).call(object_text(&variables).map(|variables| CallEntry { target, variables, ..Default::default() }))
+    }
+
+    /// Starts a job that outlives this one, and does not wait for it. It is a step around [`Client::enqueue`](crate::Client::enqueue),
+    /// by default in the tenant of this job. A job without an id gets one that is made of the step's, so a repeat within 24 hours
+    /// starts no second run. The journal keeps only the key, so `repeated` is false.
+    pub fn enqueue<Out>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<JobRun<Out>, JobError>> {
+        let (job, coding) = (job.wire(&self.tenant_id), self.coding());
+        let client = self.claim.as_ref().and_then(|claim| claim.session.upgrade()).map(|session| session.client.clone());
+        let enqueued = self.step(name.into(), |step: Step| async move {
+            let client = client.ok_or_else(|| JobError::permanent("job.enqueue needs a broker. Use millrace::testing"))?;
+            let mut job = job.map_err(JobError::permanent)?;
+            job.variables = coding.encode_with(job.variables, &[&job.id]).await.map_err(|error| failure_of(&error))?;
+            if job.id.is_empty() && job.debounce_ms == 0 {
+                // A hash has a fixed length, and does not show the step's key.
+                (job.id, job.keep_id_ms) = (format!("step:{}", BASE64_URL_SAFE_NO_PAD.encode(digest(&SHA256, step.id.as_bytes()))), None);
+            }
+            match Box::pin(client.enqueue_one(job)).await {
+                Ok(run) => Ok(Enqueued { key: run.process_instance_key.to_string() }),
+                Err(error) if error.code() == Code::InvalidArgument => Err(JobError::permanent(error)),
+                Err(error) => Err(error.into()),
+            }
+        });
+        async move { Ok(JobRun::with_key(enqueued.await?.key.parse()?)) }
+    }
+}
+
+impl Use {
+    async fn call<V: DeserializeOwned>(mut self, call: Result<CallEntry, String>) -> Result<V, JobError> {
+        self.note_polled();
+        let call = self.accepted(call.map(|call| opening(Kind::Call(call)))).await;
+        let entry = self.open(EntryKind::Call, call, Check::NameAndPlace).await;
+        if entry.fan_out.is_some() {
+            return self.stop("the journal has it as a call_all. Guard the change with job.patched").await;
+        }
+        match entry.failure {
+            Some(_) => Err(JobError::of_entry(&self.name, entry, None, false)),
+            None => Ok(self.decoded(&entry.value, read_object).await),
+        }
+    }
+}

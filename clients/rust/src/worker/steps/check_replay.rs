@@ -1,0 +1,172 @@
+//! Replays the journals of open runs against the handlers of a worker, without any effect.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use tonic::Code;
+
+use super::checkpoint_watch::CheckpointWatch;
+use super::checks::Rules;
+use super::journal::{Entries, Journal};
+use super::replay::{Action, Replay, Run};
+use super::turns::PolledHandler;
+use crate::contract::millrace::v1::latest as wire;
+use crate::worker::attempt::Contained;
+use crate::{Client, Error, Job, JobError, Signal, StopReason, Task, Worker};
+
+/// Longest time for the replay of one run.
+const RUN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// What [`Worker::check_replay`] has found.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ReplayReport {
+    /// How many runs were checked.
+    pub checked: usize,
+    /// Those that the handlers do not fit.
+    pub departures: Vec<Departure>,
+}
+
+/// A run that a strict worker would stop or fail.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Departure {
+    /// The key of the run.
+    pub key: i64,
+    /// Its id, if it has one.
+    pub id: Option<String>,
+    /// The cause and the cure.
+    pub problem: String,
+}
+
+impl Worker {
+    /// Replays each open run of the worker's job types as a strict worker would, and names those that depart from their journals.
+    /// Call it with new code before you deploy that. It needs feature level 4, and the permission to read.
+    ///
+    /// No step, undo or interceptor runs, and nothing is written. Code outside of steps does run, up to the last entry of the journal.
+    /// A replay that takes more than 30 s counts as a departure. The tasks of processes are not checked.
+    pub async fn check_replay(self) -> Result<ReplayReport, Error> {
+        let Self { client, settings, tasks, .. } = self;
+        let tenants = [settings.tenants, client.tenant_ids()].into_iter().find(|ids| !ids.is_empty());
+        let mut report = ReplayReport::default();
+        for tenant_id in tenants.unwrap_or_else(|| vec![String::new()]) {
+            for task in &tasks {
+                let mut next_page = Some(String::new());
+                while let Some(token) = next_page {
+                    let page = client.open_runs(&task.job_type, &tenant_id, token).await?;
+                    for run in page.runs.into_iter().filter(|run| run.ended_at_ms.is_none()) {
+                        report.check(&client, task, run).await?;
+                    }
+                    next_page = Some(page.next_page_token).filter(|token| !token.is_empty());
+                }
+            }
+        }
+        Ok(report)
+    }
+}
+
+impl ReplayReport {
+    async fn check(&mut self, client: &Client, task: &Task, run: wire::Run) -> Result<(), Error> {
+        let (key, id) = (run.key, Some(run.id.clone()).filter(|id| !id.is_empty()));
+        let checked = async {
+            let found = client.run_journal(key).await?;
+            if found.journal.as_ref().is_some_and(wire::JournalState::undoing) {
+                return Ok(());
+            }
+            // The task contains a panic, and ends when the set is dropped.
+            let mut replay = JoinSet::from_iter([problem_of(client.clone(), task.clone(), run, found)]);
+            let problem = match timeout(RUN_TIMEOUT, replay.join_next()).await.ok().flatten() {
+                Some(Ok(problem)) => problem?,
+                Some(Err(panic)) => Some(format!("the handler has failed in the replay: {panic}")),
+                None => Some(format!("the replay has not ended within {RUN_TIMEOUT:?}. Put into steps whatever the handler awaits")),
+            };
+            self.checked += 1;
+            self.departures.extend(problem.map(|problem| Departure { key, id, problem }));
+            Ok(())
+        };
+        // The run has ended meanwhile.
+        checked.await.or_else(|error: Error| if error.code() == Code::NotFound { Ok(()) } else { Err(error) })
+    }
+}
+
+async fn problem_of(client: Client, task: Task, run: wire::Run, found: wire::GetRunJournalResponse) -> Result<Option<String>, Error> {
+    let state = found.journal.unwrap_or_default();
+    // Any code fits it, and a handler without steps would do its work.
+    if state.settled.is_empty() && state.open.as_ref().is_none_or(|open| open.entries.is_empty()) {
+        return Ok(None);
+    }
+    let (journal, signal) = (Arc::new(Journal::default()), Signal::default());
+    journal.lock().take_state(state);
+    let rules = Rules { is_strict: true, is_dry: true, ..Rules::default() };
+    let replay = signal.replay().get_or_init(|| Replay::new(journal, client.coding(), rules));
+    let decoded = async {
+        let variables = replay.coding.decode_job(found.variables, task.names, false).await?;
+        replay.decode_past().await.map(|()| variables)
+    };
+    let variables = match decoded.await {
+        Err(error) if !error.is_retryable() => return Ok(Some(error.message().to_owned())),
+        decoded => decoded?,
+    };
+    replay.with(|run, journal| run.begin(journal, CheckpointWatch::default()));
+    let job = Job {
+        key: found.job_key,
+        process_id: format!("job.{}", run.r#type),
+        job_type: run.r#type,
+        process_instance_key: run.key,
+        tenant_id: run.tenant_id,
+        attempt: u32::try_from(run.attempt).ok(),
+        retries: 1,
+        signal: signal.clone(),
+        ..Job::with_variables(variables)
+    };
+    let mut handler = PolledHandler::new(Contained::new((task.handler)(job)), &signal, replay);
+    let _parked = Parked(&signal);
+    loop {
+        if let Some(result) = handler.until_idle().await {
+            return Ok(replay.with(|run, journal| run.dry_problem(journal, result.err())));
+        }
+        match replay.with(|run, journal| run.advance_dry(journal)) {
+            Action::Wake(uses) => handler.wake(uses),
+            Action::Wait(until) => replay.wait(until).await,
+            Action::ReadOutcomes(number, fan_out) => {
+                replay.read_outcomes(number, fan_out, |offset| client.outcomes_page(found.job_key, fan_out.number, offset)).await?;
+            }
+            _ => return Ok(replay.with(|run, journal| run.dry_problem(journal, None))),
+        }
+    }
+}
+
+/// Tells the guards of a handler that it is dropped as for parking.
+struct Parked<'a>(&'a Signal);
+
+impl Drop for Parked<'_> {
+    fn drop(&mut self) {
+        self.0.set(StopReason::Parked);
+    }
+}
+
+impl Run {
+    fn advance_dry(&mut self, journal: &Entries) -> Action {
+        self.offer = None;
+        if self.refusal.is_some() {
+            return Action::Finish;
+        }
+        self.note_set_aside(journal);
+        let action = self.follow_journal(journal);
+        // The code behind the last entry may never have run.
+        let is_last = self.offer.as_ref().is_some_and(|offer| offer.2 == Some(self.past.length - 1));
+        action.filter(|_| !(is_last && self.past.is_all_asked())).unwrap_or_else(|| {
+            self.check_new_uses(journal);
+            let is_on_its_way = self.requests.is_empty() && self.past.next_after(journal, self.past.place).is_some();
+            if is_on_its_way && self.stopped.is_none() { Action::Wait(None) } else { Action::Finish }
+        })
+    }
+
+    fn dry_problem(&mut self, journal: &Entries, error: Option<JobError>) -> Option<String> {
+        let early = error.zip(self.past.next_after(journal, self.past.place));
+        let failure = early.map(|(error, next)| format!("the handler has failed before it came to {next}: {error}"));
+        self.stopped.take().map(|(problem, _)| problem).or(self.refusal.take()).or(failure)
+    }
+}

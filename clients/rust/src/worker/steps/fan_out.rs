@@ -1,0 +1,164 @@
+//! How a handler calls a job for many inputs. The inputs and outcomes travel in parts, outside of the journal.
+
+use std::borrow::Borrow;
+use std::future::pending;
+use std::sync::Arc;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::time::{sleep, timeout};
+use tonic::Code;
+
+use super::call_options::CallOptions;
+use super::digest::digest_of;
+use super::journal::{PART_BYTES_MAX, WRITE_TIMEOUT, is_refusal};
+use super::names::entry_of;
+use super::replay::{Replay, Stage};
+use super::requests::Check;
+use super::uses::{Use, decode};
+use crate::client::object_text;
+use crate::contract::millrace::v1::latest::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
+use crate::json::read_object;
+use crate::worker::health::backoff_after;
+use crate::worker::held::Claim;
+use crate::worker::report::late;
+use crate::worker::session::Session;
+use crate::{Error, Job, JobDefinition, JobError, StopReason};
+
+const PART_INPUTS_MAX: usize = 5_000;
+const CONCURRENCY_MAX: u32 = 1_000;
+
+const CHANGED: &str = "its inputs have changed since the jobs were called, so they would get the outcomes of others. \
+    Make the inputs in a step, sort those of a HashMap, and guard a change of the code with job.patched";
+
+impl<T> Job<T> {
+    /// Calls a job for each input, and gives their outcomes in the order of the inputs. It is one entry of the journal, and this job
+    /// wakes once. A job whose attempts are spent gives an error of the type `Failed`. It needs feature level 4.
+    ///
+    /// Each replay must pass the same inputs in the same order. Otherwise the run stops with an incident; with a codec, only
+    /// their number is compared.
+    pub fn call_all<In: Serialize, Out: DeserializeOwned>(
+        &self,
+        name: impl Into<String>,
+        job: JobDefinition<In, Out>,
+        inputs: impl IntoIterator<Item = impl Borrow<In>>,
+        options: CallOptions,
+    ) -> impl Future<Output = Vec<Result<Out, JobError>>> {
+        let text_of = |input: &In| object_text(input).map(|text| if text.is_empty() { "{}".to_owned() } else { text });
+        let inputs: Result<Vec<_>, _> = inputs.into_iter().map(|input| text_of(input.borrow())).collect();
+        Use::new(self, name.into()).call_all(inputs.and_then(|inputs| {
+            let (concurrency, fails) = (options.concurrency, options.call.fail_when_exhausted.unwrap_or(true));
+            if options.call.timeout_ms.is_some() || concurrency.is_some_and(|jobs| !(1..=CONCURRENCY_MAX).contains(&jobs)) {
+                return Err(format!("expected call_all without a timeout, and with a concurrency from 1 to {CONCURRENCY_MAX}"));
+            }
+            let call = Some(options.fail_when_exhausted(fails).entry_for(job.without_input(), &self.tenant_id)?);
+            // A checksum would tell something of sealed values.
+            let digest = if self.coding().is_on() { 0 } else { digest_of(&inputs) };
+            Ok(CallAllEntry { call, total: inputs.len() as u32, offset: 0, inputs, concurrency: concurrency.unwrap_or(0), digest })
+        }))
+    }
+}
+
+impl Use {
+    async fn call_all<V: DeserializeOwned>(mut self, all: Result<CallAllEntry, String>) -> Vec<Result<V, JobError>> {
+        self.note_polled();
+        let all = self.accepted(all).await;
+        let (total, digest, name) = (all.total, all.digest, self.take(EntryKind::Call).await);
+        let stage = Stage::Unsent(Box::new(NewEntry { call_all: Some(all), ..Default::default() }));
+        let asked = name.replay.ask(EntryKind::Call, &self.name, stage, Check::NameAndPlace);
+        let entry = asked.entry().await;
+        if let Some(failure) = entry.failure {
+            return self.refuse(failure.message).await;
+        }
+        if !entry.fan_out.is_some_and(|called| called.total == total && (called.digest == digest || called.digest == 0 || digest == 0)) {
+            return self.stop(CHANGED).await;
+        }
+        let result_of = |JournalEntry { value, failure, .. }| match failure {
+            Some(failure) if failure.r#type == "JournalFull" => Err(failure.message),
+            Some(_) => Ok(Err(JobError::of_entry(&self.name, JournalEntry { value, failure, ..entry_of(asked.id.clone()) }, None, false))),
+            None => decode(&self.coding, &value, read_object).map(Ok),
+        };
+        let problem: String = match asked.outcomes().into_iter().map(result_of).collect() {
+            Ok(results) => return results,
+            Err(problem) => problem,
+        };
+        self.refuse(problem).await
+    }
+}
+
+/// Splits a fan-out into entries that each fit into a request. Any other entry stays as it is.
+pub(super) fn in_parts(mut entry: NewEntry) -> Vec<NewEntry> {
+    let Some(mut all) = entry.call_all.take() else { return vec![entry] };
+    let inputs = std::mem::take(&mut all.inputs);
+    let (mut parts, mut part, mut bytes) = (Vec::new(), all.clone(), 0);
+    for (offset, input) in (0..).zip(inputs) {
+        if part.inputs.len() == PART_INPUTS_MAX || (bytes > 0 && bytes + input.len() > PART_BYTES_MAX) {
+            parts.push(std::mem::replace(&mut part, CallAllEntry { offset, ..all.clone() }));
+            bytes = 0;
+        }
+        bytes += input.len();
+        part.inputs.push(input);
+    }
+    parts.into_iter().chain([part]).map(|part| NewEntry { call_all: Some(part), ..entry.clone() }).collect()
+}
+
+impl Replay {
+    /// Gives a request all its outcomes. `read` gets the offset of a page.
+    pub(super) async fn read_outcomes<Fut>(&self, request: u64, fan_out: FanOut, read: impl Fn(u32) -> Fut) -> Result<(), Error>
+    where
+        Fut: Future<Output = Result<Vec<JournalEntry>, Error>>,
+    {
+        let mut outcomes = Vec::new();
+        while outcomes.len() < fan_out.total as usize {
+            let page = read(outcomes.len() as u32).await?;
+            if page.is_empty() {
+                let message = format!("expected {} outcomes, but the broker has {}", fan_out.total, outcomes.len());
+                return Err(Error::new(Code::DataLoss, "ReadOutcomes", message));
+            }
+            for outcome in page {
+                outcomes.push(self.coding.decode_entry(outcome).await?);
+            }
+        }
+        self.lock().requests.entry(request).and_modify(|request| request.outcomes = Some(outcomes));
+        Ok(())
+    }
+}
+
+impl Session {
+    /// Repeats the call until the attempt ends. Then the worker drops this future.
+    pub(super) async fn outcomes_page(self: &Arc<Self>, claim: &Claim, fan_out: u32, offset: u32) -> Result<Vec<JournalEntry>, Error> {
+        let mut failures = 0;
+        while let Some(token) = self.token_of_attempt(claim) {
+            let request = ReadOutcomesRequest { job_key: claim.key, lease_token: token.clone(), fan_out, offset };
+            let read = |_, request| async move { self.client.fan_outs().read_outcomes(request).await };
+            match timeout(WRITE_TIMEOUT, self.client.once("ReadOutcomes", request, read)).await.unwrap_or_else(|_| Err(late())) {
+                Ok(page) => return Ok(page.outcomes),
+                Err(error) if error.code() == Code::NotFound => _ = self.stop_holder(claim, &token, StopReason::Gone),
+                Err(error) if error.code() == Code::Unimplemented || is_refusal(&error) => return Err(error),
+                Err(_) => {
+                    failures += 1;
+                    sleep(backoff_after(failures)).await;
+                }
+            }
+        }
+        pending().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parts_are_limited_by_count_and_size() {
+        let parts_of = |count: usize, bytes: usize| {
+            let call_all = Some(CallAllEntry { inputs: vec!["x".repeat(bytes); count], ..Default::default() });
+            let parts = in_parts(NewEntry { call_all, ..Default::default() }).into_iter().filter_map(|entry| entry.call_all);
+            parts.map(|part| (part.offset, part.inputs.len())).collect::<Vec<_>>()
+        };
+        assert_eq!(parts_of(0, 2), [(0, 0)]);
+        assert_eq!(parts_of(5_001, 2), [(0, 5_000), (5_000, 1)]);
+        assert_eq!(parts_of(3, 500_000), [(0, 2), (2, 1)]);
+        assert_eq!(parts_of(2, 1_000_001), [(0, 1), (1, 1)]);
+    }
+}

@@ -1,0 +1,178 @@
+//! Polls a handler until it is idle.
+//!
+//! A future that is pending must keep the waker of its latest poll, or it can never go on. Uses do without that waker, because the
+//! driver polls the handler whenever it has something for them. So once the waker is gone, parking can cut nothing off.
+
+use std::any::Any;
+use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::pin::Pin;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+use std::task::{Context, Poll, Wake, Waker};
+
+use tokio::task::yield_now;
+use tokio::time::Instant;
+
+use super::replay::{Replay, Stage};
+use crate::worker::attempt::Contained;
+use crate::worker::job::JobError;
+use crate::worker::signal::Signal;
+
+/// A handler that keeps waking itself counts as idle after so many polls, so that its uses get on.
+const BUSY_POLLS_MAX: u32 = 64;
+
+/// What this thread polls.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scope {
+    Other,
+    /// The handler whose signal has this identity.
+    Handler(usize),
+    /// The code of one of its steps.
+    Step(usize),
+}
+
+thread_local! {
+    static SCOPE: Cell<Scope> = const { Cell::new(Scope::Other) };
+}
+
+impl Scope {
+    pub(super) fn current() -> Self {
+        SCOPE.get()
+    }
+
+    pub(super) fn enter<R>(self, code: impl FnOnce() -> R) -> R {
+        struct Restore(Scope);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                SCOPE.set(self.0);
+            }
+        }
+        let _restore = Restore(SCOPE.replace(self));
+        code()
+    }
+}
+
+struct TurnWaker(Weak<Replay>);
+
+impl Wake for TurnWaker {
+    fn wake(self: Arc<Self>) {
+        if let Some(replay) = self.0.upgrade() {
+            replay.woken.store(true, Ordering::SeqCst);
+            replay.changed.notify_one();
+        }
+    }
+}
+
+/// The latest poll of the handler.
+#[derive(Default)]
+pub(super) struct Turn {
+    pub(super) number: u64,
+    waker: Weak<TurnWaker>,
+}
+
+impl Turn {
+    /// `None` for any other waker than that of this turn.
+    pub(super) fn number_of(&self, waker: &Waker) -> Option<u64> {
+        (waker.data() == self.waker.as_ptr().cast()).then_some(self.number)
+    }
+}
+
+/// How a use gets its next poll.
+pub(super) enum Awaited {
+    ByHandler,
+    /// The branch has a waker of its own, as in `FuturesUnordered`.
+    ByBranch(Waker),
+}
+
+/// What can let an idle handler go on.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Awaits {
+    OnlyUses,
+    SomethingElse,
+    /// Its branches hide what they await.
+    Unknown,
+}
+
+pub(super) struct PolledHandler<'a> {
+    work: Contained,
+    scope: Scope,
+    replay: &'a Arc<Replay>,
+    pub(super) idle_since: Instant,
+}
+
+impl<'a> PolledHandler<'a> {
+    pub(super) fn new(work: Contained, signal: &Signal, replay: &'a Arc<Replay>) -> Self {
+        replay.woken.store(true, Ordering::SeqCst);
+        Self { work, scope: Scope::Handler(signal.identity()), replay, idle_since: Instant::now() }
+    }
+
+    pub(super) fn wake(&self, uses: Vec<Awaited>) {
+        self.replay.woken.store(true, Ordering::SeqCst);
+        for awaited in uses {
+            if let Awaited::ByBranch(waker) = awaited {
+                waker.wake();
+            }
+        }
+    }
+
+    /// Returns the result of the handler if it ends.
+    pub(super) async fn until_idle(&mut self) -> Option<Result<String, JobError>> {
+        let mut is_in_doubt = false;
+        for _ in 0..BUSY_POLLS_MAX {
+            let is_woken = self.replay.woken.swap(false, Ordering::SeqCst);
+            if !is_woken && !is_in_doubt {
+                break;
+            }
+            if let Poll::Ready(result) = self.poll() {
+                return Some(result);
+            }
+            self.idle_since = Instant::now();
+            is_in_doubt = is_woken && self.needs_further_poll();
+            if !self.replay.is_woken() {
+                self.replay.lock().drops.end_moment();
+            }
+            // The runtime defers the wakes of a handler that yields.
+            yield_now().await;
+        }
+        self.replay.lock().drops.end_moment();
+        None
+    }
+
+    /// A poll in which the handler has gone on also shows what it is done with: a step that it has set aside, or a channel that
+    /// keeps the waker. The next one shows only what it awaits.
+    fn needs_further_poll(&self) -> bool {
+        let (awaits, run) = (self.awaits(), self.replay.lock());
+        run.drops.is_unordered() || (awaits == Awaits::SomethingElse && !run.any(|stage| matches!(stage, Stage::Running)))
+    }
+
+    pub(super) fn awaits(&self) -> Awaits {
+        let run = self.replay.lock();
+        if run.turn.waker.upgrade().is_none() && !self.replay.is_woken() {
+            Awaits::OnlyUses
+        } else if run.requests.values().any(|request| matches!(request.awaited, Some(Awaited::ByBranch(_)))) {
+            Awaits::Unknown
+        } else {
+            Awaits::SomethingElse
+        }
+    }
+
+    fn poll(&mut self) -> Poll<Result<String, JobError>> {
+        let waker = Arc::new(TurnWaker(Arc::downgrade(self.replay)));
+        {
+            let turn = &mut self.replay.lock().turn;
+            *turn = Turn { number: turn.number + 1, waker: Arc::downgrade(&waker) };
+        }
+        let poll = || self.scope.enter(|| Pin::new(&mut self.work).poll(&mut Context::from_waker(&Waker::from(waker))));
+        catch_unwind(AssertUnwindSafe(poll)).unwrap_or_else(|reason| Poll::Ready(Err(self.failure_for(reason))))
+    }
+
+    /// The panic goes on, unless it is that of a step whose entry was written because the handler has cleaned up after it.
+    fn failure_for(&self, reason: Box<dyn Any + Send>) -> JobError {
+        let written = self.replay.with(|run, journal| {
+            let (id, _) = run.last_panic.take().filter(|(_, text)| reason.downcast_ref() == Some(text))?;
+            journal.position(&id).map(|position| run.mark_for_rerun(position))
+        });
+        if written.is_some() { JobError::panicked(&*reason) } else { resume_unwind(reason) }
+    }
+}
