@@ -7,6 +7,7 @@ import contextlib
 import subprocess
 import sys
 import threading
+import time
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -89,6 +90,22 @@ async def test_a_limit_around_a_call_is_refused(how: str, seconds: float, text: 
         await run_handler(handler)
 
 
+async def test_a_limit_that_is_overdue_is_not_lost_to_parking() -> None:
+    async def handler(job: Job[Any]) -> None:
+        def block(turns: int) -> None:
+            if turns == 0:
+                time.sleep(0.02)
+            else:
+                asyncio.get_running_loop().call_soon(block, turns - 1)
+
+        block(job.variables["turns"])
+        await limited(job.call("charge", "unserved"), 0.01, "timeout")
+
+    for turns in range(1, 6):
+        with pytest.raises(NonRetryableError, match="TimeoutError"):
+            await run_handler(handler, {"turns": turns})
+
+
 async def test_a_limit_around_a_sleep_is_named(caplog: pytest.LogCaptureFixture) -> None:
     await run_handler(lambda job: asyncio.wait_for(job.sleep("rest", 900), 30), strict=False)
     assert codes(caplog) == ["worker-time-limit"]
@@ -118,8 +135,22 @@ async def test_a_clean_up_that_parking_would_run_is_refused(
         async with holding(job):
             await job.sleep("rest", 1)
 
-    for handler in (plain, managed):
-        with pytest.raises(NonRetryableError, match=r"clean-up in line \d+ of (plain|holding)"):
+    class Hold:
+        def __init__(self, job: Job[Any]) -> None:
+            self.job = job
+
+        def __enter__(self) -> None:
+            self.job.sync.step("hold", lambda: seen.append("hold"))
+
+        def __exit__(self, *_: object) -> None:
+            seen.append("release")
+
+    def by_class(job: Job[Any]) -> None:
+        with Hold(job):
+            job.sync.sleep("rest", 1)
+
+    for handler in (plain, managed, by_class):
+        with pytest.raises(NonRetryableError, match=r"line \d+ of (plain|holding|__exit__)"):
             await run_handler(handler)
     assert seen == []
     await run_handler(plain, strict=False)

@@ -19,6 +19,9 @@ if TYPE_CHECKING:
 
 _LIMITS = ("asyncio.timeouts", "asyncio.tasks", "async_timeout", "anyio")
 """The modules whose timers are time limits."""
+_SLEEPS = "asyncio.futures"
+_EXPIRY_TURNS = 5
+"""Turns of the event loop that the end of a time limit needs to reach a use."""
 _TIMERS_MAX = 32
 """Timers that are remembered for one task."""
 
@@ -46,7 +49,9 @@ class _Branch:
     in_executor: asyncio.Future[Any] | None = None
 
     def pending_timers(self, now: float) -> list[Timer]:
-        return [one for one in self.timers if one.due >= now and not one.handle.cancelled()]
+        # A busy loop is late. Sleeps and limits count until their end has had its effect.
+        live = (one for one in self.timers if not one.handle.cancelled())
+        return [one for one in live if one.due >= now or one.module.startswith((_SLEEPS, *_LIMITS))]
 
 
 @dataclass
@@ -115,7 +120,7 @@ class Branches:
             tasks += awaited.get(task, ())
             timers = branch.pending_timers(now)
             is_in_thread = branch.in_executor is not None and not branch.in_executor.done()
-            is_asleep = any(timer.module == "asyncio.futures" for timer in timers)
+            is_asleep = any(timer.module == _SLEEPS for timer in timers)
             if task not in in_uses and (is_in_thread or is_asleep):
                 found.is_working = True
             elif task in in_uses or task in awaited:
@@ -196,7 +201,14 @@ def _set_timer(
 
     def expire(*passed: object) -> None:
         branch.tree.expired_at = loop.time()
+        remove(_EXPIRY_TURNS)
         callback(*passed)
+
+    def remove(turns: int) -> None:
+        if turns > 0:
+            loop.call_soon(remove, turns - 1)
+        else:
+            branch.timers = [one for one in branch.timers if one.handle is not handle]
 
     fire = expire if module.startswith(_LIMITS) else callback
     handle = set_timer(time, fire, *arguments, **options)

@@ -81,7 +81,27 @@ class _Search:
                 for body in (block.finalbody, *catching):
                     if _has_effect(body, uses):
                         self.found = self.found or f"line {body[0].lineno} of {function.name}"
+            elif isinstance(block, ast.With | ast.AsyncWith):
+                parks = any(uses.get(one, set()) & _PARKING for one in _within(block.body))
+                made = [one.context_expr for one in block.items if parks]
+                for call in (one for one in made if isinstance(one, ast.Call)):
+                    self.found = self.found or _unguarded_exit(_value_of(call.func, scope))
         return set().union(*uses.values())
+
+
+def _unguarded_exit(manager: object) -> str | None:
+    """Find the clean-up of a class that makes a step when it is entered."""
+    for names in (("__enter__", "__exit__"), ("__aenter__", "__aexit__")):
+        methods = [inspect.getattr_static(manager, name, None) for name in names]
+        enter, leave = (_definition_of(m) if inspect.isfunction(m) else None for m in methods)
+        if enter and leave and _steps_in(enter) and _has_effect(leave.body, _steps_in(leave)):
+            return f"line {leave.lineno} of {leave.name}"
+    return None
+
+
+def _steps_in(method: ast.AST) -> dict[ast.AST, set[str]]:
+    calls = (node for node in ast.walk(method) if isinstance(node, ast.Call))
+    return {call: {"step"} for call in calls if _method_of(call) == "step"}
 
 
 def _has_effect(body: list[ast.stmt], uses: dict[ast.AST, set[str]]) -> bool:
