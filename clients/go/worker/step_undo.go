@@ -20,16 +20,20 @@ import (
 //
 // T is the type of the step's result. It needs feature level 4, and a job that is no task of a process.
 func StepUndo[T any](undo func(ctx context.Context, id string, result T) error) StepOption {
-	return func(s *stepSettings) {
-		s.undoType = reflect.TypeFor[T]()
-		s.undo = func(ctx context.Context, id string, decode func(target any) error) error {
-			var result T
-			if err := decode(&result); err != nil {
-				return err
-			}
-			return undo(ctx, id, result)
+	run := func(ctx context.Context, id string, decode func(target any) error) error {
+		var result T
+		if err := decode(&result); err != nil {
+			return err
 		}
+		return undo(ctx, id, result)
 	}
+	return func(s *stepSettings) { s.undo = &undoCode{reflect.TypeFor[T](), run} }
+}
+
+// An undoCode is an undo without its type parameter.
+type undoCode struct {
+	takes reflect.Type
+	run   func(ctx context.Context, id string, decode func(target any) error) error
 }
 
 // undos belong to the mutex of the journal.
@@ -144,7 +148,7 @@ func (r *stepRun) undo(position int) error {
 	beganAt := time.Now()
 	_, err := guarded(func(ctx context.Context, _ *Job) (any, error) {
 		return r.callCode(ctx, u, func(ctx context.Context) (any, error) {
-			return nil, u.step.undo(ctx, u.step.id+":undo", func(target any) error { return r.decodeValue(u.key, value, target) })
+			return nil, u.step.undo.run(ctx, u.step.id+":undo", func(target any) error { return r.decodeValue(u.key, value, target) })
 		})
 	})(context.WithoutCancel(u.ctx), &Job{})
 	if errors.As(err, new(*BPMNError)) {

@@ -26,9 +26,7 @@ type stepSettings struct {
 	attempts int
 	backoff  millrace.Backoff
 	timeout  time.Duration
-	// undo is nil without one. undoType is that of the result which it takes.
-	undo     func(ctx context.Context, id string, decode func(target any) error) error
-	undoType reflect.Type
+	undo     *undoCode
 }
 
 // StepAttempts tries a step so often before the handler sees its failure. A [Permanent] error and a
@@ -71,8 +69,8 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 	if settings.timeout < 0 {
 		return result, r.refuse(fmt.Errorf("expected a timeout above 0 for the step %q, but got %s", name, settings.timeout))
 	}
-	if own := reflect.TypeFor[T](); settings.undo != nil && settings.undoType != own {
-		return result, r.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undoType))
+	if own := reflect.TypeFor[T](); settings.undo != nil && settings.undo.takes != own {
+		return result, r.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undo.takes))
 	}
 	u, err := r.tryAll(ctx, name, &stepCall{
 		stepSettings: settings,
