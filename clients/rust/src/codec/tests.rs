@@ -183,7 +183,7 @@ async fn only_a_new_journal_gets_sealed_names() {
     use crate::contract::millrace::v1::latest::{NewEntry, SleepEntry, new_entry::Kind};
 
     let stores = stores();
-    let sleep = NewEntry { name: "Zoë".to_owned(), occurrence: 1, kind: Some(Kind::Sleep(SleepEntry::default())) };
+    let sleep = NewEntry { name: "Zoë".to_owned(), occurrence: 1, kind: Some(Kind::Sleep(SleepEntry::default())), ..Default::default() };
     for (has_journal, names) in [(false, vec![text(&stores.vectors["alias"]); 2]), (true, vec!["Zoë"])] {
         let job = job_with(&stores.codec.clone().seal_texts(), &Value::Null).await;
         let written = job.encode_entries(vec![sleep.clone()], has_journal).await.unwrap();
