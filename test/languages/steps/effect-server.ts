@@ -16,6 +16,7 @@ export const noAnswer = (): Promise<never> => new Promise(() => {});
 export class EffectServer {
   readonly #server = createServer((request, response) => void this.#answer(request, response));
   readonly #endpoints: Endpoint[] = [];
+  lastRequestAtMs = 0;
 
   async listen(): Promise<void> {
     // Closing an idle connection could fail the request that a worker is just sending on it.
@@ -34,6 +35,7 @@ export class EffectServer {
   }
 
   async #answer({ url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+    this.lastRequestAtMs = Date.now();
     const [, number, ...parts] = url.split('/');
     const answer = await this.#endpoints[Number(number)]?.(...parts.map((hex) => Buffer.from(hex, 'hex').toString()));
     const { status, body = '' }: Answer = answer ?? { status: 404 };

@@ -17,8 +17,9 @@ export interface RunSettings {
   readonly onExhausted?: 'fail';
 }
 
-/** A run that has not got there by then hangs. */
-const WAIT_MS_MAX = 120_000;
+/** A run hangs if no handler has made a request for so long. While others do, it may only be waiting for the processor. */
+const SILENCE_MS_MAX = 120_000;
+const WAIT_MS_MAX = 600_000;
 const FINAL: readonly Standing[] = ['completed', 'canceled', 'failed', 'incident'];
 
 export const standingOf = ({ state, hasIncident }: Run): Standing => (hasIncident ? 'incident' : state);
@@ -58,12 +59,13 @@ export class PlannedRun {
 
   /** Throws as soon as the run cannot get there any more. */
   async until(what: string, isReached: (run: Run) => boolean): Promise<Run> {
-    const endMs = Date.now() + WAIT_MS_MAX;
+    const startMs = Date.now();
     for (;;) {
       await this.#stage.turnToPoll();
       const run = await this.get();
       if (isReached(run)) return run;
       this.worker.checkAlive();
+      const endMs = Math.min(startMs + WAIT_MS_MAX, Math.max(startMs, this.#stage.effects.lastRequestAtMs) + SILENCE_MS_MAX);
       ok(!isFinal(run) && Date.now() < endMs, `Expected ${what}, but the state is '${standingOf(run)}'. ${run.error ?? ''}`);
     }
   }

@@ -44,7 +44,10 @@ export class Stage {
         return { done: name };
       })
       .run();
-    process.once('exit', () => void this.killWorkers());
+    process.once('exit', () => {
+      void this.killWorkers();
+      rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    });
   }
 
   /** Runs with equal settings share a process, unless they name an owner. It may not be started yet. */
@@ -72,6 +75,5 @@ export class Stage {
     await this.client.close();
     await this.#broker.kill();
     this.effects.close();
-    rmSync(this.folder, { recursive: true, force: true });
   }
 }
