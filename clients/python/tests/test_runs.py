@@ -55,6 +55,9 @@ async def test_a_sealed_run_receives_restarts_fans_out_and_is_undone(
         assert await client.result(seen[1]) == {"iban": IBAN}
         check = await check_replay(client, "account", account)
         assert (check.checked, check.departures) == (1, ())
+        check = await check_replay(client, "account", lambda job: job.step("new", print))
+        assert "the step 'new'" in check.departures[0].problem
+        assert IBAN not in check.departures[0].problem
         assert await client.runs.cancel(ref)
         with pytest.raises(MillraceError, match="ABORTED"):
             await client.result(sent.key)
@@ -71,8 +74,12 @@ async def test_new_code_is_checked_without_an_effect(broker: TestBroker) -> None
             raise KeyError("plan")
         if change == "early" or (change == "patched" and job.sync.patched("fee")):
             job.sync.step("fee", lambda: ran.append("fee"))
-        job.sync.step("charge", lambda: ran.append("charge"))
-        if change == "late":
+        undo = None if change == "no undo" else ran.clear
+        if change != "no step":
+            job.sync.step("charge", lambda: ran.append("charge"), undo=undo)
+        if change == "no sleep":
+            return
+        if change == "late" or (change == "patched" and job.sync.patched("late")):
             job.sync.step("fee", lambda: ran.append("fee"))
         job.sync.sleep("month", 30 * DAY)
 
@@ -80,6 +87,7 @@ async def test_new_code_is_checked_without_an_effect(broker: TestBroker) -> None
         await broker.client.enqueue("bill", id="ada")
         await until(lambda: worker.metrics().types["bill"].given_back)
     texts = {"": "", "patched": "", "early": "'charge'", "late": "'month'", "raises": "KeyError"}
+    texts |= {"no undo": "its undo", "no step": "its undo", "no sleep": "still open"}
     for change, text in texts.items():
         check = await check_replay(broker.client, "bill", bill)
         found = [(one.id, text in one.problem) for one in check.departures]

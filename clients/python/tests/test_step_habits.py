@@ -248,6 +248,47 @@ async def test_an_undo_in_a_loop_sees_its_own_round() -> None:
     assert undone == [("b", "B", "1:hold[b]:1:undo"), ("a", "A", "1:hold[a]:1:undo")]
 
 
+@pytest.mark.parametrize("is_async", [True, False])
+async def test_an_undo_sees_the_variable_that_gets_its_result(is_async: bool) -> None:
+    undone: list[object] = []
+
+    def plain(job: Job[Any]) -> None:
+        hold: int
+        for n in range(3):
+
+            def release() -> None:
+                undone.append((n, hold))  # noqa: B023 - the habit under test
+
+            hold = job.sync.step("hold", lambda n=n: [n + 1], key=n, undo=release)[0]
+        raise ValueError("sold out")
+
+    async def awaiting(job: Job[Any]) -> None:
+        hold: Any = "none"
+        for n in range(3):
+
+            def release() -> None:
+                undone.append((n, hold[0]))  # noqa: B023
+
+            hold = await job.step("hold", lambda n=n: [n + 1], key=n, undo=release)
+        await job.step("book", lambda: int("sold out"))
+
+    with pytest.raises(NonRetryableError, match="sold out"):
+        await run_handler(awaiting if is_async else plain)
+    assert undone == [(2, 3), (1, 2), (0, 1)]
+
+
+async def test_a_patch_can_be_removed_before_its_step_has_ended() -> None:
+    runs: list[int] = []
+
+    async def handler(job: Job[Any]) -> Result:
+        runs.append(1)
+        if len(runs) == 1:
+            await job.patched("fee")
+        return {"run": await job.step("fee", lambda: len(runs))}
+
+    assert await run_handler(handler) == {"run": 2}
+
+
 IN_TRANSACTION = """
 import asyncio
 from django.conf import settings

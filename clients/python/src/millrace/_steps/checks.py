@@ -90,6 +90,16 @@ class Checks:
         )
         return self._doubt("worker-replay-departed", use.id, problem)
 
+    def of_rest(self, *, is_whole: bool) -> Failed | None:
+        """Check what a replay has left out. `is_whole`: no new use has held it up."""
+        entry = self._past.without_undo or (self._past.left_out() if is_whole else None)
+        if entry is None:
+            return None
+        how = ", which is still open" if self._past.is_open(entry) else " with its undo"
+        return stopped(
+            "the handler", f"It no longer makes {entry}{how}. Guard that with job.patched"
+        )
+
     def _doubt(self, code: str, what: object, problem: str) -> Failed | None:
         if self._rules.is_strict:
             return stopped(what, problem)

@@ -42,6 +42,8 @@ class Past:
         self._unasked_open = {one: None for one in opened if one not in positions}
         self._open = frozenset(self._unasked_open)
         self._families = {one.family for one in (*self._unasked.values(), *self._open)}
+        self.without_undo: EntryId | None = None
+        """A step that had an undo, and that the handler has made without one."""
         self.place = -1
         """The position of the entry that the handler got last."""
         self.replayed_error: BaseException | None = None
@@ -55,10 +57,17 @@ class Past:
         """Return whether the job has come with this entry as an open one."""
         return entry in self._open
 
-    def note_asked(self, entry: EntryId) -> None:
+    def note_asked(self, entry: EntryId, *, has_undo: bool) -> None:
         """Note that the handler has made the use of this entry."""
+        if not has_undo and self.has(entry) and self._settled[self._positions[entry]].has_undo:
+            self.without_undo = entry
         self._unasked.pop(self._positions.get(entry, -1), None)
         self._unasked_open.pop(entry, None)
+
+    def left_out(self) -> EntryId | None:
+        """Return a step with an undo, or an open entry, for which no use has asked."""
+        undoable = (one for at, one in self._unasked.items() if self._settled[at].has_undo)
+        return next(undoable, None) or next(iter(self._unasked_open), None)
 
     def move_to(self, position: int) -> None:
         """Note that the handler gets the entry at this position."""
@@ -82,9 +91,13 @@ class Past:
 
     def departure_of(self, use: EntryId, place: int, *, with_open: bool) -> EntryId | None:
         """Return the entry with which an earlier run went on in place of this new use."""
+        ahead = self.ahead(place, with_open=with_open)
+        # Marks alone are those of a patch that was removed before its code had ended.
+        if (first := next((e for e in ahead if not e.name.startswith(PATCH_PREFIX)), None)) is None:
+            return None
         key = use.key
         if not ((key or use.occurrence > 1) and use.family in self._families):
-            return next(self.ahead(place, with_open=with_open), None)
+            return first
         # A loop with keys may come in another order, so the entries of other items say nothing.
         for entry in self.ahead(place, with_open=False):
             if entry.name.startswith(PATCH_PREFIX) or (key and entry.key == key):

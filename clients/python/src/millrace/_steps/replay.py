@@ -136,6 +136,13 @@ class Replay:
             self._enter(State.ENDING)
             self._note_activity()
 
+    def end_check(self) -> None:
+        """End a replay of `check_replay`, which has got as far as it can."""
+        # Behind a new use that fits, the handler may still ask for the rest.
+        waiting = (request.use.id for request in self._requests.live)
+        is_whole = all(self.past.has(one) or self.past.is_open(one) for one in waiting)
+        self.end(self.checks.of_rest(is_whole=is_whole) or GivenBack())
+
     async def close(
         self, *, has_result: bool, may_pass: bool, limit: float | None, stop_limit: float
     ) -> None:
@@ -188,7 +195,7 @@ class Replay:
         result, place = self.loop.create_future(), self.past.place
         request = Request(use, result, self.loop.time(), place, begin, note)
         is_new = self._requests.add(request) and not self.past.is_open(use.id)
-        self.past.note_asked(use.id)
+        self.past.note_asked(use.id, has_undo=use.undo is not None)
         if self._undoing is not None:
             self._undoing.note(use)
         elif is_new and is_checked and (self._behind_past or self.past.has_ahead()):
@@ -379,7 +386,8 @@ class Replay:
         elif self._behind_past:
             self._judge_new_uses()
         elif self.rules.only_checks:
-            self.end(GivenBack() if self._is_due(self._quiet_at()) else None)
+            if self._is_due(self._quiet_at()):
+                self.end_check()
         elif self._journal.writing is not None:
             return
         elif (failure := self.unsent.take_failure()) is not None:
@@ -390,13 +398,11 @@ class Replay:
     def _go_on_undoing(self, undoing: Undoing) -> None:
         if self.running or self._journal.writing is not None:
             return
+        # An undo may read the variable that gets its step's result, so the replay ends first.
+        if not (undoing.has_begun or self._has_handler_ended) and self._goes_on_replaying():
+            return
         if not undoing.has_all:
-            if self._admissions:
-                self._release(self._admissions)
-            elif self._requests.has_ready:
-                self._hand_over()
-            elif self._has_handler_ended or self._is_due(self._quiet_at()):
-                self.end(undoing.refusal())
+            self.end(undoing.refusal())
         elif self.unsent.entries:
             self._write(park=False)
         elif (undo := undoing.take()) is not None:
@@ -406,6 +412,15 @@ class Replay:
             self._write(park=False)
         else:
             self.end(GivenBack())
+
+    def _goes_on_replaying(self) -> bool:
+        if self._admissions:
+            self._release(self._admissions)
+        elif self._requests.has_ready:
+            self._hand_over()
+        else:
+            return not self._is_due(self._quiet_at())
+        return True
 
     def _judge_new_uses(self) -> None:
         # One that has lost a race meanwhile must not run after all.
@@ -425,7 +440,7 @@ class Replay:
         journal, (request, entry) = self._journal, self._requests.first()
         if self.rules.only_checks and self._requests.is_last and not self.past.has_ahead():
             # The code behind it may never have run.
-            self.end(GivenBack())
+            self.end_check()
             return
         if not request.result.done():
             if request.note is not None and not self._is_due(request.made_at + request.note.wait):

@@ -61,6 +61,8 @@ class StepRun:
         Running steps have `limit` seconds to end, and `stop` seconds once they are cancelled.
         """
         decided = self.uses.forgotten() if error is None else self._decide(error)
+        if self.replay.rules.only_checks:
+            self.replay.end_check()
         is_cancelled = error is not None and any(
             isinstance(one, asyncio.CancelledError) for one in members(error)
         )

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class Undo:
-    """Keeps the variables that it sees when its step is made.
+    """Keeps the variables that it sees in the round of its step.
 
     It runs after the replay, when a lambda in a loop would see the last item in each round.
     """
@@ -22,11 +22,37 @@ class Undo:
         self._code = code
         self._cells = (code.__closure__ or ()) if isinstance(code, types.FunctionType) else ()
         self._before = self._values()
+        self._after: dict[int, object] = {}
+        self._late = {at for at in range(len(self._cells)) if self._before.get(at) is None}
+        """The variables that get their value after the step, as its result does."""
+
+    def follow(self, rounds: dict[object, Undo]) -> None:
+        """Learn from the round before which variables are late, and give it their values."""
+        for at, cell in enumerate(self._cells):
+            place = (id(self._code.__code__), id(cell))
+            earlier, rounds[place] = rounds.get(place), self
+            if earlier is None:
+                continue
+            if at not in earlier._late:
+                self._late.discard(at)
+            elif at in self._before:
+                self._late.add(at)
+                earlier._after.setdefault(at, self._before[at])
+
+    def note_result(self, result: object) -> None:
+        """Find the variable that has got the result, once the handler has gone on."""
+        # Python shares such values, so the next item of a loop may be the same object.
+        is_small = isinstance(result, int) and abs(result) <= 256
+        is_shared = is_small or result is None or (isinstance(result, str) and len(result) <= 1)
+        for at, value in self._values().items():
+            if value is result and (at in self._late or not is_shared):
+                self._after[at] = result
 
     def restored(self) -> Callable[..., object]:
         """Return the function with those variables."""
         code, now = self._code, self._values()
-        rebound = {at: old for at, old in self._before.items() if now.get(at) is not old}
+        own = {at: old for at, old in self._before.items() if at not in self._late} | self._after
+        rebound = {at: old for at, old in own.items() if now.get(at) is not old}
         if not rebound:
             return code
         cells = enumerate(self._cells)

@@ -33,6 +33,7 @@ class Undoing:
         }
         self._noted: dict[int, Callable[[], RunUndo]] = {}
         self._left: list[tuple[int, RunUndo]] = []
+        self.has_begun = False
 
     @property
     def has_all(self) -> bool:
@@ -54,6 +55,7 @@ class Undoing:
 
     def take(self) -> Callable[[], Awaitable[pb.NewEntry]] | None:
         """Return what runs the next undo."""
+        self.has_begun = True
         self._left += [(at, self._noted.pop(at)()) for at in sorted(self._noted)]
         if not self._left:
             return None

@@ -78,6 +78,9 @@ class Uses:
         self._open_waits: set[str] = set()
         """The waits that were not handed over. One that is cancelled stays open in the broker."""
         self._unstarted: dict[object, tuple[str, Coroutine[Any, Any, Any]]] = {}
+        self._rounds: dict[object, Undo] = {}
+        self._returned: list[tuple[Undo, object]] = []
+        """The undos of the steps that have returned since the last use, with the results."""
         self.failures = Failures(is_strict=driver.rules.is_strict)
 
     def awaited(self, kind: str, name: str, key: object, *given: Any) -> Coroutine[Any, Any, Any]:
@@ -119,6 +122,7 @@ class Uses:
     async def _use(
         self, caller: Caller, kind: str, name: str, key: object, given: tuple[Any, ...]
     ) -> Any:
+        self._note_results()
         is_nested = inside_step.get() is self
         try:
             if is_nested:
@@ -274,7 +278,17 @@ class Uses:
         with self._taken("step", named.name):
             with checked():
                 tries = Tries(*given)
-            return self._result_of(named, await self._try_all(named, tries))
+            if tries.undo is not None:
+                tries.undo.follow(self._rounds)
+            result = self._result_of(named, await self._try_all(named, tries))
+            if tries.undo is not None:
+                self._returned.append((tries.undo, result))
+            return result
+
+    def _note_results(self) -> None:
+        for undo, result in self._returned:
+            undo.note_result(result)
+        self._returned.clear()
 
     async def _try_all(self, named: _Named, tries: Tries) -> pb.JournalEntry:
         past, name = self._driver.past, named.name
@@ -330,6 +344,7 @@ class Uses:
         return self._entry_of(use.id, ended, began), is_final
 
     def _undo_of(self, undo: Undo, key: str, timeout: Duration | None) -> RunUndo:
+        self._note_results()
         code, loop = undo.restored(), self._driver.loop
 
         async def run(done: pb.JournalEntry, step: EntryId) -> pb.NewEntry:

@@ -120,4 +120,9 @@ async def problem_of(
         outcome = await asyncio.wait_for(replay, limit)
     except asyncio.TimeoutError:
         return f"The replay has not ended within {limit} s. Put what the handler awaits into steps"
-    return outcome.message if isinstance(outcome, Failed) else None
+    if not isinstance(outcome, Failed):
+        return None
+    if client._codec is None:
+        return outcome.message
+    # The runner has redacted it, and perhaps sealed it.
+    return await asyncio.to_thread(client._codec.decode_text, outcome.message)
