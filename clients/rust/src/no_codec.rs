@@ -63,6 +63,10 @@ impl Coding {
         text.to_owned()
     }
 
+    pub(crate) fn without_secrets(&self, text: &str) -> String {
+        text.to_owned()
+    }
+
     pub(crate) fn problem(&self, error: &serde_json::Error) -> String {
         error.to_string()
     }

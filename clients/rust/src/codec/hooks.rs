@@ -116,6 +116,11 @@ impl Coding {
         self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.conceal(text, LINE_BYTES_MAX))
     }
 
+    /// Only takes the sealed values out, for a text that does not go to the broker.
+    pub(crate) fn without_secrets(&self, text: &str) -> String {
+        self.0.as_ref().map_or_else(|| text.to_owned(), |subjects| subjects.secrets().redact(text))
+    }
+
     /// Why a value does not fit its type. serde may quote a sealed value, and the text would reach the broker.
     pub(crate) fn problem(&self, error: &serde_json::Error) -> String {
         let text = error.to_string();

@@ -116,7 +116,7 @@ impl<T> Job<T> {
 impl Session {
     /// Writes a warning of the worker to `tracing` and to the log of a job.
     pub(super) fn warn(&self, claim: &Arc<Claim>, code: &str, message: &str) {
-        warn!(code, r#type = self.tasks[claim.task].job_type, job_key = claim.key, "{message}");
+        warn!(code, r#type = self.tasks[claim.task].job_type, job_key = claim.key, "{}", claim.coding.without_secrets(message));
         if self.settings.send_logs {
             claim.add_line(wire::LogLevel::Warn, message);
         }

@@ -12,7 +12,13 @@ const ECHO: JobDefinition<Value, Value> = JobDefinition::new("runs-echo").attemp
 
 pub async fn run(broker: &Broker) {
     let client = &broker.client();
-    join!(boxed(|| loops_in_any_order(client)), boxed(|| mailbox(client)), boxed(|| children(client)), boxed(|| changed_code(broker)));
+    join!(
+        boxed(|| loops_in_any_order(client)),
+        boxed(|| mailbox(client)),
+        boxed(|| children(client)),
+        boxed(|| undo_after_a_removed_patch(client)),
+        boxed(|| changed_code(broker))
+    );
 }
 
 fn strict(client: &Client) -> Worker {
@@ -77,16 +83,44 @@ async fn children(client: &Client) {
     assert_eq!(client.result::<Value>(result["key"].as_i64().unwrap(), WAIT_MAX).await.unwrap(), json!({ "n": 1 }));
 }
 
+/// The undo reads what the handler has made of the step's result.
+async fn undo_after_a_removed_patch(client: &Client) {
+    let trace = Trace::default();
+    let book = async |job: Job<()>, trace: Trace| {
+        if trace.all().is_empty() && job.patched("removed").await {
+            trace.add("patched");
+            return Err(std::fmt::Error.into());
+        }
+        let bookings = Trace::default();
+        let shared = bookings.clone();
+        let undo = |_, _| async move { trace.ran(&shared.all().concat()).await };
+        bookings.add(job.step_with_undo("book", Tries::new(1), |_| async { Ok("room".to_owned()) }, undo).await?);
+        Err::<(), _>(JobError::permanent("no flight"))
+    };
+    let shared = trace.clone();
+    start(strict(client).handle("book", move |job| book(job, shared.clone())).handle("trip", |job: Job<()>| async move {
+        let booked = job.call_with("book", NewJob::of("book").backoff(MOMENT, MOMENT), CallOptions::new().fail_when_exhausted(true)).await;
+        Ok(json!({ "failed": booked.is_err() }))
+    }));
+    assert_eq!(result_of(client, NewJob::of("trip")).await.unwrap(), json!({ "failed": true }));
+    until(|| trace.all().len() == 2).await;
+    assert_eq!(trace.all(), ["patched", "room"]);
+}
+
 async fn bill(job: Job<()>, version: &str, trace: Trace) -> Result<(), JobError> {
     job.call_all("look", ECHO, [json!({ "changed": version == "inputs" })], CallOptions::new()).await;
-    job.step_with_undo("hold", Tries::new(1), |_| trace.ran("hold"), |(), _| async { Ok(()) }).await?;
+    match version {
+        "no-undo" => job.step("hold", |_| trace.ran("hold")).await?,
+        _ => job.step_with_undo("hold", Tries::new(1), |_| trace.ran("hold"), |(), _| async { Ok(()) }).await?,
+    }
     if version == "added" || (version == "patched" && job.patched("fee").await) {
         job.step("fee", |_| trace.ran("fee")).await?;
     }
-    if version == "throws" {
-        return Err(JobError::permanent("asked to"));
+    match version {
+        "throws" => Err(JobError::permanent("asked to")),
+        "short" => Ok(()),
+        _ => job.receive::<()>(["go"], None).await.map(drop),
     }
-    job.receive::<()>(["go"], None).await.map(drop)
 }
 
 async fn changed_code(broker: &Broker) {
@@ -103,7 +137,14 @@ async fn changed_code(broker: &Broker) {
         let report = worker(version).check_replay().await.unwrap();
         assert_eq!((report.checked, report.departures), (1, vec![]), "{version}");
     }
-    for (version, part) in [("added", "the step 'fee'"), ("inputs", "inputs have changed"), ("throws", "asked to")] {
+    let changes = [
+        ("added", "the step 'fee'"),
+        ("inputs", "inputs have changed"),
+        ("throws", "asked to"),
+        ("no-undo", "with an undo"),
+        ("short", "receive:go"),
+    ];
+    for (version, part) in changes {
         let found = worker(version).check_replay().await.unwrap().departures.remove(0);
         assert!(found.key == key && found.id.as_deref() == Some("ann") && found.problem.contains(part), "{found:?}");
     }

@@ -10,6 +10,7 @@ use tonic::Code;
 use super::checkpoint_watch::CheckpointWatch;
 use super::checks::Rules;
 use super::journal::{Entries, Journal};
+use super::names::{EntryId, id_of};
 use super::replay::{Action, Replay, Run};
 use super::turns::PolledHandler;
 use crate::contract::millrace::v1::latest as wire;
@@ -123,9 +124,9 @@ async fn problem_of(client: Client, task: Task, run: wire::Run, found: wire::Get
     };
     let mut handler = PolledHandler::new(Contained::new((task.handler)(job)), &signal, replay);
     let _parked = Parked(&signal);
-    loop {
+    let error = loop {
         if let Some(result) = handler.until_idle().await {
-            return Ok(replay.with(|run, journal| run.dry_problem(journal, result.err())));
+            break result.err();
         }
         match replay.with(|run, journal| run.advance_dry(journal)) {
             Action::Wake(uses) => handler.wake(uses),
@@ -133,9 +134,10 @@ async fn problem_of(client: Client, task: Task, run: wire::Run, found: wire::Get
             Action::ReadOutcomes(number, fan_out) => {
                 replay.read_outcomes(number, fan_out, |offset| client.outcomes_page(found.job_key, fan_out.number, offset)).await?;
             }
-            _ => return Ok(replay.with(|run, journal| run.dry_problem(journal, None))),
+            _ => break None,
         }
-    }
+    };
+    Ok(replay.with(|run, journal| run.dry_problem(journal, error)).map(|problem| replay.coding.without_secrets(&problem)))
 }
 
 /// Tells the guards of a handler that it is dropped as for parking.
@@ -144,6 +146,8 @@ struct Parked<'a>(&'a Signal);
 impl Drop for Parked<'_> {
     fn drop(&mut self) {
         self.0.set(StopReason::Parked);
+        // An undo may own a clone of its job, which owns this run.
+        drop(self.0.replay().get().map(|replay| std::mem::take(&mut replay.lock().undos)));
     }
 }
 
@@ -167,6 +171,19 @@ impl Run {
     fn dry_problem(&mut self, journal: &Entries, error: Option<JobError>) -> Option<String> {
         let early = error.zip(self.past.next_after(journal, self.past.place));
         let failure = early.map(|(error, next)| format!("the handler has failed before it came to {next}: {error}"));
-        self.stopped.take().map(|(problem, _)| problem).or(self.refusal.take()).or(failure)
+        self.stopped.take().map(|(problem, _)| problem).or(self.refusal.take()).or(failure).or_else(|| self.left_behind(journal))
+    }
+
+    /// What the run still needs, and the handler has not come to.
+    fn left_behind(&self, journal: &Entries) -> Option<String> {
+        let cure = "Guard the change with job.patched";
+        if let Some(position) = self.undos.missing.first() {
+            return Some(format!("the handler does not come to the step '{}' with an undo. {cure}", journal.settled[*position].name));
+        }
+        // A loop with keys may come to an open entry behind a new one.
+        let is_known = |id: &EntryId| journal.position(id).is_some() || journal.open.iter().any(|entry| id_of(entry) == *id);
+        let open =
+            self.past.next_after(journal, self.past.length).filter(|_| self.requests.values().all(|request| is_known(&request.id)))?;
+        Some(format!("the run waits for {open}, but the handler does not ask for it. {cure}"))
     }
 }

@@ -66,7 +66,9 @@ impl Past {
 
     /// For a new use that was made at `place`: what an earlier run went on with instead. `None` if the use fits.
     pub(super) fn departure_of(&self, journal: &Entries, id: &EntryId, place: usize, counts_all_open: bool) -> Option<String> {
-        let first = self.ahead(journal, place, counts_all_open || id.0 == EntryKind::Call).next()?;
+        // A patch has no effect, and may have been removed from the code.
+        let first =
+            self.ahead(journal, place, counts_all_open || id.0 == EntryKind::Call).find(|(_, name)| !name.starts_with(PATCH_PREFIX))?;
         let (base, key) = split(&id.1);
         let mut known = journal.settled[..self.length].iter().chain(&journal.open);
         let is_further_round = (key.is_some() || id.2 > 1) && known.any(|entry| entry.kind() == id.0 && split(&entry.name).0 == base);

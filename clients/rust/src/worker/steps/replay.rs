@@ -232,8 +232,10 @@ impl Run {
     pub(super) fn begin(&mut self, journal: &Entries, watch: CheckpointWatch) {
         (self.past, self.watch) = (Past::of(journal), watch);
         self.is_past_journal = self.past.length == 0;
-        if journal.is_undoing {
+        if journal.is_undoing || self.rules.is_dry {
             self.undos = Undos::of(journal);
+        }
+        if journal.is_undoing {
             self.enter(State::Undoing);
         }
     }
@@ -326,7 +328,7 @@ impl Run {
     }
 
     /// The position and the number of the awaited request that is first in the journal.
-    fn first_settled(&self, journal: &Entries) -> Option<(usize, u64)> {
+    pub(super) fn first_settled(&self, journal: &Entries) -> Option<(usize, u64)> {
         let awaited = self.requests.iter().filter(|(_, request)| request.awaited.is_some() && request.expected_drop.is_none());
         awaited.filter_map(|(number, request)| Some((journal.position(&request.id)?, *number))).min()
     }

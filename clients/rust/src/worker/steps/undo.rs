@@ -31,7 +31,7 @@ pub(super) struct Undo {
 /// By the positions of the steps that are not undone yet.
 #[derive(Default)]
 pub(super) struct Undos {
-    missing: BTreeSet<usize>,
+    pub(super) missing: BTreeSet<usize>,
     noted: BTreeMap<usize, Undo>,
 }
 
@@ -60,7 +60,9 @@ pub(super) fn undo_entry(finished: bool) -> NewEntry {
 impl Run {
     /// Replays until all undos are noted, or the handler is stuck.
     pub(super) fn look_for_undos(&mut self, journal: &Entries, idle: &Idle) -> Action {
-        if self.undos.missing.is_empty() {
+        // An undo may read what the handler does with the result of its step.
+        let has_more = self.first_settled(journal).is_some_and(|(position, _)| self.undos.noted.range(position..).next().is_some());
+        if self.undos.missing.is_empty() && !has_more {
             return Action::Finish;
         }
         let stuck_at = idle.since + idle.grace(false);
