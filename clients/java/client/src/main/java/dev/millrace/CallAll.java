@@ -9,8 +9,11 @@ import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
@@ -24,6 +27,7 @@ final class CallAll<O> {
   private static final int CONCURRENCY_MAX = 1_000;
   private static final int PART_INPUTS_MAX = 5_000;
   private static final int PART_CHARACTERS_MAX = 1_000_000;
+  private static final Pattern ESCAPE = Pattern.compile("\\\\(u.{4}|.)");
 
   private final Steps steps;
   private final Replay replay;
@@ -128,9 +132,16 @@ final class CallAll<O> {
     var sum = new CRC32();
     for (var input : inputs) {
       var text = input == null ? "{}" : Tree.text(canonical(Tree.of(journal.json.write(input))));
-      sum.update((text + "\n").getBytes(StandardCharsets.UTF_8));
+      sum.update((withSmallEscapes(text) + "\n").getBytes(StandardCharsets.UTF_8));
     }
     return (int) sum.getValue();
+  }
+
+  /** Jackson writes hexadecimal digits as capitals, and other languages do not. */
+  private static String withSmallEscapes(String text) {
+    return ESCAPE
+        .matcher(text)
+        .replaceAll(found -> Matcher.quoteReplacement(found.group().toLowerCase(Locale.ROOT)));
   }
 
   /** With sorted keys, and 1.0 as 1, so that other languages get the same text. */
