@@ -85,7 +85,8 @@ final class HandlerEnd {
     if (replay.end == null) {
       check();
     }
-    var dropsSteps = thrown == null && replay.end != Replay.End.GIVEN_BACK;
+    var dropsSteps =
+        thrown == null && replay.end != Replay.End.GIVEN_BACK && replay.end != Replay.End.TAKEN;
     if (dropsSteps) {
       if (replay.end == Replay.End.PARKED) {
         replay.goOn();
@@ -97,13 +98,29 @@ final class HandlerEnd {
     awaitWhile(() -> replay.writer.isActive || !dropsSteps && replay.hasRunningStep());
   }
 
-  private void check() {
-    if (replay.state() == StepState.UNDOING) {
-      if (thrown == null || thrown instanceof BpmnError || thrown instanceof StepFailed) {
-        replay.undos.stopAtMissing();
+  private void check() throws InterruptedException {
+    try {
+      if (replay.state() == StepState.UNDOING) {
+        undo();
+      } else {
+        checkUses();
       }
-      return;
+    } catch (RunEnded ignored) {
+      // The replay has the refusal, and no handler is left to unwind.
     }
+  }
+
+  /** An ordinary error before the last undo is known only fails the attempt. */
+  private void undo() throws InterruptedException {
+    if (thrown == null
+        || thrown instanceof BpmnError
+        || thrown instanceof StepFailed
+        || replay.undos.firstMissing().isEmpty()) {
+      replay.undos.runAll();
+    }
+  }
+
+  private void checkUses() {
     var forgotten = replay.uses.stream().filter(use -> Branch.isLive(use.branch)).findFirst();
     if (thrown == null && forgotten.isPresent()) {
       replay.refuse(
@@ -112,11 +129,7 @@ final class HandlerEnd {
               + "', but it has returned. Join its thread, or use job.race or a timeout of its own");
       return;
     }
-    try {
-      replay.checks.checkEnd(thrown);
-    } catch (RunEnded ignored) {
-      // The replay has the refusal, and no handler is left to unwind.
-    }
+    replay.checks.checkEnd(thrown);
   }
 
   private void awaitWhile(BooleanSupplier condition) throws InterruptedException {

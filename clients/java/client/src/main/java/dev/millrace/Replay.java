@@ -159,6 +159,8 @@ final class Replay {
       past = new ReplayedPast(journal);
       if (journal.isUndoing) {
         moveTo(StepState.UNDOING);
+      }
+      if (journal.isUndoing || journal.session.options.isDry) {
         undos.begin();
       }
     }
@@ -308,7 +310,7 @@ final class Replay {
         && settled.position() == journal.size() - 1) {
       // No run may have got further, and code outside of steps must not run here for the first
       // time.
-      throw giveBack();
+      throw checks.endDryRun();
     }
     checks.hasReadCause.set(false);
     if (settled.position() == journal.size() - 1) {

@@ -123,10 +123,25 @@ final class ReplayChecks {
     journal.changed.signalAll();
     if (journal.session.options.isDry) {
       replay.awaitRest(0, () -> replay.uses.stream().anyMatch(other -> other.isHeld), () -> false);
-      throw replay.giveBack();
+      throw endDryRun();
     }
     replay.catchUp();
     return journal.get(use.id) == null;
+  }
+
+  /** Ends a check of the replay, and names what the handler would leave behind. */
+  RunEnded endDryRun() {
+    return replay
+        .undos
+        .firstMissing()
+        .map(id -> id.label() + " with its undo")
+        .or(() -> replay.past.forgottenOpen().map(id -> id.label() + ", which is open"))
+        .map(
+            lost ->
+                stop(
+                    "the handler",
+                    "It no longer reaches " + lost + ". Guard the change with job.patched"))
+        .orElseGet(replay::giveBack);
   }
 
   private boolean hasTurn(Replay.Use use) {
@@ -206,6 +221,9 @@ final class ReplayChecks {
       }
       checkShift();
       warnOfDepartures();
+    }
+    if (journal.session.options.isDry) {
+      throw endDryRun();
     }
   }
 

@@ -50,6 +50,10 @@ final class ReplayedPast {
     return positionOf(id, length) < length || open.contains(id);
   }
 
+  Optional<Entries.Id> forgottenOpen() {
+    return unaskedOpen.stream().findFirst();
+  }
+
   void noteAsked(Entries.Id id) {
     unasked.remove(positionOf(id, -1));
     unaskedOpen.remove(id);
@@ -66,8 +70,13 @@ final class ReplayedPast {
   Optional<Entries.Id> departureOf(Entries.Id use, int madeAt) {
     var key = EntryNames.keyOf(use.name());
     var isDry = journal.session.options.isDry;
-    if (key.isEmpty() && use.occurrence() == 1 || !families.contains(familyOf(use))) {
-      return ahead(madeAt, isDry || use.kind() == EntryKind.ENTRY_KIND_CALL, id -> true);
+    var countsOpen = isDry || use.kind() == EntryKind.ENTRY_KIND_CALL;
+    // A patch has no effect, and may have been removed from the code.
+    var other = ahead(madeAt, countsOpen, id -> !id.name().startsWith(EntryNames.PATCH));
+    if (other.isEmpty()
+        || key.isEmpty() && use.occurrence() == 1
+        || !families.contains(familyOf(use))) {
+      return other;
     }
     // A loop with keys may come in another order, so the entries of other items say nothing.
     return ahead(

@@ -2,6 +2,7 @@ package dev.millrace;
 
 import dev.millrace.contract.v1.JournalEntry;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 
@@ -45,24 +46,33 @@ final class Undos {
         missing.put(settled.position(), Entries.Id.of(settled.entry()));
       }
     }
-    if (missing.isEmpty()) {
+    if (missing.isEmpty() && journal.isUndoing) {
       finish();
     }
   }
 
-  /**
-   * A step is noted when it is asked for, since the loser of a race never gets its result. The last
-   * one runs the undos, while the handler still has its resources.
-   */
-  void note(Replay.Use use, StepCall<?> call, String key) throws InterruptedException {
+  /** A step is noted when it is asked for, since the loser of a race never gets its result. */
+  void note(Replay.Use use, StepCall<?> call, String key) {
     var settled = journal.get(use.id);
     if (settled == null || call.undo() == null || missing.remove(settled.position()) == null) {
       return;
     }
     noted.put(settled.position(), new Noted(call, key, settled.entry()));
+  }
+
+  Optional<Entries.Id> firstMissing() {
+    return missing.values().stream().findFirst();
+  }
+
+  /**
+   * Runs the undos, or stops if one is missing. The handler has got its results, which an undo may
+   * use.
+   */
+  RunEnded runAll() throws InterruptedException {
     if (!missing.isEmpty()) {
-      return;
+      return stopAtMissing();
     }
+    var use = replay.open(EntryNames.UNDONE);
     isRunning = true;
     try {
       for (var one : noted.descendingMap().entrySet()) {
@@ -74,8 +84,9 @@ final class Undos {
       finish();
     } finally {
       isRunning = false;
+      replay.leave(use);
     }
-    replay.check();
+    return replay.ended();
   }
 
   private void run(Replay.Use use, Entries.Id id, Noted one) throws InterruptedException {
@@ -120,16 +131,13 @@ final class Undos {
     replay.endWith(Replay.End.TAKEN);
   }
 
-  /** A new use neither begins nor returns. The run stops if no other branch gets any further. */
+  /** A new use neither begins nor returns. The undos run when no other branch gets any further. */
   RunEnded standStill() throws InterruptedException {
-    replay.awaitRest(Replay.OWN_THREADS_MS, () -> false, () -> false);
-    return stopAtMissing();
+    replay.awaitRest(missing.isEmpty() ? 0 : Replay.OWN_THREADS_MS, () -> false, () -> false);
+    return runAll();
   }
 
-  RunEnded stopAtMissing() {
-    if (missing.isEmpty()) {
-      return replay.giveBack();
-    }
+  private RunEnded stopAtMissing() {
     return replay.checks.stop(
         "to undo the run",
         "The handler has not reached "

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -164,12 +165,55 @@ class RunsTest {
                 step -> List.of(7L),
                 (step, held) -> seen.add(held));
             var count = job.receive(List.of("add"), null).orElseThrow().data(Count.class);
-            seen.add(job.callAll("parts", child, List.of(count)).get(0).orElseThrow());
+            var part = job.callAll("parts", child, List.of(count)).get(0).orElseThrow();
+            job.step("note", step -> seen.add(part));
             throw JobFailure.permanent("no stock");
           });
       one.assertNoResult("has failed");
       one.worker.close();
     }
     assertEquals(List.of(new Count(5), List.of(7L)), seen);
+  }
+
+  @Test
+  void anUndoSeesWhatTheHandlerHasKeptAndMustStayInTheCode() throws InterruptedException {
+    JobHandler hold =
+        job -> {
+          var held = new AtomicInteger();
+          held.set(
+              job.step(
+                  "hold",
+                  Integer.class,
+                  StepOptions.once(),
+                  step -> 4,
+                  (step, unused) -> seen.add(held.get())));
+          return null;
+        };
+    JobHandler whole =
+        job -> {
+          hold.handle(job);
+          return order(job, false);
+        };
+    one.strict(whole);
+    BROKER.awaitSleeping(one.run);
+    assertEquals(List.of(), BROKER.client().checkReplay(one.type, whole).departures());
+    for (var changed : List.<JobHandler>of(hold, job -> order(job, false))) {
+      assertEquals(1, BROKER.client().checkReplay(one.type, changed).departures().size());
+    }
+    BROKER.client().runs().cancel(one.address());
+    one.assertNoResult("cancelled");
+    assertEquals(List.of(4), seen);
+  }
+
+  @Test
+  void aPatchCanBeRemovedBeforeItsStepHasEnded() {
+    one.strict(
+        job -> {
+          if (job.attempt() == 1 && job.patched("fee")) {
+            throw new IOException("it is down");
+          }
+          return note(job, "fee");
+        });
+    one.assertEffects("fee");
   }
 }
