@@ -21,8 +21,8 @@ export interface EditedEnd {
   readonly edits: number;
 }
 
-export async function runSeeds(stage: Stage, command: string, from: number, count: number): Promise<EditedEnd[]> {
-  const seeds = Array.from({ length: count }, (_, index) => from + index).values();
+export async function runSeeds(stage: Stage, command: string, all: readonly number[]): Promise<EditedEnd[]> {
+  const seeds = all.values();
   const ends: EditedEnd[] = [];
   const work = async (): Promise<void> => {
     for (const seed of seeds) ends.push(await new EditedRun(stage, command, seed).play());

@@ -53,7 +53,8 @@ try {
 async function testLanguage(language: string, command: string): Promise<void> {
   if (parts.includes('transitions')) report(language, `${cases.length} cases`, await runCases(stage, command, cases));
   if (parts.includes('edits')) {
-    const ends = await runSeeds(stage, command, from, seeds);
+    const chosen = Array.from({ length: seeds }, (_, index) => from + index);
+    const ends = await runSeeds(stage, command, chosen);
     const completed = ends.filter(({ isCompleted }) => isCompleted).length;
     const edits = ends.reduce((sum, end) => sum + end.edits, 0);
     const faults = ends.flatMap((end) => end.faults);
