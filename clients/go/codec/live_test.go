@@ -204,6 +204,7 @@ func TestNamesCallsAndTextsStaySealed(t *testing.T) {
 	serve(t, w)
 	expectRefusedKeys(t, client, c)
 	expectSealedMailAndChildren(t, broker, client)
+	expectReadableDepartures(t, broker, client)
 	for _, name := range []string{"paid", "sent"} {
 		must(client.PublishMessage(t.Context(), millrace.PublishMessageRequest{Name: name, CorrelationKey: "17", TimeToLive: time.Hour}))
 	}
@@ -284,6 +285,25 @@ func expectSealedMailAndChildren(t *testing.T, broker *millracetest.Broker, clie
 			}
 		case <-time.After(time.Minute):
 			t.Fatal("expected two children and an undo")
+		}
+	}
+}
+
+func expectReadableDepartures(t *testing.T, broker *millracetest.Broker, client *millrace.Client) {
+	sleeping := func(name string) worker.Handler {
+		return worker.Typed(func(ctx context.Context, _ *worker.Job, input claim) (any, error) {
+			return nil, worker.Sleep(ctx, worker.Key(name, input.IBAN), time.Hour)
+		})
+	}
+	w := worker.New(client, worker.Options{})
+	w.Handle("rest", sleeping("nap"))
+	serve(t, w)
+	run := must(client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "rest", Variables: claim{CustomerID: 17, IBAN: iban}}))
+	broker.AwaitSleeping(run.Key)
+	for name, want := range map[string]string{"nap": "{1 []}", "doze": `went on with the sleep "nap[<sealed>]"`} {
+		got := fmt.Sprint(must(worker.CheckReplay(t.Context(), client, "rest", sleeping(name))))
+		if !strings.Contains(got, want) || strings.Contains(got, iban) {
+			t.Errorf("expected a report with %q and no sealed value, but got %s", want, got)
 		}
 	}
 }

@@ -36,6 +36,8 @@ type attempt struct {
 	isWatched atomic.Bool
 	// hasWatcher: a goroutine that the handler has started has done so, outside of a use.
 	hasWatcher atomic.Bool
+	// isWatchedSinceUse: any goroutine has done so since the end of the last use.
+	isWatchedSinceUse atomic.Bool
 	// isTold: the handler was given the reason to stop.
 	isTold atomic.Bool
 	// hasReturned: the handler has returned by itself, before any time-out.
@@ -52,6 +54,7 @@ type attempt struct {
 
 func (a *attempt) Done() <-chan struct{} {
 	a.isWatched.Store(true)
+	a.isWatchedSinceUse.Store(true)
 	if !isOnLane() {
 		a.hasWatcher.Store(true)
 	}
@@ -60,6 +63,7 @@ func (a *attempt) Done() <-chan struct{} {
 
 // forgetWatcher follows a use, which has taken the channel itself.
 func (a *attempt) forgetWatcher(u *use) {
+	a.isWatchedSinceUse.Store(false)
 	if u.lane == nil {
 		a.hasWatcher.Store(false)
 	}

@@ -36,7 +36,7 @@ type ReplayReport struct {
 	Departures []Departure
 }
 
-// A Departure is a run that a strict worker with the checked handler would stop.
+// A Departure is a run that a strict worker with the checked handler would stop, could not undo, or would no longer wait for.
 type Departure struct {
 	Key int64
 	// ID is empty if the run has none.
@@ -144,14 +144,36 @@ func replayDry(ctx context.Context, client *millrace.Client, wire *gatewaypb.Act
 	r := h.attempt.steps.Load()
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
-	if r.stop == errChecked || returned == nil {
+	if problem = r.dryProblem(ctx, returned); problem == nil || errors.Is(problem, ErrGone) {
+		return problem
+	}
+	return errors.New(h.redact(problem.Error()))
+}
+
+// dryProblem judges a check whose handler has returned.
+func (r *stepRun) dryProblem(ctx context.Context, returned error) error {
+	if r.stop == errChecked {
 		return nil
 	}
 	if r.stop != errReturned || r.past == nil || ctx.Err() != nil {
 		return cmp.Or(r.haltedBy, returned)
 	}
-	if other, isAhead := r.past.ahead(&r.past.place, anyEntry, true); isAhead {
+	if other, isAhead := r.past.ahead(&r.past.place, anyEntry, true); isAhead && returned != nil {
 		return fmt.Errorf("expected the handler to reach %s, but it has failed: %w", other, returned)
+	}
+	return r.leftOver(nil)
+}
+
+// leftOver names what the run still needs, although the handler has not come to it: an undo, or an open entry.
+func (r *stepRun) leftOver(live []*use) error {
+	// A check cannot see behind a step that runs again, or behind a new round of a loop that comes in another order.
+	isNew := func(u *use) bool { return r.journal.position(u.key) < 0 && !u.isSent }
+	if len(r.undos.missing) > 0 && !slices.ContainsFunc(live, func(u *use) bool { return isNew(u) && u.key != u.counted }) {
+		return r.missingUndo()
+	}
+	if len(r.past.open) > 0 && !slices.ContainsFunc(live, isNew) {
+		return fmt.Errorf("expected the handler to ask for %s, which is open, but it did not. "+
+			"Guard the change with worker.Patched", r.past.open[0])
 	}
 	return nil
 }
@@ -174,7 +196,12 @@ func (r *stepRun) advanceDry() {
 	if r.hasGoroutines || r.past.unasked+len(r.past.open) > 0 {
 		silence = goroutinesIdleAfter
 	}
-	if r.isDue(r.activeAt.Add(silence)) {
+	if !r.isDue(r.activeAt.Add(silence)) {
+		return
+	}
+	if problem := r.leftOver(live); problem != nil {
+		_ = r.halt(problem)
+	} else {
 		_ = r.end(errChecked)
 	}
 }

@@ -20,7 +20,7 @@ var habitTests = map[string]func(*rig){
 	"recovered-panic": testRecoveredPanic, "passing-panic": testPassingPanic, "cause": testCause, "lost-field": testLostField,
 	"cancelled-step": testCancelledStep, "cancelled-sibling": testCancelledSibling, "cancelled-look-up": testCancelledLookUp,
 	"deadline": testDeadline, "deadline-of-run": testDeadlineOfRun, "strict-deadline": testStrictDeadline, "timer": testTimerBesideWait,
-	"pool": testPoolInAnotherOrder,
+	"pool": testPoolInAnotherOrder, "shared-context": testSharedContext,
 }
 
 func (r *rig) beStrict() {
@@ -289,4 +289,22 @@ func testTimerBesideWait(r *rig) {
 	r.must(err)
 	r.broker.AwaitSleeping(job.Key)
 	r.equal(r.count("worker-park-unsure"), 1)
+}
+
+func testSharedContext(r *rig) {
+	r.worker.Handle(r.Name(), worker.Typed(func(ctx context.Context, _ *worker.Job, input struct{ Shares bool }) (any, error) {
+		if input.Shares {
+			lookUp, cancel := context.WithCancel(ctx)
+			defer cancel()
+			go func() { <-lookUp.Done() }()
+		}
+		return nil, errors.Join(r.step(ctx, "a", nil), r.wait(ctx, 0))
+	}))
+	run(r.T, r.worker)
+	for lines, shares := range []bool{false, true, true} {
+		job, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Variables: values{"shares": shares}})
+		r.must(err)
+		r.broker.AwaitSleeping(job.Key)
+		r.equal([]int{r.count("worker-park-unsure"), r.count("level=WARN")}, []int{lines, 0})
+	}
 }

@@ -44,7 +44,7 @@ func (r *stepRun) check(u *use) error {
 	if u.lane.hasNoOrder() {
 		u.place = r.past.forkPlace
 	}
-	u.barePlace = u.place
+	u.barePlace, u.itemPlace = u.place, u.place
 	if r.state == stateUndoing {
 		return nil
 	}

@@ -109,11 +109,16 @@ func anyEntry(entryKey) bool { return true }
 func (p *replayedPast) departureOf(u *use, withOpen bool) (other entryKey, departs bool) {
 	family, item := u.key.split()
 	isFurtherRound := p.newItems[item] || ((item != "" || u.key.occurrence > 1) && p.families[family])
-	if !isFurtherRound || u.role == patchRole {
+	if u.role == patchRole {
 		return p.ahead(&u.place, anyEntry, withOpen)
 	}
+	// A patch has no effect, and may have been removed from the code.
+	other, departs = p.ahead(&u.place, func(other entryKey) bool { return !strings.HasPrefix(other.name, patchPrefix) }, withOpen)
+	if !departs || !isFurtherRound {
+		return other, departs
+	}
 	// A loop with keys may come in another order, so the entries of other items say nothing.
-	return p.ahead(&u.place, func(other entryKey) bool {
+	return p.ahead(&u.itemPlace, func(other entryKey) bool {
 		_, otherItem := other.split()
 		return strings.HasPrefix(other.name, patchPrefix) || (item != "" && otherItem == item)
 	}, false)

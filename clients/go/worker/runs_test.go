@@ -16,7 +16,8 @@ import (
 // runTests cover what the transition files of all languages cannot reach.
 var runTests = map[string]func(*rig){
 	"mailbox": testMailbox, "undo": testUndo, "children": testChildren, "check-replay": testCheckReplay,
-	"test-kit": testReplayAfterEachStep, "staying": testStaying,
+	"test-kit": testReplayAfterEachStep, "staying": testStaying, "undo-closure": testUndoClosure, "removed-patch": testRemovedPatch,
+	"check-left-over": testCheckLeftOver,
 }
 
 func testMailbox(r *rig) {
@@ -172,4 +173,63 @@ func testStaying(r *rig) {
 		return is("done"), err
 	}), "done")
 	r.equal([]int{r.count("<stay 0>"), r.count("<stay 2000>")}, []int{16, 2})
+}
+
+func testUndoClosure(r *rig) {
+	endings := []func(context.Context) error{
+		func(context.Context) error { return errDeclined },
+		func(ctx context.Context) error { return r.step(ctx, "pay", errDeclined) },
+		func(ctx context.Context) error { return r.step(ctx, "", nil) },
+		func(ctx context.Context) error { return r.step(ctx, "pay", nil, worker.StepAttempts(0)) },
+	}
+	r.worker.Handle(r.Name(), worker.Typed(func(ctx context.Context, _ *worker.Job, input struct{ Ending int }) (_ any, err error) {
+		var seat string
+		seat, err = worker.Step(ctx, "book", func(context.Context, string) (string, error) { return "7A", nil },
+			worker.StepUndo(func(context.Context, string, string) error { fmt.Fprintf(r, "<release %s>", seat); return nil }))
+		if err != nil {
+			return nil, err
+		}
+		return nil, endings[input.Ending](ctx)
+	}))
+	run(r.T, r.worker)
+	options := millrace.JobOptions{Attempts: 1, OnExhausted: millrace.ExhaustedFail}
+	for index := range endings {
+		job, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Variables: values{"ending": index}, Options: options})
+		r.must(err)
+		r.equal(errors.Is(r.await(job.Key, nil), millrace.FailedPrecondition), true)
+		r.equal(r.count("<release 7A>"), index+1)
+	}
+}
+
+func testRemovedPatch(r *rig) {
+	r.beStrict()
+	r.expectResult(r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		if r.count("<fee>") == 0 {
+			if _, err := worker.Patched(ctx, "fee"); err != nil {
+				return nil, err
+			}
+		}
+		return is("done"), r.failingOnce(ctx, "fee")
+	}), "done")
+}
+
+func testCheckLeftOver(r *rig) {
+	undo := worker.StepUndo(func(context.Context, string, string) error { return nil })
+	with := func(sleeps bool, options ...worker.StepOption) worker.Handler {
+		return func(ctx context.Context, _ *worker.Job) (any, error) {
+			if err := r.step(ctx, "book", nil, options...); err != nil || !sleeps {
+				return nil, err
+			}
+			return nil, worker.Sleep(ctx, "nap", time.Hour)
+		}
+	}
+	r.broker.AwaitSleeping(r.start(with(true, undo)))
+	for problem, handler := range map[string]worker.Handler{
+		"{1 []}": with(true, undo), `"book" with its undo`: with(true), `"nap", which is open`: with(false, undo),
+	} {
+		report, err := worker.CheckReplay(r.ctx, r.client, r.Name(), handler)
+		if err != nil || !strings.Contains(fmt.Sprint(report), problem) {
+			r.Errorf("expected a report with %q, but got %v and %v", problem, report, err)
+		}
+	}
 }

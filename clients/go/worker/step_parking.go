@@ -178,10 +178,21 @@ func (r *stepRun) doubtParking(isLikely bool) {
 	}
 }
 
+// warnOfRisk leaves a line in each job that parking could leave without an end. Only the first clear sign in a job type is a warning.
 func (r *stepRun) warnOfRisk(live []*use) {
-	if u := r.atRisk(live); u != nil {
-		r.warn("worker-park-unsure", fmt.Sprintf("job parked until %s gets a message. %s", u.key, unseenWorkProblem))
+	u := r.atRisk(live)
+	isClear := u != nil
+	if !isClear && r.mayShareContext && !slices.ContainsFunc(live, func(u *use) bool { return !u.isEndless() }) {
+		u = live[0]
 	}
+	if u == nil {
+		return
+	}
+	message := fmt.Sprintf("job parked until %s gets a message. %s", u.key, unseenWorkProblem)
+	if hasWarned := isClear && r.warn("worker-park-unsure", message); !hasWarned && !r.hasLoggedRisk {
+		r.attempt.job.Logger().Info(message, "code", "worker-park-unsure")
+	}
+	r.hasLoggedRisk = true
 }
 
 func (r *stepRun) resume() {

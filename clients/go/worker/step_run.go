@@ -50,9 +50,9 @@ type use struct {
 	// entry is what the broker gets. A step has one when its code has ended. parts precede that of a large fan-out.
 	entry *millracepb.NewEntry
 	parts []*millracepb.NewEntry
-	// isHeld: it is new, and not known to fit. The searches for entries ahead of it go on behind place and barePlace.
-	isHeld           bool
-	place, barePlace int
+	// isHeld: it is new, and not known to fit. The searches for entries ahead of it go on behind these places.
+	isHeld                      bool
+	place, barePlace, itemPlace int
 	// hasBegun: the code of a step may run. isSent: the broker has confirmed an open entry.
 	hasBegun, isSent bool
 	// isFailing: the step has failed, and that is not written unless the handler goes on.
@@ -105,6 +105,8 @@ type stepRun struct {
 	// branches are those of the races that are under way. hasGoroutines: a new use was made in a goroutine of the handler's own.
 	branches      map[*lane]bool
 	hasGoroutines bool
+	// mayShareContext: an unseen goroutine may work with a context of the handler. hasLoggedRisk: the job's log says so.
+	mayShareContext, hasLoggedRisk bool
 	// hasDeadline: the handler has given a use a deadline. expired is the last wait that one has ended.
 	hasDeadline bool
 	expired     *use
@@ -188,6 +190,8 @@ func (r *stepRun) readJournal() error {
 		r.past = pastOf(j)
 		if j.isUndoing {
 			r.enter(stateUndoing)
+		}
+		if j.isUndoing || r.task.isDry {
 			r.undos.expect(j)
 		}
 	}
@@ -208,6 +212,7 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	u.ctx, u.lane, u.isInRace, u.wake = ctx, r.laneOf(ctx), branchOf(ctx) != nil, make(chan struct{}, 1)
+	r.mayShareContext = r.mayShareContext || u.lane == nil || r.attempt.isWatchedSinceUse.Load()
 	u.hasOwnCancel = u.lane != nil && ctx.Done() != nil && ctx.Done() != u.lane.ctx.Done()
 	if r.parked != nil {
 		r.wentOn(u.lane)
@@ -228,6 +233,11 @@ func (r *stepRun) begin(ctx context.Context, kind millracepb.EntryKind, name str
 	}
 	r.counts[entryKey{kind: kind, name: name}]++
 	r.hasGoroutines = r.hasGoroutines || (u.lane == nil && j.position(u.key) < 0)
+	if r.hasAllUndos() && ctx.Value(stepKey{}) == nil {
+		// It needs no check, because nothing new begins.
+		r.pending = append(r.pending, u)
+		return nil
+	}
 	if err := r.misuse(u); err != nil {
 		return r.end(Permanent(err))
 	}

@@ -73,14 +73,19 @@ func (r *stepRun) halt(failure error) error {
 func (r *stepRun) refuse(problem error) error {
 	r.journal.mu.Lock()
 	defer r.journal.mu.Unlock()
+	if r.hasAllUndos() && r.undos.done == nil {
+		r.awaitUndos(nil)
+	}
 	return r.end(valueFailure(problem))
 }
 
-// warn logs a code once for each job type, also to the history of the job.
-func (r *stepRun) warn(code, message string) {
-	if _, isKnown := r.task.warned.LoadOrStore(code, true); !isKnown {
+// warn logs a code once for each job type, also to the history of the job. It reports whether this was the first time.
+func (r *stepRun) warn(code, message string) bool {
+	_, isKnown := r.task.warned.LoadOrStore(code, true)
+	if !isKnown {
 		r.attempt.job.Logger().Warn(message, "code", code)
 	}
+	return !isKnown
 }
 
 // object deals with what cannot be known to be right: a strict worker stops, and any other warns.

@@ -18,6 +18,8 @@ import (
 // nothing. The undos run one at a time, that of the last step first, each at least once and within the timeout of its step. id is its
 // idempotency key. An error fails the attempt, and the next one goes on with that undo.
 //
+// The handler is replayed first, until it has the results of these steps. If it then returns, its deferred calls precede the undos.
+//
 // T is the type of the step's result. It needs feature level 4, and a job that is no task of a process.
 func StepUndo[T any](undo func(ctx context.Context, id string, result T) error) StepOption {
 	run := func(ctx context.Context, id string, decode func(target any) error) error {
@@ -42,12 +44,14 @@ type undos struct {
 	// missing and noted have the steps to undo by their positions.
 	missing map[int]bool
 	noted   map[int]*use
+	// unreturned are the noted steps whose results the handler still lacks.
+	unreturned map[*stepCall]bool
 	// done is made when they begin, and closed at their end.
 	done chan struct{}
 }
 
 func (s *undos) expect(j *journal) {
-	s.missing, s.noted = map[int]bool{}, map[int]*use{}
+	s.missing, s.noted, s.unreturned = map[int]bool{}, map[int]*use{}, map[*stepCall]bool{}
 	for position, entry := range j.settled {
 		if entry.GetHasUndo() && j.position(keyOf(entry)) == position {
 			s.missing[position] = true
@@ -58,9 +62,23 @@ func (s *undos) expect(j *journal) {
 func (s *undos) note(u *use, position int) {
 	if s.missing[position] && u.step.undo != nil {
 		delete(s.missing, position)
-		s.noted[position] = u
+		s.noted[position], s.unreturned[u.step] = u, true
 	}
 }
+
+// noteReturn is called when a step with an undo returns to the handler.
+func (r *stepRun) noteReturn(step *stepCall) {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	if r.undos.unreturned[step] {
+		delete(r.undos.unreturned, step)
+		r.activeAt = time.Now()
+		r.advance()
+	}
+}
+
+// hasAllUndos reports whether the run is being undone, and nothing that its handler does next may prevent that.
+func (r *stepRun) hasAllUndos() bool { return r.state == stateUndoing && len(r.undos.missing) == 0 }
 
 func undoEntry(key entryKey) *millracepb.NewEntry {
 	return &millracepb.NewEntry{Name: key.name, Occurrence: key.occurrence, Undo: &millracepb.UndoEntry{Finished: key == undoneKey}}
@@ -75,13 +93,17 @@ func (r *stepRun) announceUndos() bool {
 	return isKnown
 }
 
-// advanceUndoing replays until all undos are noted. The handler then stands still, so what it has opened is there for them.
+// advanceUndoing replays until all undos are noted. They may read the variables that get the results of their steps, so they
+// begin when the handler stands still behind those.
 func (r *stepRun) advanceUndoing() {
 	switch {
 	case r.undos.done != nil:
-	case len(r.undos.missing) == 0:
-		r.undos.done = make(chan struct{})
-		go r.undoAll()
+	case r.hasAllUndos() && len(r.undos.unreturned) > 0:
+		r.handOver()
+	case r.hasAllUndos():
+		if r.hasAssignedResults() || r.isDue(r.activeAt.Add(goroutinesIdleAfter)) {
+			r.beginUndos()
+		}
 	default:
 		r.handOver()
 		r.admit()
@@ -91,9 +113,31 @@ func (r *stepRun) advanceUndoing() {
 	}
 }
 
-// awaitUndos is for a handler that has returned.
+// hasAssignedResults reports whether each lane that has made a step with an undo has ended, or waits in a later use.
+func (r *stepRun) hasAssignedResults() bool {
+	for _, step := range r.undos.noted {
+		own := step.lane
+		if own == nil {
+			return false
+		}
+		waits := own.races > 0 || slices.ContainsFunc(r.pending, func(u *use) bool { return u.lane == own })
+		if !waits && (own == &r.root || r.branches[own]) {
+			return false
+		}
+	}
+	return true
+}
+
+func (r *stepRun) beginUndos() {
+	r.undos.done = make(chan struct{})
+	go r.undoAll()
+}
+
+// awaitUndos is for a handler that comes no further.
 func (r *stepRun) awaitUndos(err error) {
-	r.advance()
+	if r.hasAllUndos() && r.undos.done == nil && r.ctx.Err() == nil {
+		r.beginUndos()
+	}
 	if done := r.undos.done; done != nil {
 		r.unlocked(func() { <-done })
 	} else if !isResult(err) && !errors.As(err, new(*StepError)) {
@@ -104,10 +148,12 @@ func (r *stepRun) awaitUndos(err error) {
 	}
 }
 
-func (r *stepRun) missUndo() {
+func (r *stepRun) missUndo() { _ = r.halt(r.missingUndo()) }
+
+func (r *stepRun) missingUndo() error {
 	step := keyOf(r.journal.settled[slices.Min(slices.Collect(maps.Keys(r.undos.missing)))])
-	_ = r.halt(checkFailure("expected the replay to reach %s with its undo, but it did not. "+
-		"Deploy code that makes the same steps in the same order, with worker.StepUndo, and retry the run", step))
+	return checkFailure("expected the replay to reach %s with its undo, but it did not. "+
+		"Deploy code that makes the same steps in the same order, with worker.StepUndo, and retry the run", step)
 }
 
 func (r *stepRun) undoAll() {

@@ -72,14 +72,18 @@ func Step[T any](ctx context.Context, name string, code func(ctx context.Context
 	if own := reflect.TypeFor[T](); settings.undo != nil && settings.undo.takes != own {
 		return result, r.refuse(fmt.Errorf("expected an undo of the step %q that takes its %s, but it takes %s", name, own, settings.undo.takes))
 	}
-	u, err := r.tryAll(ctx, name, &stepCall{
+	step := &stepCall{
 		stepSettings: settings,
 		code:         func(ctx context.Context, id string) (any, error) { return code(ctx, id) },
 		readBack: func(result any) (string, error) {
 			typed, _ := result.(T) // A nil interface has no type.
 			return variables.ReadBack(typed)
 		},
-	})
+	}
+	if step.undo != nil {
+		defer r.noteReturn(step)
+	}
+	u, err := r.tryAll(ctx, name, step)
 	if err == nil {
 		err = r.decode(u, u.result, &result)
 	}

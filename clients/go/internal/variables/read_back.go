@@ -72,7 +72,7 @@ func (c *comparison) compare(given, read reflect.Value) {
 		c.compareWritten(given, read)
 	case kind == reflect.Struct:
 		c.compareFields(given, read)
-	case read.IsValid() && isEmpty(read):
+	case read.IsValid() && isEmpty(read) && hasData(given):
 		c.note(&c.loss, "comes back empty. Give its field a JSON name of its own")
 	case kind == reflect.Map:
 		for key, member := range given.Seq2() {
@@ -92,6 +92,36 @@ func isEmpty(value reflect.Value) bool {
 	return !value.IsValid() || value.IsZero() || ((value.Kind() == reflect.Slice || value.Kind() == reflect.Map) && value.Len() == 0)
 }
 
+// isNoData reports whether a field is a lock or the like, or is left out on purpose.
+func isNoData(field reflect.StructField) bool {
+	held := field.Type
+	if held.Kind() == reflect.Pointer {
+		held = held.Elem()
+	}
+	return field.Tag.Get("json") == "-" || strings.HasPrefix(held.PkgPath()+"/", "sync/")
+}
+
+// hasData is false also for a struct or an array that has only such fields, and empty values.
+func hasData(value reflect.Value) bool {
+	switch value.Kind() {
+	case reflect.Struct:
+		for number := range value.NumField() {
+			if !isNoData(value.Type().Field(number)) && hasData(value.Field(number)) {
+				return true
+			}
+		}
+		return false
+	case reflect.Array:
+		for index := range value.Len() {
+			if hasData(value.Index(index)) {
+				return true
+			}
+		}
+		return false
+	}
+	return !isEmpty(value)
+}
+
 func (c *comparison) compareFields(given, read reflect.Value) {
 	_, isProtobuf := reflect.PointerTo(given.Type()).MethodByName("ProtoReflect")
 	for number := range given.NumField() {
@@ -100,7 +130,7 @@ func (c *comparison) compareFields(given, read reflect.Value) {
 			copied = read.Field(number)
 		}
 		switch {
-		case field.Tag.Get("json") == "-", strings.HasPrefix(field.Type.PkgPath()+"/", "sync/"):
+		case isNoData(field):
 		case field.IsExported() || (field.Anonymous && reflect.Indirect(given.Field(number)).Kind() == reflect.Struct):
 			c.within(field.Name, c.compare, given.Field(number), copied)
 		case !isProtobuf:
@@ -113,7 +143,7 @@ func (c *comparison) compareFields(given, read reflect.Value) {
 var handleKinds = []reflect.Kind{reflect.Struct, reflect.Interface, reflect.Func, reflect.Chan, reflect.UnsafePointer}
 
 func (c *comparison) compareHidden(given, read reflect.Value) {
-	if isEmpty(given) || !isEmpty(read) {
+	if !hasData(given) || !isEmpty(read) {
 		return
 	}
 	sort, inner := &c.loss, reflect.Indirect(given)

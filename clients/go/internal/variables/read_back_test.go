@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
 type price struct {
@@ -65,6 +68,34 @@ func TestReadBack(t *testing.T) {
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("expected %q, but got %q", want, got)
+		}
+	}
+}
+
+func TestEverydayValuesReadBackUnchanged(t *testing.T) {
+	type scratch struct {
+		Skipped int   `json:"-"`
+		Items   []int `json:",omitempty"`
+	}
+	type guarded struct {
+		Name  string
+		mu    *sync.RWMutex
+		inner scratch
+	}
+	message := timestamppb.Now()
+	proto.Size(message) // It fills unexported fields.
+	for name, got := range map[string]string{
+		"local time":         readBackOf(time.Now()),
+		"large integer":      readBackOf(new(big.Int).Lsh(big.NewInt(1), 70)),
+		"computed zero":      readBackOf(new(big.Int).Sub(big.NewInt(7), big.NewInt(7))),
+		"protobuf":           readBackOf(message),
+		"any":                readBackOf[any]([]any{1, int64(1) << 60, 0.5, message, []int{}, []int(nil)}),
+		"pointer to a mutex": readBackOf(guarded{Name: "a", mu: new(sync.RWMutex)}),
+		"hidden empty slice": readBackOf(guarded{Name: "a", inner: scratch{Items: []int{}}}),
+		"array":              readBackOf([1]scratch{{Skipped: 1}}),
+	} {
+		if got != "change: , loss: <nil>" {
+			t.Errorf("%s: got %s", name, got)
 		}
 	}
 }
