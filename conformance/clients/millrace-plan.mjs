@@ -58,7 +58,11 @@ function act(action, job, ctx) {
   if (op === 'restart') return ctx.restart(action.variables);
   if (op === 'probe') return get(action.url).then(() => null);
   if (op === 'patched') return ctx.patched(name).then((isPatched) => branch(isPatched ? 0 : 1));
-  if (op === 'catch') return branch(0).catch((error) => (isOfStep(error) ? branch(1) : Promise.reject(error)));
+  if (op === 'catch')
+    return branch(0).catch((error) => {
+      if (isOfStep(error)) return branch(1);
+      throw error;
+    });
   if (op === 'finally') return branch(0).finally(() => branch(1));
   if (op === 'loop') return loop(action, job, ctx);
   if (op === 'all') return Promise.all(branches.map((_, index) => branch(index)));

@@ -98,6 +98,7 @@ export type {
   StepContext,
   StepOptions,
   Steps,
+  UndoOption,
   WaitOptions,
   WithDurableCalls,
   WithSteps,

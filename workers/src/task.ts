@@ -173,13 +173,13 @@ export function createTask(
   // job and a context.
   const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
   const terms = leaseTermsOf(options, defaults, interceptors);
-  const isBare = defaults.use.length + (options.use?.length ?? 0) === 0 && options.timeout === undefined && !(pipelineKey in run);
-  const mayStay = terms.renew && !rate && demandLimits.length === 0 && (isBare || defaults.hasStrictSteps);
   return {
     type,
     max: Math.max(1, Math.min(options.max ?? defaults.max, defaults.max)),
     ...terms,
-    stayAgeMsMax: mayStay ? Math.min(terms.lifetimeMsMax, ...interceptors.flatMap((one) => builtInOf(one)?.timeoutMs ?? [])) / 10 : 0,
+    stayAgeMsMax: mayStay(options, defaults, demandLimits, pipelineKey in run)
+      ? Math.min(terms.lifetimeMsMax, ...interceptors.flatMap((one) => builtInOf(one)?.timeoutMs ?? [])) / 10
+      : 0,
     fetch: fetchOf(declared ?? [], codec, interceptors),
     isFetchInferred,
     weight: options.weight ?? 1,
@@ -198,6 +198,17 @@ export function createTask(
     work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), pipelineKey in run),
     waiting,
   };
+}
+
+/** A limit counts deliveries. Without strict steps, a program may rely on interceptors and time-outs that begin after each wait. */
+function mayStay(
+  { renew = true, rate, use = [], timeout }: TaskOptions,
+  defaults: TaskDefaults,
+  limits: readonly DemandLimit[],
+  isPipeline: boolean,
+): boolean {
+  const isBare = defaults.use.length + use.length === 0 && timeout === undefined && !isPipeline;
+  return renew && rate === undefined && limits.length === 0 && (isBare || defaults.hasStrictSteps);
 }
 
 /** None means all. Undefined: the task does not say what it reads. */

@@ -12,27 +12,27 @@ import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
 import { Retryable } from '../errors.ts';
 import { byCodePoint, shown } from './names.ts';
-import type { KeyOption, ReceiveOptions, StepOptions, WaitOptions } from './steps.ts';
+import type { KeyOption, ReceiveOptions, StepOptions, UndoOption, WaitOptions } from './steps.ts';
 
 type Without<Entry, Name extends string> = Entry extends unknown ? Omit<Entry, Name> : never;
 /** A sleep, wait or call before it has its name. */
 export type Opening = Without<Exclude<NewJournalEntry, { readonly kind: 'step' }>, 'name' | 'occurrence'>;
 
-const stepOptionNames: NamesOf<StepOptions> = { attempts: true, backoff: true, key: true, timeout: true, undo: true };
+const stepOptionNames: NamesOf<StepOptions & UndoOption> = { attempts: true, backoff: true, key: true, timeout: true, undo: true };
 const waitOptionNames: NamesOf<WaitOptions> = { correlationKey: true, timeout: true, message: true, key: true };
 
 /** How a step is repeated and undone. */
 export interface Tries {
   readonly attempts: number;
   readonly timeoutMs?: number | undefined;
-  readonly undo?: StepOptions['undo'];
+  readonly undo?: UndoOption['undo'];
   /** The sleep after so many failures, in milliseconds. */
   pauseMs(failures: number): number;
 }
 
 const once: Tries = { attempts: 1, pauseMs: () => 0 };
 
-export function triesOf(code: unknown, options: StepOptions | undefined): Tries {
+export function triesOf(code: unknown, options: (StepOptions & UndoOption) | undefined): Tries {
   if (typeof code !== 'function') throw new TypeError(`Expected a function, such as () => send(mail), but got ${shown(code)}`);
   if (options === undefined) return once;
   const { attempts = 1, backoff = {} } = options;

@@ -316,8 +316,12 @@ export class Replay {
     if (this.#behindWaits.length > 0 && !this.#isOpeningWait()) return this.#release(this.#behindWaits);
     if (state === 'undoing') return this.#goOnUndoing(this.undoing as Undoing);
     if (state === 'replaying') return this.#ready.length > 0 ? this.#handOver() : this.#release(this.#behindPast);
+    this.#goOnRunning();
+  }
+
+  #goOnRunning(): void {
     if (this.isDry) return this.#waiting.size > 0 ? this.end(outcome.giveBack()) : undefined;
-    if (journal.writing) return;
+    if (this.#journal.writing) return;
     const first = this.#unsent[0];
     if (first?.kind === 'step' && this.#withheld.delete(first)) return this.#handOverFailure(first);
     this.#writeOrWait();

@@ -23,13 +23,17 @@ export interface KeyOption {
   readonly key?: string | number | bigint | undefined;
 }
 
-/** How a step is found, and how it is tried before the handler sees its failure. */
-export interface StepOptions<Result = unknown> extends KeyOption {
+/** The compensation of a step. */
+export interface UndoOption<Result = unknown> {
   /**
    * Takes the step back. It runs with the step's result, at least once and in reverse order, when the run is canceled or ends as
    * failed; never at a pause, a retry or an incident. Only for runs, from feature level 4. Default: none.
    */
   readonly undo?: (result: Result, step: RunningStep) => unknown;
+}
+
+/** How a step is found, and how it is tried before the handler sees its failure. */
+export interface StepOptions extends KeyOption {
   /** Limits each try. Then its `signal` aborts, and it fails with the type `TimeoutError`. Default: no limit. */
   readonly timeout?: Duration;
   /** Tries in all. They use none of the job's attempts. `NonRetryable` and `BpmnError` end them. Default: 1. */
@@ -98,7 +102,7 @@ export interface Steps {
   readonly step: <T>(
     name: string,
     code: (step: RunningStep) => T,
-    options?: StepOptions<NoInfer<Jsonified<Awaited<T>>>>,
+    options?: StepOptions & UndoOption<NoInfer<Jsonified<Awaited<T>>>>,
   ) => Promise<Jsonified<Awaited<T>>>;
   /** Waits for a duration or until a date, by the broker's clock; not at all if that is negative or past. Meanwhile the job is parked. */
   readonly sleep: (name: string, time: Duration | Date, options?: KeyOption) => Promise<void>;
