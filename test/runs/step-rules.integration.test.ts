@@ -68,7 +68,9 @@ test('a run that completes beside a message keeps its result, and its successor 
   await client.runs.send(ref, 'add', {}, { orEnqueue: { items: 0 } });
   for (const job of await offered(client, 'cart')) await client.completeJob({ jobKey: job.key, variables: { total: 7 } });
   const next = await client.runs.get(ref);
-  expect([await client.result(key), next]).toMatchObject([{ total: 7 }, { state: 'waiting', input: { items: 0 }, unreadMessages: 1 }]);
+  expect([await client.result(key), next]).toMatchObject([{ total: 7 }, { input: { items: 0 }, unreadMessages: 1 }]);
+  // The proxy may have fetched its job ahead, so its state is waiting or running.
+  await expect.poll(() => offered(client, 'cart'), SLOW).toMatchObject([{ processInstanceKey: next?.key }]);
   const shown = await all(client.journalEntries.search({ filter: { processInstanceKey: { $in: [key, next?.key ?? key] } } }));
   expect(shown).toMatchObject([{ name: 'add', processInstanceKey: next?.key }]);
 });
