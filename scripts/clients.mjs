@@ -90,20 +90,19 @@ async function lint() {
   return (await checkEach((language) => checks.lint(language))).faults;
 }
 
-/** Runs the tests of each language. Then come those that all share: of the codec, and of the step machine. */
+/** Runs the tests of each language. At the end, the languages exchange values of the codec. */
 async function test() {
   const { passed: built, faults } = await checkEach((language) => checks.run(language, ['test.sh', ...(values.full ? ['full'] : [])]));
   if (built.length === 0) return faults;
-  const seeds = values.full ? ['--seeds', '200', '--from', 'new'] : [];
-  for (const [name, ...program] of [
-    ['codec', 'test/languages/codec-pairs.ts'],
-    ['steps', 'test/languages/steps/main.ts', ...seeds, 'typescript'],
-  ]) {
-    const { code, output, durationMs } = await run(['node', '--import', './scripts/typescript.mjs', ...program, ...built]);
-    console.log(`${(code === 0 ? 'ok' : 'FAILED').padEnd(9)} ${name.padEnd(21)} ${inWords(durationMs)}: ${output.trimEnd()}`);
-    if (code !== 0) faults.push(name);
-  }
-  return faults;
+  const { code, output, durationMs } = await run([
+    'node',
+    '--import',
+    './scripts/typescript.mjs',
+    'test/languages/codec-pairs.ts',
+    ...built,
+  ]);
+  console.log(`${(code === 0 ? 'ok' : 'FAILED').padEnd(9)} codec    pairs        ${inWords(durationMs)}: ${output.trimEnd()}`);
+  return code === 0 ? faults : [...faults, 'codec'];
 }
 
 /** Compares the public API of each language with that of the accepted commit. */

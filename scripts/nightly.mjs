@@ -22,6 +22,7 @@ const parts = {
   deletions: ['test:deletions'],
   lint: ['lint:clients', '--', '--strict', '--full'],
   languages: ['test:clients', '--', '--strict', '--full'],
+  steps: ['test:steps', '--', '--seeds', '200', '--from', 'new'],
   'step-bugs': ['test:steps', '--', '--planted'],
   outbox: ['try-outbox'],
   releases: ['test:releases'],

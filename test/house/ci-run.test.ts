@@ -44,6 +44,7 @@ test
     'test:releases',
     'test:page',
     'test:seeds',
+    'test:steps',
   ])('it is red if %s fails', (gate) => {
   const { status, stdout } = runCi(gate);
   expect(status).toBe(1);
