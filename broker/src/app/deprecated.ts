@@ -96,11 +96,12 @@ type LaterField =
   | 'startAtMs'
   | 'isAsking';
 
-/** Moves and timelines had an `attempt` before jobs got one, and other values an `atMs` before the options of jobs. */
+/** Other values had these names before jobs, their options and the entries of journals got them. */
 type LaterFieldOf<T> =
   | LaterField
   | (T extends { readonly retries: number } ? 'attempt' : never)
-  | (T extends { readonly ifExists: unknown } ? 'atMs' : never);
+  | (T extends { readonly ifExists: unknown } ? 'atMs' : never)
+  | (T extends { readonly messageNames: unknown } ? 'tags' | 'timeoutMs' | 'offset' | 'inputs' : never);
 
 /** A value as a program of that release writes it. */
 type Released<T> = T extends Uint8Array

@@ -3,16 +3,21 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 const storage = new AsyncLocalStorage<{ run: object | undefined }>();
 
+/** Stack traces show the name of this method, and programs may group errors by it. A minifier leaves it alone. */
+const named = {
+  async 'millrace.step'<A>(this: void, run: object, code: (argument: A) => unknown, argument: A): Promise<unknown> {
+    const step: { run: object | undefined } = { run };
+    try {
+      return await storage.run(step, code, argument);
+    } finally {
+      // A connection that the step has opened keeps its context.
+      step.run = undefined;
+    }
+  },
+};
+
 /** Calls the code of a step of this run of a handler. */
-export async function runAsStep<A>(run: object, code: (argument: A) => unknown, argument: A): Promise<unknown> {
-  const step: { run: object | undefined } = { run };
-  try {
-    return await storage.run(step, code, argument);
-  } finally {
-    // A connection that the step has opened keeps its context.
-    step.run = undefined;
-  }
-}
+export const runAsStep: <A>(run: object, code: (argument: A) => unknown, argument: A) => Promise<unknown> = named['millrace.step'];
 
 export function isInsideStep(run: object): boolean {
   return storage.getStore()?.run === run;
