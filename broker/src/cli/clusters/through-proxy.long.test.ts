@@ -97,6 +97,7 @@ test.each<readonly [string, RegExp]>([
   ['evaluate-decision absent', /^1 .*no decision found/],
   ['evaluate-conditional', /^0 /],
   ['publish-message paid', /^0 /],
+  ['send note KEY', NOT_FOUND],
   ['suspend --job-type absent', /^0 .*is suspended/],
   ['suspended', /^0 /],
   ['resume --job-type absent', /^0 .*is resumed/],
