@@ -153,6 +153,7 @@ describe('a checkpoint', () => {
       }
     });
     expect(seen).toMatchObject({ end: COMPLETED, effects: { length: 3 } });
+    expect(seen.warnings).toContain('worker-checkpoint-shift');
   });
 
   test('stops a loop whose rounds begin with a sleep, too', async () => {
