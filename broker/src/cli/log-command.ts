@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LOCK } from '../app/data-folder.ts';
 import { BatchReader } from '../core/protocol/batch-codec.ts';
+import { expandRecord } from '../core/protocol/expand-record.ts';
 import { counterOfKey, partitionNumber, partitionOfKey } from '../core/protocol/key.ts';
 import { isProblem } from '../core/protocol/problem.ts';
 import type { AnyRecord } from '../core/protocol/record.ts';
@@ -59,7 +60,10 @@ export function readRecords(
 ): Promise<LogReport> {
   const complete = new CompleteBatches<LogBatch>();
   const visitBatch = (batch: LogBatch): void => {
-    for (const record of complete.add(batch, lastEntryOf(batch.body)).flatMap(({ body }) => new BatchReader(body).rest())) visit(record);
+    for (const record of complete
+      .add(batch, lastEntryOf(batch.body))
+      .flatMap(({ body }) => new BatchReader(body).rest().flatMap(expandRecord)))
+      visit(record);
   };
   return readLog(systemPlatform.disk, directory, visitBatch, from);
 }

@@ -43,6 +43,7 @@ class Needs {
 
   add(record: AnyRecord): void {
     if (record.valueType === 'JOB' || record.valueType === 'JOURNAL' || record.valueType === 'USER_TASK') this.#instance(record.key);
+    else if (record.valueType === 'PLAIN_RUN') this.#instance(record.key);
     else if (record.valueType === 'JOB_BATCH') for (const key of record.value.jobKeys) this.#page(key);
     else if (record.valueType === 'PROCESS_INSTANCE' && record.intent === 'CANCEL') this.#instance(record.key);
     else if (record.valueType === 'INCIDENT' && record.intent === 'RESOLVE') this.#incident(record.key);
@@ -72,9 +73,10 @@ class Needs {
 
   /** Returns the process instance of a job, an element instance or a user task, if it is in memory. */
   #page(key: number): number | undefined {
-    const { residency, elements, jobs, userTasks } = this.#state;
+    const { residency, elements, jobs, plainRuns, userTasks } = this.#state;
     if (!this.#hasRows && !residency.isUnknown(key)) return undefined;
-    const instance = (jobs.table.get(key)?.value ?? elements.table.get(key) ?? userTasks.table.get(key)?.value)?.processInstanceKey;
+    const job = jobs.table.get(key) ?? plainRuns.get(key);
+    const instance = (job?.value ?? elements.table.get(key) ?? userTasks.table.get(key)?.value)?.processInstanceKey;
     if (instance === undefined && residency.isUnknown(key)) this.#keys.add(key);
     return instance;
   }

@@ -33,6 +33,8 @@ export interface EngineConfig {
   readonly messageBytesMax: number;
   /** Deepest chain of calls between processes. A deeper call is an incident. */
   readonly callDepthMax: number;
+  /** Whether new runs are plain where they can be; see `enqueue/README.md`. Brokers set it. Without it, an engine is their oracle. */
+  readonly hasPlainRuns?: boolean;
   /** The feature levels of the build. Default: those of this one. */
   readonly levels?: FeatureLevels | undefined;
 }
@@ -189,7 +191,7 @@ export class Processing {
 
   /** Does the same as {@link emit} for a value with all its members. The value is not copied. */
   emitWhole<T extends ValueTypeName>(valueType: T, intent: EventIntent<T>, key: number, value: Value<T>): RecordOf<T> {
-    const record = this.#event(valueType, intent, key, value);
+    const record = this.composeWhole(valueType, intent, key, value);
     const length = checkLength(valueType, value);
     this.#checkLevel(record as unknown as AnyRecord);
     this.records.push(record as unknown as AnyRecord);
@@ -200,10 +202,11 @@ export class Processing {
 
   /** Creates an event that is only an answer. It is neither written nor applied. */
   compose<T extends ValueTypeName>(valueType: T, intent: EventIntent<T>, key: number, value: Partial<Value<T>>): RecordOf<T> {
-    return this.#event(valueType, intent, key, completed(valueType, value));
+    return this.composeWhole(valueType, intent, key, completed(valueType, value));
   }
 
-  #event<T extends ValueTypeName>(valueType: T, intent: EventIntent<T>, key: number, value: Value<T>): RecordOf<T> {
+  /** Does the same as {@link compose} for a value with all its members. */
+  composeWhole<T extends ValueTypeName>(valueType: T, intent: EventIntent<T>, key: number, value: Value<T>): RecordOf<T> {
     return {
       position: 0,
       sourcePosition: this.command.position,
@@ -301,6 +304,7 @@ function longTextsOf(valueType: ValueTypeName, value: object): number {
   if (valueType === 'PROCESS_INSTANCE') return (value as Value<'PROCESS_INSTANCE'>).loopOutput.length;
   if (valueType === 'VARIABLE') return (value as Value<'VARIABLE'>).value.length;
   if (valueType === 'JOB' || valueType === 'PROCESS_EVENT') return (value as Value<'JOB' | 'PROCESS_EVENT'>).variables.length;
+  if (valueType === 'PLAIN_RUN') return (value as Value<'PLAIN_RUN'>).input.length + (value as Value<'PLAIN_RUN'>).job.variables.length;
   const { variables, value: text, resource } = value as Readonly<Record<string, unknown>>;
   return lengthOf(variables) + lengthOf(text) + lengthOf(resource);
 }

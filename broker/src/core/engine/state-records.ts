@@ -12,6 +12,7 @@ import type { ElementInstanceRow } from './state/element-instances.ts';
 import type { PageRow } from './state/instance-pages.ts';
 import { isDelayed, type JobRow, type UserTaskRow } from './state/jobs.ts';
 import type { EntryRow } from './state/journals.ts';
+import { expandRow } from './state/plain-runs.ts';
 import type { State } from './state/state.ts';
 import { completeRow } from './state/stored-rows.ts';
 import type { SuspensionRow } from './state/suspensions.ts';
@@ -181,16 +182,27 @@ interface RunningRows {
 function runningRecords({ elements, variables, jobs, entries, userTasks }: RunningRows, moment: Moment): Records {
   const tell = tellAt(moment);
   const scopes = new Map(elements);
+  const allJobs = [...jobs];
   return chain([
+    plainRunRecords(allJobs, moment),
     tell(scopes, 'PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', elementValue),
     tell(variables, 'VARIABLE', 'CREATED', (row) => {
       const scope = scopes.get(row.scopeKey);
       return valueTypes.VARIABLE.codec.complete({ ...row, ...(scope && ownerOf(scope)) });
     }),
-    tell(jobs, 'JOB', jobIntent, jobValue),
+    tell(
+      allJobs.filter(([, { input }]) => input === undefined),
+      'JOB',
+      jobIntent,
+      jobValue,
+    ),
     tell(entries, 'JOURNAL_ENTRY', ({ value }) => (value.order === 0 ? 'OPENED' : 'SETTLED'), valueOfRow),
     tell(userTasks, 'USER_TASK', 'CREATED', valueOfRow),
   ]);
+}
+
+function* plainRunRecords(jobs: RunningRows['jobs'], moment: Moment): Records {
+  for (const [key, row] of jobs) if (row.input !== undefined) yield* pageRecords(expandRow({ table: TABLES.jobs, key, row }), moment);
 }
 
 function jobIntent(row: JobRow): 'CREATED' | 'DELAYED' | 'FAILED' | 'ERROR_THROWN' | 'PARKED' {

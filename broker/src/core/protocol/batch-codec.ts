@@ -5,7 +5,9 @@
  *
  * Nothing refers to another batch, so a log can begin with any batch.
  */
+
 import { ByteReader, ByteWriter } from './bytes.ts';
+import { positionCountOf } from './expand-record.ts';
 import type { AnyRecord } from './record.ts';
 import {
   type BaseAt,
@@ -18,6 +20,7 @@ import {
   typeNumberOf,
   writeBatchRecord,
 } from './record-codec.ts';
+import { plainRun } from './values/plain-run.ts';
 
 /** Size of the length in front of each record. */
 const LENGTH_BYTES = 4;
@@ -149,6 +152,11 @@ export class BatchReader extends ByteReader {
     const record = this.decode(this.#bytes, this.#baseAt);
     if (!hasBase(this.#bytes, this.#start)) this.#bases[typeNumberOf(this.#bytes, this.#start)] = { start: this.#start, record };
     return record;
+  }
+
+  /** How many positions of the log the current record takes. */
+  positionCount(): number {
+    return typeNumberOf(this.#bytes, this.#start) === plainRun.number ? positionCountOf(this.record()) : 1;
   }
 
   /** Decodes the current record and all behind it. */

@@ -46,9 +46,9 @@ export function since<F extends Field<unknown>>(level: number, field: F): F {
 /** Whether a value says the same as the initial value of its field. */
 export function isUnset({ initial, fields }: Field<unknown>, value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return value === initial;
-  if (fields !== undefined)
-    return Object.entries(fields).every(([name, field]) => isUnset(field, (value as Record<string, unknown>)[name]));
-  return (value instanceof Uint8Array ? value : Object.keys(value)).length === 0;
+  if (fields === undefined) return (value instanceof Uint8Array ? value : Object.keys(value)).length === 0;
+  for (const name in fields) if (!isUnset(fields[name] as Field<unknown>, (value as Record<string, unknown>)[name])) return false;
+  return true;
 }
 
 /** Text, UTF-8. */

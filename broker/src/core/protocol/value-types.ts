@@ -30,6 +30,7 @@ import {
 } from './values/message.ts';
 import { objectReference } from './values/object-reference.ts';
 import { clock, commandDistribution, partition, partitionAddition, partitionRemoval, requestBatch, routing } from './values/partition.ts';
+import { plainRun } from './values/plain-run.ts';
 import {
   adHocSubProcessInstruction,
   processInstance,
@@ -99,6 +100,7 @@ export const valueTypes = {
   KEY_LOOKUP: keyLookup,
   INSTANCE_WATCH: instanceWatch,
   RUN: run,
+  PLAIN_RUN: plainRun,
   OBJECT_REFERENCE: objectReference,
   RESOURCE: resource,
   AD_HOC_SUB_PROCESS_INSTRUCTION: adHocSubProcessInstruction,

@@ -80,6 +80,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   PROCESS_INSTANCE_MODIFICATION: processInstanceModificationCommands,
   ESCALATION: {},
   OBJECT_REFERENCE: {},
+  PLAIN_RUN: {},
   SIGNAL_SUBSCRIPTION: {},
   SIGNAL: signalCommands,
   RESOURCE_DELETION: resourceDeletionCommands,

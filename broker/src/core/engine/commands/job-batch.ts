@@ -1,6 +1,6 @@
 /** Processor of JOB_BATCH ACTIVATE: gives the first available jobs of a type to a worker. */
 
-import { documentEntries, documentOf, documentOfVariables } from '../../protocol/document.ts';
+import { documentEntries, documentMembers, documentOf, documentOfVariables } from '../../protocol/document.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
@@ -14,6 +14,7 @@ import { ask } from '../limits/borrower.ts';
 import { tellLender } from '../limits/exchange.ts';
 import { selectJobs } from '../limits/job-selection.ts';
 import type { Processing, Processors } from '../processing.ts';
+import type { JobRow } from '../state/jobs.ts';
 import { collectPastSuspended, holdJob } from '../suspension/holding.ts';
 
 type Command = RecordOf<'JOB_BATCH'>;
@@ -82,7 +83,7 @@ function collect(p: Processing, command: Command): Collected {
       collected.truncated = true;
       continue;
     }
-    const variables = variablesOf(p, row.value, fetchVariables);
+    const variables = variablesOf(p, row, fetchVariables);
     const headers = command.value.lostLeasesMax >= 0 ? fencedHeaders(row.value, p.state.journals.of(key)) : row.value.customHeaders;
     const size = Math.ceil((variables.length + headersLength(headers)) * 1.02) + JOB_OVERHEAD_BYTES;
     if (size > room) {
@@ -107,7 +108,11 @@ function tenantsOf(p: Processing, { value: { type, tenantIds } }: Command): read
   return named.filter((tenantId) => !p.state.suspensions.hasJobType(tenantId, type));
 }
 
-function variablesOf(p: Processing, job: Job, fetchVariables: readonly string[]): string {
+function variablesOf(p: Processing, { value: job, input }: JobRow, fetchVariables: readonly string[]): string {
+  if (input !== undefined)
+    return fetchVariables.length === 0
+      ? input
+      : documentOfVariables(documentMembers(input).filter(({ name }) => fetchVariables.includes(name)));
   const visible = visibleVariables(p, job.elementInstanceKey, fetchVariables);
   // A listener also sees the variables with which the task will be completed.
   const task =

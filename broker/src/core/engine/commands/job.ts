@@ -6,6 +6,7 @@ import { levelProblem } from '../../protocol/levels.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import { job } from '../../protocol/values/job.ts';
+import { completePlainRun } from '../enqueue/plain-run.ts';
 import { keepResult } from '../enqueue/result.ts';
 import { passMailbox, unreadInput } from '../enqueue/send.ts';
 import { NO_CATCH_EVENT_FOUND } from '../events/job.ts';
@@ -59,6 +60,7 @@ const ANY: readonly JobState[] = ['ACTIVATABLE', 'ACTIVATED', 'FAILED', 'ERROR_T
 function completeJob(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'complete', OPEN);
   if (isProblem(row)) return row;
+  if (completePlainRun(p, command, row)) return undefined;
   const context = contextOf(p, row.value.elementInstanceKey);
   if (context === undefined) return rejection('NOT_FOUND', `Expected to complete job ${command.key}, but its element instance has ended`);
   if (row.value.jobKind === 'TASK_LISTENER') return completeTaskListenerJob(p, command, row);

@@ -18,6 +18,7 @@ import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { HELD_IDS, holdId, notesRequest } from './held-ids.ts';
 import { openRun } from './open-run.ts';
+import { plainInput, startPlainRun } from './plain-run.ts';
 import { jobDefinitionWithId, startJob } from './start-job.ts';
 import { admit } from './taken-id.ts';
 
@@ -66,7 +67,9 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
     );
   const { bpmnProcessId, version, processDefinitionKey, tenantId } = row.value;
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
-  setLocal(p, instance, instance.processInstanceKey, value.variables);
+  const plain = plainInput(p, value);
+  if (plain === undefined) setLocal(p, instance, instance.processInstanceKey, value.variables);
+  else p.state.partition.useKey(instance.processInstanceKey + plain.inputCount);
   const created = processInstanceCreation.codec.copy(value);
   created.processInstanceKey = instance.processInstanceKey;
   created.processDefinitionKey = processDefinitionKey;
@@ -80,9 +83,11 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
   if (continues) Object.assign(created, { journal: [], checkpoint: '' });
   const isNoted = holdsId && notesRequest(p, value);
   if (isNoted) created.requestId = '';
-  const event = p.emitWhole('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
+  const event = p[plain ? 'composeWhole' : 'emitWhole']('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
   if (holdsId) holdId(p, created, isNoted ? [value.requestId] : []);
-  startJob(p, instance, options, { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId });
+  const run = { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId };
+  if (plain === undefined) startJob(p, instance, options, run);
+  else startPlainRun(p, created, plain, options, run);
   if (continues) continueJournal(p, instance.processInstanceKey, value);
   return event;
 }

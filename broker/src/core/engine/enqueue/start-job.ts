@@ -6,7 +6,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import { JOB_ID_HEADER } from '../../protocol/values/job.ts';
 import { hasRunDefaults, type JobOptions, type RunOptions, runOptions } from '../../protocol/values/job-options.ts';
 import { contextOf, type ElementContext, valueInScope } from '../lifecycle/element-context.ts';
-import { createJob } from '../lifecycle/jobs.ts';
+import { createJob, type JobPlan } from '../lifecycle/jobs.ts';
 import { type NewInstance, processValue } from '../lifecycle/start.ts';
 import type { Processing } from '../processing.ts';
 import type { ProcessRow } from '../state/definitions.ts';
@@ -15,7 +15,7 @@ import type { ElementInstanceRow } from '../state/element-instances.ts';
 const NO_HEADERS = {};
 
 /** What only some runs begin with. */
-interface RunStart {
+export interface RunStart {
   readonly id?: string;
   readonly isBlocked?: boolean;
   /** The idempotency key of the run that it continues. */
@@ -54,9 +54,14 @@ export function startJob(p: Processing, instance: NewInstance, options: JobOptio
   const task = p.models.element(processDefinitionKey, JOB_TASK_ID);
   const value = valueInScope(p.state.elements.get(processInstanceKey) as ElementInstanceRow, task);
   const { key } = p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATING', p.nextKey(), value);
+  createJob(contextOf(p, key) as ElementContext, planOf(p, processDefinitionKey, options, start), membersOf(p, options, start));
+  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);
+}
+
+export function planOf(p: Processing, definitionKey: number, options: JobOptions, start: RunStart): JobPlan {
   const { attempts: retries, priority, backoffFromMs: fromMs, backoffToMs: toMs } = options;
-  const plan = {
-    type: task.name,
+  return {
+    type: p.models.element(definitionKey, JOB_TASK_ID).name,
     retries,
     priority,
     headers: NO_HEADERS,
@@ -64,11 +69,9 @@ export function startJob(p: Processing, instance: NewInstance, options: JobOptio
     delayMs: delayOf(p, options),
     isBlocked: start.isBlocked === true,
   };
-  createJob(contextOf(p, key) as ElementContext, plan, membersOf(p, options, start));
-  p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);
 }
 
-function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> | undefined {
+export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }: RunStart): Partial<Value<'JOB'>> | undefined {
   if (p.state.partition.level < RUNS_LEVEL) return undefined;
   return { enqueuedAt: p.nowMs, run: runOptionsOf(options, id), customHeaders: jobId ? { [JOB_ID_HEADER]: jobId } : NO_HEADERS };
 }

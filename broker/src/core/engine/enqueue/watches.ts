@@ -12,8 +12,8 @@ const EXPIRED_PER_WATCH_MAX = 4;
 export const instanceWatchCommands: Processors<'INSTANCE_WATCH'> = {
   WATCH(p, { key, requestId }) {
     const { watches } = p;
-    const instance = p.state.elements.get(key);
-    if (instance?.elementType !== 'PROCESS' || p.state.incidents.isAnyIn(key)) {
+    const instance = p.state.plainRuns.get(key)?.value ?? p.state.elements.get(key);
+    if (instance?.processInstanceKey !== key || p.state.incidents.isAnyIn(key)) {
       p.answer(p.compose('INSTANCE_WATCH', 'NOTICED', key, {}));
       return undefined;
     }
@@ -40,6 +40,8 @@ export function noticeOutcomes(p: Processing): void {
   for (const record of p.records) {
     if (record.valueType === 'PROCESS_INSTANCE') {
       if (record.intent === 'ELEMENT_COMPLETED' || record.intent === 'ELEMENT_TERMINATED') notice(p, record.key);
+    } else if (record.valueType === 'PLAIN_RUN') {
+      if (record.intent === 'COMPLETED') notice(p, record.value.job.processInstanceKey);
     } else if (record.valueType === 'INCIDENT' && record.intent === 'CREATED') {
       for (const [instanceKey = -1] of record.value.elementInstancePath) notice(p, instanceKey);
     } else if (record.valueType === 'INSTANCE_MOVE' && record.intent === 'SEALED') {

@@ -28,7 +28,8 @@ import {
   messageTransferEvents,
   processMessageSubscriptionEvents,
 } from './message.ts';
-import { processInstanceEvents, variableEvents } from './process-instance.ts';
+import { plainRunEvents } from './plain-run.ts';
+import { instanceCreated, processInstanceEvents, variableEvents } from './process-instance.ts';
 import { scheduleEvents } from './schedule.ts';
 import { fullQueueEvents, heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
@@ -61,10 +62,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   VARIABLE: variableEvents,
   VARIABLE_DOCUMENT: { UPDATED: noStateChange },
   PROCESS_INSTANCE_CREATION: {
-    CREATED(state, record) {
-      state.creations.add(record.value.processInstanceKey, record.value);
-      (record.value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
-    },
+    CREATED: instanceCreated,
     JOINED: (state, record) => state.requests.remember(record),
   },
   ERROR: { CREATED: (state, record) => banFaulty(state, record.value.processInstanceKey, record.value.exceptionMessage) },
@@ -112,6 +110,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     RESTARTED: noStateChange,
     SENT: (state, record) => state.enqueueRequests.rememberSent(record),
   },
+  PLAIN_RUN: plainRunEvents(applyEvent),
   OBJECT_REFERENCE: { RELEASED: noStateChange },
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },
   AD_HOC_SUB_PROCESS_INSTRUCTION: {

@@ -5,7 +5,8 @@
 import { documentOfVariables } from '../../protocol/document.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
-import type { ElementInstanceRow, ElementState } from '../state/element-instances.ts';
+import { type ElementInstanceRow, type ElementState, newElementRow } from '../state/element-instances.ts';
+import type { RequestEvent } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import { variableRowOf } from '../state/variables.ts';
 import { type Appliers, noStateChange } from './applier.ts';
@@ -71,31 +72,16 @@ function enterScope(state: State, record: Record, scope: ElementInstanceRow): vo
 function newRow(state: State, record: Record): ElementInstanceRow {
   const { value } = record;
   const caller = state.elements.get(value.parentProcessInstanceKey);
-  return {
-    key: record.key,
-    state: 'ACTIVATING',
-    elementId: value.elementId,
-    elementType: value.bpmnElementType,
-    eventType: value.bpmnEventType,
-    flowScopeKey: value.flowScopeKey,
-    processInstanceKey: value.processInstanceKey,
-    processDefinitionKey: value.processDefinitionKey,
-    bpmnProcessId: value.bpmnProcessId,
-    version: value.version,
-    tenantId: value.tenantId,
-    parentProcessInstanceKey: value.parentProcessInstanceKey,
-    parentElementInstanceKey: value.parentElementInstanceKey,
-    calledInstanceKey: -1,
-    jobKey: -1,
-    listenersDone: 0,
-    interruptedBy: '',
-    loopCounter: 0,
-    loop: undefined,
-    fulfilled: false,
-    callDepth: value.flowScopeKey < 0 && caller !== undefined ? caller.callDepth + 1 : 0,
-    correlationLock: state.messageStarts.locks.get(record.key)?.correlationKey ?? '',
-    userTaskKey: -1,
-  };
+  const row = newElementRow(record.key, value, 'ACTIVATING');
+  if (value.flowScopeKey < 0 && caller !== undefined) row.callDepth = caller.callDepth + 1;
+  row.correlationLock = state.messageStarts.locks.get(record.key)?.correlationKey ?? '';
+  return row;
+}
+
+/** Applies PROCESS_INSTANCE_CREATION CREATED. */
+export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
+  state.creations.add(record.value.processInstanceKey, record.value);
+  (record.value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
 }
 
 function ended(state: State, record: Record): void {
@@ -112,16 +98,21 @@ function ended(state: State, record: Record): void {
     leaveScope(state, record);
     return;
   }
-  state.creations.table.delete(record.key);
-  state.sizes.ended(record.key);
-  if (state.moves.formerKeys.size > 0) state.moves.formerKeys.delete(record.key);
-  state.suspensions.instanceEnded(record.key);
-  state.partition.banned.delete(record.key);
-  state.messageStarts.locks.delete(record.key);
+  instanceEnded(state, record.key);
   if (state.journals.isCalled(record.key)) state.journals.calls.delete(record.key);
   else if (value.parentElementInstanceKey >= 0 && state.elements.get(value.parentElementInstanceKey) !== undefined) {
     state.elements.change(value.parentElementInstanceKey, { calledInstanceKey: -1 });
   }
+}
+
+/** Removes what other tables keep about a process instance. */
+export function instanceEnded(state: State, key: number): void {
+  state.creations.table.delete(key);
+  state.sizes.ended(key);
+  if (state.moves.formerKeys.size > 0) state.moves.formerKeys.delete(key);
+  state.suspensions.instanceEnded(key);
+  state.partition.banned.delete(key);
+  state.messageStarts.locks.delete(key);
 }
 
 /**

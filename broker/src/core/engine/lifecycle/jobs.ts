@@ -69,6 +69,15 @@ export function planJob(context: ElementContext, definition: JobDefinition): Job
  */
 export function createJob(context: ElementContext, plan: JobPlan, members?: Partial<Value<'JOB'>>): void {
   const { p, instance } = context;
+  const value = newJob(plan, instance, instance.elementId, context.key);
+  value.tags = p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [];
+  if (members !== undefined) Object.assign(value, members);
+  offerNewJob(p, p.emitWhole('JOB', 'CREATED', p.nextKey(), value).key, value, plan);
+}
+
+type Owner = Pick<ElementContext['instance'], 'bpmnProcessId' | 'version' | 'processDefinitionKey' | 'processInstanceKey' | 'tenantId'>;
+
+export function newJob(plan: JobPlan, instance: Owner, elementId: string, elementInstanceKey: number): ReturnType<typeof job.codec.copy> {
   const value = job.codec.copy(job.codec.initial);
   value.type = plan.type;
   value.retries = plan.retries;
@@ -80,12 +89,14 @@ export function createJob(context: ElementContext, plan: JobPlan, members?: Part
   value.processDefinitionVersion = instance.version;
   value.processDefinitionKey = instance.processDefinitionKey;
   value.processInstanceKey = instance.processInstanceKey;
-  value.elementId = instance.elementId;
-  value.elementInstanceKey = context.key;
+  value.elementId = elementId;
+  value.elementInstanceKey = elementInstanceKey;
   value.tenantId = instance.tenantId;
-  value.tags = p.state.creations.get(instance.processInstanceKey)?.value.tags ?? [];
-  if (members !== undefined) Object.assign(value, members);
-  const { key } = p.emitWhole('JOB', 'CREATED', p.nextKey(), value);
+  return value;
+}
+
+/** Puts a job that was just created under its limit, and offers it when its plan says so. */
+export function offerNewJob(p: Processing, key: number, value: Value<'JOB'>, plan: JobPlan): void {
   const limit = p.state.jobLimits.ofJob(plan.type, value.run.queue);
   if (limit !== undefined) assignBuckets(p, limit, [key]);
   const dueAtMs = plan.delayMs ? p.nowMs + plan.delayMs : -1;

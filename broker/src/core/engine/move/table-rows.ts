@@ -62,6 +62,7 @@ export function putRows(state: State, rows: InstanceRows, lists: readonly ListNa
 
 export function removeRows(state: State, rows: InstanceRows, lists: readonly ListName[]): void {
   requireRows(state, rows);
+  for (const { key } of rows.elements) state.plainRuns.expand(key);
   for (const list of lists.toReversed()) {
     // A job also leaves its lane.
     const table = list === 'jobs' ? state.jobs : state.tables.get(TABLE_IDS.get(list) ?? -1);

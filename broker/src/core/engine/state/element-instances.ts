@@ -2,6 +2,7 @@
  * Element instances: every process, scope and flow node that is active, and the sequence flows that
  * arrived at their targets.
  */
+import type { Value } from '../../protocol/value-types.ts';
 import type { ElementType, EventType } from '../../protocol/values/process-instance.ts';
 import { GroupIndex } from './group-index.ts';
 import type { Residency } from './residency.ts';
@@ -68,6 +69,42 @@ export interface ElementInstanceRow {
   readonly userTaskKey: number;
 }
 
+type DraftRow = { -readonly [M in keyof ElementInstanceRow]: ElementInstanceRow[M] };
+
+/** The row of an element instance that has nothing but what its record says. */
+export function newElementRow(key: number, value: Value<'PROCESS_INSTANCE'>, state: ElementState): DraftRow {
+  return {
+    key,
+    state,
+    elementId: value.elementId,
+    elementType: value.bpmnElementType,
+    eventType: value.bpmnEventType,
+    flowScopeKey: value.flowScopeKey,
+    processInstanceKey: value.processInstanceKey,
+    processDefinitionKey: value.processDefinitionKey,
+    bpmnProcessId: value.bpmnProcessId,
+    version: value.version,
+    tenantId: value.tenantId,
+    parentProcessInstanceKey: value.parentProcessInstanceKey,
+    parentElementInstanceKey: value.parentElementInstanceKey,
+    calledInstanceKey: -1,
+    jobKey: -1,
+    listenersDone: 0,
+    interruptedBy: '',
+    loopCounter: 0,
+    loop: undefined,
+    fulfilled: false,
+    callDepth: 0,
+    correlationLock: '',
+    userTaskKey: -1,
+  };
+}
+
+/** See `plain-runs.ts`. */
+export interface RunExpansion {
+  expand(elementKey: number): boolean;
+}
+
 const NOTHING: readonly TakenFlow[] = [];
 
 /**
@@ -84,6 +121,7 @@ export class ElementInstances {
    * while it grows.
    */
   readonly #instances = new Map<number, number>();
+  #plainRuns: RunExpansion | undefined;
 
   constructor(undoLog: UndoLog, residency: Residency) {
     this.table = new Table('element-instances', undoLog);
@@ -97,21 +135,26 @@ export class ElementInstances {
     });
   }
 
+  expandWith(plainRuns: RunExpansion): void {
+    this.#plainRuns = plainRuns;
+  }
+
   get(key: number): ElementInstanceRow | undefined {
-    const row = this.table.get(key);
-    if (row === undefined) this.#residency.require(key);
-    return row;
+    return this.cell(key)?.row;
   }
 
   /** Returns what holds the row of an element instance while the step goes on. */
   cell(key: number): Cell<ElementInstanceRow> | undefined {
     const cell = this.table.cell(key);
-    if (cell === undefined) this.#residency.require(key);
-    return cell;
+    if (cell !== undefined) return cell;
+    if (this.#plainRuns?.expand(key) === true) return this.table.cell(key);
+    this.#residency.require(key);
+    return undefined;
   }
 
   /** Stops the step if the element instance is paged out, and with it all that lies in its scope. */
   require(key: number): void {
+    this.#plainRuns?.expand(key);
     if (this.#residency.isUnknown(key) && !this.table.has(key)) this.#residency.stop([key]);
   }
 
@@ -219,7 +262,7 @@ export class ElementInstances {
     this.flows.delete(scopeKey);
   }
 
-  /** Counts process instances that are paged out, or no longer are. */
+  /** Counts process instances that have no row here, such as paged-out ones. */
   countPagedOut(processDefinitionKey: number, by: number): void {
     this.#count(processDefinitionKey, by);
   }
@@ -262,7 +305,7 @@ export class ElementInstances {
  * A row to be changed before it is put. Written out, so that all rows are objects of one form:
  * reading mixed ones costs ten times as much.
  */
-function copyOf(row: ElementInstanceRow): { -readonly [M in keyof ElementInstanceRow]: ElementInstanceRow[M] } {
+function copyOf(row: ElementInstanceRow): DraftRow {
   return {
     key: row.key,
     state: row.state,

@@ -7,7 +7,7 @@ import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { AgeIndex } from './heap.ts';
 import { PagedRows } from './paged-rows.ts';
-import { REQUEST_KEPT_MS } from './requests.ts';
+import { REQUEST_KEPT_MS, type RequestEvent } from './requests.ts';
 import type { Residency } from './residency.ts';
 import { Table } from './table.ts';
 import type { UndoLog } from './undo-log.ts';
@@ -46,7 +46,7 @@ export class EnqueueRequests {
     this.table.put(nameOfSend(value), { atMs, keys: value.isEnqueued ? [key, key] : [key] });
   }
 
-  remember({ value, timestampMs: atMs }: RecordOf<'PROCESS_INSTANCE_CREATION'>): void {
+  remember({ value, timestampMs: atMs }: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
     const name = nameOf(value);
     const before = this.table.get(name)?.keys;
     if (before === undefined) this.byAge.expireFew(atMs);

@@ -2,12 +2,14 @@
  * Pages: all rows of one process instance together. The store keeps instances that wait as pages, and
  * only there is a row of an instance that is paged out.
  */
+
 import type { ElementInstanceRow, ElementInstances } from './element-instances.ts';
 import { laneOf } from './job-lanes.ts';
 import { backsOffInMemory, type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
 import type { Journals } from './journals.ts';
 import type { WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
+import type { PlainRuns } from './plain-runs.ts';
 import type { Residency } from './residency.ts';
 import type { Table } from './table.ts';
 import { TABLES } from './tables.ts';
@@ -63,6 +65,7 @@ interface PagedTables {
   readonly elements: ElementInstances;
   readonly variables: Variables;
   readonly jobs: Jobs;
+  readonly plainRuns: PlainRuns;
   readonly journals: Journals;
   readonly userTasks: UserTasks;
 }
@@ -107,7 +110,12 @@ export class InstancePages {
       if (after === undefined) this.#deleted(key);
       this.#touch((after ?? before)?.value.processInstanceKey ?? -1);
     };
-    jobs.table.watch(changed);
+    jobs.table.watch((key, before, after) => {
+      if (after !== undefined || before?.input === undefined) return changed(key, before, after);
+      this.#deleted(key);
+      this.#deleted(before.value.processInstanceKey);
+      this.#ended(before.value.processInstanceKey);
+    });
     userTasks.table.watch(changed);
     journals.entries.watch((_key, before, after) => this.#touch((after ?? before)?.value.processInstanceKey ?? -1));
   }
@@ -264,6 +272,8 @@ export class InstancePages {
 
   /** All rows of an instance, a scope before what lies in it. Undefined: it has ended, or has more than `max`. */
   #rowsOf(instance: number, max: number): PageRow[] | undefined {
+    const plainKey = this.#of.plainRuns.jobKeyOf(instance);
+    if (plainKey >= 0) return this.#rowsOfPlainRun(instance, plainKey, max);
     const { elements, variables, jobs, journals, userTasks } = this.#of;
     const rows: PageRow[] = [];
     const mailbox = journals.mailboxOf(instance);
@@ -288,6 +298,17 @@ export class InstancePages {
       if (rows.length + scopes.length - next > max) return undefined;
     }
     for (const key of entries) add(journals.entries as never, key, journals.entries.get(key));
+    return rows;
+  }
+
+  #rowsOfPlainRun(instance: number, jobKey: number, max: number): PageRow[] | undefined {
+    const { jobs, journals } = this.#of;
+    const rows: PageRow[] = [{ table: jobs.table.id, key: jobKey, row: jobs.table.get(jobKey) as JobRow }];
+    const [mailbox, journal] = [journals.mailboxOf(instance), journals.of(jobKey)];
+    if (mailbox.size + journal.size === 0) return rows;
+    if (Number.isFinite(max) && exceedsPage(journal, mailbox.size)) return undefined;
+    for (const key of mailbox.keys().concat(journal.rowKeys()))
+      rows.push({ table: journals.entries.id, key, row: journals.entries.get(key) as object });
     return rows;
   }
 
@@ -323,8 +344,12 @@ export function pageIndexOf(instance: number, rows: readonly PageRow[]): PageInd
     if (key === instance && table === TABLES['element-instances']) ({ processDefinitionKey } = row as ElementInstanceRow);
     else if (table === TABLES['element-instances'] || table === TABLES['user-tasks']) keys.push(key);
     else if (table === TABLES.jobs) {
-      const { state, value } = row as JobRow;
+      const { state, value, input } = row as JobRow;
       if (state === 'ACTIVATED' || backsOffInMemory(row as JobRow)) return undefined;
+      if (input !== undefined) {
+        ({ processDefinitionKey } = value);
+        keys.push(value.elementInstanceKey);
+      }
       keys.push(key);
       if (state === 'ACTIVATABLE')
         jobs.push({ key, priority: value.priority, queue: laneOf(row as JobRow) ?? queueName(value.tenantId, value.type) });

@@ -1,5 +1,5 @@
 /** How large each process instance is, with the instances that it has called. */
-import type { ElementInstances } from './element-instances.ts';
+import type { ElementInstances, RunExpansion } from './element-instances.ts';
 import { entryBytes, type Journals } from './journals.ts';
 import { PagedMap } from './paged-map.ts';
 import { Table } from './table.ts';
@@ -53,8 +53,10 @@ export class InstanceSizes {
   readonly called: Table<number, CalledInstanceRow>;
   readonly #own = new Sums();
   readonly #calledByRoot = new Sums();
+  readonly #plainRuns: RunExpansion;
 
-  constructor(undoLog: UndoLog, elements: ElementInstances, variables: Variables, journals: Journals) {
+  constructor(undoLog: UndoLog, elements: ElementInstances, variables: Variables, journals: Journals, plainRuns: RunExpansion) {
+    this.#plainRuns = plainRuns;
     this.called = new Table('called-instances', undoLog);
     this.called.watch((_key, before, after) => {
       if (before !== undefined) this.#calledByRoot.add(before.rootKey, -before.elements, -before.bytes);
@@ -84,6 +86,7 @@ export class InstanceSizes {
 
   /** The size of an instance in memory, and of all called instances below the same root. */
   of(instanceKey: number): InstanceSize {
+    this.#plainRuns.expand(instanceKey);
     const own = this.#own.get(instanceKey);
     if (this.called.size === 0) return own;
     const noted = this.called.get(instanceKey);

@@ -1,6 +1,8 @@
 /** What waits for work or for a person: jobs, user tasks and incidents. */
+
 import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
+import type { RunExpansion } from './element-instances.ts';
 import { DueIndex, Heap } from './heap.ts';
 import { type JobLanes, laneOf } from './job-lanes.ts';
 import { compareJobs, PagedJobs, type WaitingJob } from './paged-jobs.ts';
@@ -27,6 +29,8 @@ export interface JobRow {
   readonly bucket?: string;
   /** It backs off, and a {@link DelayRow} has its date. */
   readonly hasDelayRow?: true;
+  /** Of a plain run: see `plain-runs.ts`. */
+  readonly input?: string;
 }
 
 /** From this feature level on, jobs that back off can be paged out. Earlier builds cannot read such a page. */
@@ -73,6 +77,7 @@ export class Jobs {
   readonly #delayed: Table<number, DelayRow>;
   readonly #residency: Residency;
   readonly #partition: PartitionState;
+  #plainRuns: RunExpansion | undefined;
 
   /** The jobs of a banned process instance never come due. */
   constructor(undoLog: UndoLog, residency: Residency, partition: PartitionState, lanes: JobLanes) {
@@ -103,6 +108,10 @@ export class Jobs {
     );
   }
 
+  expandWith(plainRuns: RunExpansion): void {
+    this.#plainRuns = plainRuns;
+  }
+
   get(key: number): JobRow | undefined {
     const row = this.table.get(key);
     if (row === undefined) this.#residency.require(key);
@@ -117,9 +126,24 @@ export class Jobs {
 
   /** Without a `bucket`, a job keeps the one that it has, as long as its limit has the same expression. */
   put(key: number, state: JobState, value: Value<'JOB'>, bucket?: string): void {
-    if (this.#residency.isUnknown(key)) this.get(key);
-    let row: JobRow = { state, value };
-    if (backsOffInMemory(row) && this.#partition.level >= PAGED_BACKOFF_LEVEL) row = { state, value, hasDelayRow: true };
+    const before = this.get(key);
+    const staysPlain = before?.input !== undefined && before.value.processDefinitionKey === value.processDefinitionKey;
+    if (!staysPlain) this.#expand(before);
+    this.#put(key, staysPlain ? { state, value, input: before.input } : { state, value }, bucket);
+  }
+
+  addPlain(key: number, value: Value<'JOB'>, input: string): void {
+    this.#put(key, { state: 'ACTIVATABLE', value, input }, undefined);
+  }
+
+  #expand(row: JobRow | undefined): void {
+    if (row?.input !== undefined) this.#plainRuns?.expand(row.value.processInstanceKey);
+  }
+
+  #put(key: number, draft: JobRow, bucket: string | undefined): void {
+    const { value } = draft;
+    let row = draft;
+    if (backsOffInMemory(row) && this.#partition.level >= PAGED_BACKOFF_LEVEL) row = { ...row, hasDelayRow: true };
     if (row.hasDelayRow === true || isDelayed(row))
       this.#delayed.put(key, { dueAtMs: value.recurringTime, processInstanceKey: value.processInstanceKey });
     else if (this.#delayed.size > 0) this.#delayed.delete(key);
@@ -133,6 +157,16 @@ export class Jobs {
 
   delete(key: number): void {
     const before = this.get(key);
+    this.#expand(before);
+    this.#delete(key, before);
+  }
+
+  /** Deletes a plain run as a whole. */
+  deletePlain(key: number): void {
+    this.#delete(key, this.get(key));
+  }
+
+  #delete(key: number, before: JobRow | undefined): void {
     if (before === undefined) return;
     this.table.delete(key);
     if (before.hasDelayRow === true || isDelayed(before)) this.#delayed.delete(key);

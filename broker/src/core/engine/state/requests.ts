@@ -20,13 +20,18 @@ type RequestType = 'PROCESS_INSTANCE_CREATION' | 'MESSAGE' | 'MESSAGE_CORRELATIO
 /** A command that can carry a request id, or an event that answers one. */
 export type RequestRecord = { [T in RequestType]: RecordOf<T> }[RequestType];
 
+/** As much of it as the table needs. */
+export type RequestEvent<Type extends RequestType = RequestType> = {
+  [T in Type]: Pick<RecordOf<T>, 'valueType' | 'intent' | 'key' | 'timestampMs' | 'value'>;
+}[Type];
+
 /** The event that answered a request; CORRELATING while there is no answer yet. */
 export interface RequestRow {
   readonly valueType: RequestType;
-  readonly intent: RequestRecord['intent'];
+  readonly intent: RequestEvent['intent'];
   readonly key: number;
   /** Without its variables. */
-  readonly value: RequestRecord['value'];
+  readonly value: RequestEvent['value'];
   readonly atMs: number;
   /** What the caller of a create has waited for. */
   readonly result?: Value<'PROCESS_INSTANCE_RESULT'>;
@@ -53,7 +58,7 @@ export class Requests {
   }
 
   /** What an earlier command with the same request id led to. */
-  find(record: RequestRecord): RequestRow | undefined {
+  find(record: RequestEvent): RequestRow | undefined {
     const { valueType, value } = record;
     const hasId = value.requestId !== '' || (valueType === 'PROCESS_INSTANCE_CREATION' && value.awaitedBy > 0);
     return hasId ? this.#tableOf(record).get(nameOf(record)) : undefined;
@@ -71,7 +76,7 @@ export class Requests {
   /**
    * Remembers an event as the answer of its request, and removes a few rows that are old enough.
    */
-  remember(record: RequestRecord): void {
+  remember(record: RequestEvent): void {
     if (record.value.requestId === '') return;
     const byAge = isCreate(record) ? this.createsByAge : this.byAge;
     byAge.expireFew(record.timestampMs);
@@ -100,16 +105,16 @@ export class Requests {
   }
 
   /** The request came to nothing: a repeat tries again. */
-  delete(record: RequestRecord): void {
+  delete(record: RequestEvent): void {
     if (record.value.requestId !== '') this.#tableOf(record).delete(nameOf(record));
   }
 
-  #tableOf(record: RequestRecord): Table<string, RequestRow> {
+  #tableOf(record: RequestEvent): Table<string, RequestRow> {
     return isCreate(record) ? this.creates : this.table;
   }
 }
 
-function isCreate({ valueType }: RequestRecord): boolean {
+function isCreate({ valueType }: RequestEvent): boolean {
   return valueType === 'PROCESS_INSTANCE_CREATION';
 }
 
@@ -117,7 +122,7 @@ function isCreate({ valueType }: RequestRecord): boolean {
  * Tenants choose their request ids without knowing of each other, so the tenant is part of the
  * name. Creates of the default tenant are known by the id alone, as version 0.1 stored them.
  */
-function nameOf(record: RequestRecord): string {
+function nameOf(record: RequestEvent): string {
   const { valueType, value } = record;
   return valueType === 'PROCESS_INSTANCE_CREATION' ? creationName(value) : `${valueType}\n${value.tenantId}\n${value.requestId}`;
 }

@@ -36,7 +36,7 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   // These only repeat an answer.
   requests: undefined,
   'create-requests': undefined,
-  // These keep a record without its variables.
+  // These keep a record without its variables. The end of a plain run drops its input itself, because an expansion only moves it.
   jobs: undefined,
   creations: undefined,
   // The others have no values of users.

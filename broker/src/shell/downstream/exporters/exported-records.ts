@@ -1,7 +1,9 @@
 /** Decodes the records that an exporter asked for. */
+
 import { BatchReader } from '../../../core/protocol/batch-codec.ts';
+import { expandRecord } from '../../../core/protocol/expand-record.ts';
 import { wireKey } from '../../../core/protocol/key.ts';
-import type { RecordType } from '../../../core/protocol/record.ts';
+import type { AnyRecord, RecordType } from '../../../core/protocol/record.ts';
 import { eventNumberOf } from '../../../core/protocol/record-codec.ts';
 import { type RecordOrigin, recordJson } from '../../../core/protocol/record-json.ts';
 import { valueTypes } from '../../../core/protocol/value-types.ts';
@@ -36,11 +38,8 @@ export function recordSelection(
   const isOnlyEvents = types.size === 1 && types.has('EVENT');
   const origin: RecordOrigin = { partition: number, deploymentPartition, partitionId, brokerVersion };
   return function* select(packed, isSnapshot) {
-    for (const { bytes, start } of packed) {
-      const reader = new BatchReader(bytes, start);
-      while (reader.next()) {
-        if (isOnlyEvents && eventNumberOf(bytes, reader.start) < 0) continue;
-        const record = reader.record();
+    for (const piece of packed) {
+      for (const record of recordsOf(piece, isOnlyEvents)) {
         const { position, timestampMs, recordType, valueType, intent } = record;
         if (!types.has(recordType) || (wantedValues.size > 0 && !wantedValues.has(valueType))) continue;
         const owner = valueTypes[valueType].keyOwner === 'deployment' ? deploymentPartition : number;
@@ -62,4 +61,14 @@ export function recordSelection(
       }
     }
   };
+}
+
+function* recordsOf({ bytes, start, firstPosition }: PackedRecords, isOnlyEvents: boolean): Iterable<AnyRecord> {
+  const reader = new BatchReader(bytes, start);
+  while (reader.next()) {
+    if (isOnlyEvents && eventNumberOf(bytes, reader.start) < 0) continue;
+    const record = reader.record();
+    if (record.valueType !== 'PLAIN_RUN') yield record;
+    else yield* expandRecord(record).filter(({ position }) => position >= firstPosition);
+  }
 }

@@ -1,9 +1,8 @@
 /** Builds the SQLite history of a partition at its cut. */
 import { mkdirSync } from 'node:fs';
-import { BatchReader } from '../../../core/protocol/batch-codec.ts';
 import type { LogBatch } from '../../partition/log/batch.ts';
 import { beginsLog } from '../../partition/replica/raft/raft-entries.ts';
-import { packBatches } from '../../partition/replica/records/packed-records.ts';
+import { packBatches, startOf } from '../../partition/replica/records/packed-records.ts';
 import { databasePath, emptyDatabase } from '../read-model/copy/database-files.ts';
 import { isDamage, SqlDatabase } from '../read-model/database.ts';
 import { ReadModelWriter } from '../read-model/read-model-writer.ts';
@@ -92,7 +91,5 @@ export async function addLog(
 function upTo(batch: LogBatch, position: number): LogBatch {
   if (batch.lastPosition <= position) return batch;
   const { term, firstPosition, body } = batch;
-  const reader = new BatchReader(body);
-  for (let at = firstPosition; at <= position; at++) reader.next();
-  return { term, firstPosition, lastPosition: position, body: body.subarray(0, reader.end), entries: [] };
+  return { term, firstPosition, lastPosition: position, body: body.subarray(0, startOf(batch, position + 1)), entries: [] };
 }

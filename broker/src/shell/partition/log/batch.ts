@@ -17,7 +17,7 @@ export interface LogBatch {
   readonly lastPosition: number;
   /** All entries in the form of {@link PackedEntries}. */
   readonly body: Uint8Array;
-  /** The entries from the position on that a reader has asked for. They are made when they are read. */
+  /** The entries from the position on that a reader has asked for. Only for batches whose entries take one position each. */
   readonly entries: readonly LogEntry[];
 }
 
@@ -27,7 +27,7 @@ export interface LogBatch {
  */
 export interface PackedEntries {
   readonly firstPosition: number;
-  /** At least 1. */
+  /** Positions, at least 1. An entry may take several. */
   readonly count: number;
   /**
    * For each entry its length (unsigned 32 bits, little-endian) and its content. The append copies

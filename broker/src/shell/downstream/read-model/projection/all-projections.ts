@@ -1,7 +1,9 @@
 /** The table of projections, and the function that projects the records of the log. */
 
 import { ReusingBatchReader } from '../../../../core/protocol/batch-codec.ts';
+import { expandRecord } from '../../../../core/protocol/expand-record.ts';
 import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
+import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { eventNumber, eventNumberOf, hasCaller } from '../../../../core/protocol/record-codec.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { OBJECT_REFERENCE_LEVEL } from '../../../../core/protocol/values/object-reference.ts';
@@ -43,6 +45,7 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
     PARKED: both(runEnded('PARKED'), jobs.PARKED),
   },
   RUN: runs,
+  PLAIN_RUN: { STARTED: projectExpanded, COMPLETED: projectExpanded },
   JOB_PROGRESS: jobProgress,
   JOB_BATCH: jobBatches,
   JOURNAL_ENTRY: journalEntries,
@@ -94,6 +97,10 @@ const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {
     ERROR_THROWN: both(jobFound, jobs.ERROR_THROWN),
   },
 };
+
+function projectExpanded(tables: Tables, record: RecordOf<'PLAIN_RUN'>): void {
+  for (const event of expandRecord(record)) ofLog.get(eventNumber(event.valueType, event.intent as never))?.(tables, event as never);
+}
 
 function both<T extends ValueTypeName>(first: Project<T> | undefined, second: Project<T> | undefined): Project<T> {
   return (tables, record) => {

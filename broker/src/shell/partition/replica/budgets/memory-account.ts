@@ -34,6 +34,9 @@ export class MemoryAccount {
     state.variables.table.watch((_key, _before, after) => {
       if (after !== undefined) this.#payloadBytes += after.value.length;
     });
+    state.jobs.table.watch((_key, before, after) => {
+      if (before === undefined) this.#payloadBytes += after?.input?.length ?? 0;
+    });
     state.messages.table.watch((_key, _before, after) => {
       if (after !== undefined && !state.messages.paged.isMoving) this.#payloadBytes += after.value.variables.length;
     });

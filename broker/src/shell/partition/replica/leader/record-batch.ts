@@ -1,5 +1,7 @@
 /** The records of the next batch. Each gets its position when it is added, and is encoded when the bytes are needed. */
+
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
+import { positionCountOf } from '../../../../core/protocol/expand-record.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { markContinued } from '../../../../core/protocol/record-codec.ts';
 import { ENTRY_LENGTH_BYTES, type PackedEntries } from '../../log/batch.ts';
@@ -26,6 +28,7 @@ export class RecordBatch {
   /** The newest records, and the source of each; see {@link add}. */
   #unencoded: AnyRecord[] = [];
   #sources: string[] = [];
+  /** Positions of the encoded records. */
   #encoded = 0;
   /** Offset of the newest encoded record. */
   #lastStart = 0;
@@ -47,8 +50,9 @@ export class RecordBatch {
     return this.#nextPosition - 1;
   }
 
+  /** Counts a record once for each of its positions. */
   get records(): number {
-    return this.#encoded + this.#unencoded.length;
+    return this.#encoded + this.#nextPosition - (this.#unencoded[0]?.position ?? this.#nextPosition);
   }
 
   get bytes(): number {
@@ -61,7 +65,8 @@ export class RecordBatch {
    * `source`: the variables of the command that it follows from.
    */
   add(record: AnyRecord, source = ''): void {
-    (record as { position: number }).position = this.#nextPosition++;
+    (record as { position: number }).position = this.#nextPosition;
+    this.#nextPosition += positionCountOf(record);
     if (this.#encoded >= DEFERRING_RECORDS_MAX && this.#unencoded.length === 0) return this.#encode(record, source);
     this.#unencoded.push(record);
     this.#sources.push(source);
@@ -88,7 +93,7 @@ export class RecordBatch {
       this.#frameEnds.push({ bytes: start, position: record.position, lastStart: this.#lastStart });
     }
     this.#lastStart = start;
-    this.#encoded++;
+    this.#encoded += positionCountOf(record);
   }
 
   /** Whether the record that begins at `start` does not fit into the last frame. */

@@ -15,7 +15,10 @@ export interface LogRange {
 export interface PackedRecords extends LogRange {
   /** The batches of the log, for a {@link BatchReader}. */
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Where the first record begins. Those before it are only there because others refer to them. */
+  /**
+   * Where the first record begins. Those before it are only there because others refer to them. The event of a plain run may
+   * begin before {@link firstPosition}.
+   */
   readonly start: number;
 }
 
@@ -32,10 +35,14 @@ export function packBatches(batches: readonly LogBatch[], range: LogRange): Pack
 }
 
 /** Returns where the record with a position begins in a batch. */
-function startOf({ body, firstPosition }: LogBatch, position: number): number {
+export function startOf({ body, firstPosition }: LogBatch, position: number): number {
   const reader = new BatchReader(body);
-  for (let at = firstPosition; at < position; at++) reader.next();
-  return reader.end;
+  let start = 0;
+  for (let next = firstPosition; next < position && reader.next(); start = reader.end) {
+    next += reader.positionCount();
+    if (next > position) break;
+  }
+  return start;
 }
 
 /** Returns the first record; undefined if there is none. */

@@ -1,5 +1,7 @@
 /** Reads the committed records of a partition from the log, and decodes them on request. */
+
 import { BatchReader } from '../../../../core/protocol/batch-codec.ts';
+import { expandRecord } from '../../../../core/protocol/expand-record.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import { turn } from '../../../platform/event-loop.ts';
@@ -96,8 +98,8 @@ function* decode(batches: readonly LogBatch[], from: number): Generator<DecodedR
   for (const { body } of batches) {
     const reader = new BatchReader(body);
     while (reader.next()) {
-      const record = reader.record();
-      if (record.position >= from) yield { record, bytes: reader.end - reader.start };
+      const records = expandRecord(reader.record());
+      for (const record of records) if (record.position >= from) yield { record, bytes: (reader.end - reader.start) / records.length };
     }
   }
 }

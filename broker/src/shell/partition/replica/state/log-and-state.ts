@@ -122,6 +122,7 @@ export function engineConfigOf({
     followUpsMax: FOLLOW_UPS_MAX,
     messageBytesMax: MESSAGE_BYTES_MAX,
     callDepthMax: CALL_DEPTH_MAX,
+    hasPlainRuns: true,
     levels,
   };
 }

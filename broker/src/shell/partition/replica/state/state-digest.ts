@@ -3,6 +3,7 @@
  * depend on their order, and a row can be added or taken away.
  */
 
+import { expandRow } from '../../../../core/engine/state/plain-runs.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import type { TableRow } from '../../../../core/engine/state/table.ts';
 import { turn } from '../../../platform/event-loop.ts';
@@ -22,9 +23,9 @@ export function addDigests(...digests: readonly bigint[]): bigint {
   );
 }
 
-/** Returns the digest of some rows. */
+/** Returns the digest of some rows. A run has the same in both of its forms. */
 export function digestOfRows(rows: readonly TableRow[]): bigint {
-  return addDigests(...rows.map(({ table, key, row }) => digestOfRow(table, key, row)));
+  return addDigests(rows.flatMap(expandRow).reduce((sum, { table, key, row }) => sum + digestOfRow(table, key, row), NO_ROWS));
 }
 
 /**
@@ -33,11 +34,11 @@ export function digestOfRows(rows: readonly TableRow[]): bigint {
  */
 export async function stateDigest(state: State, pagedOut?: Promise<bigint>): Promise<string> {
   // Rows are immutable, so this list keeps the state of this moment.
-  const rows = [...state.tables].flatMap(([id, table]) => [...table.entries()].map(([key, row]) => ({ id, key, row })));
+  const rows = [...state.tables].flatMap(([id, table]) => [...table.entries()].map(([key, row]) => ({ table: id, key, row })));
   let sum = (await pagedOut) ?? NO_ROWS;
-  for (const [index, { id, key, row }] of rows.entries()) {
+  for (const [index, row] of rows.entries()) {
     if (index % ROWS_PER_TURN === 0) await turn();
-    sum = addDigests(sum, digestOfRow(id, key, row));
+    sum = addDigests(sum, digestOfRows([row]));
   }
   return sum.toString(16).padStart(16, '0');
 }

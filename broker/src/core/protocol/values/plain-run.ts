@@ -1,0 +1,30 @@
+/** The two events of a plain run. `engine/enqueue/README.md` explains them. */
+import { documentText, type Field, type FieldValue, int, key } from '../field.ts';
+import { RUNS_LEVEL } from '../job-definition.ts';
+import { valueType } from '../value-type.ts';
+import { job } from './job.ts';
+import { processInstanceCreation } from './process-instance.ts';
+
+export interface PlainJob extends FieldValue<typeof job.codec> {}
+export interface PlainCreation extends FieldValue<typeof processInstanceCreation.codec> {}
+
+/**
+ * PLAIN_RUN: the start or the completion of a run as one event, whose key is that of the job. It stands for the events that
+ * `expandRecord` returns, and takes as many positions of the log. Users see only those.
+ */
+export const plainRun = valueType({
+  number: 248,
+  level: RUNS_LEVEL,
+  intents: { STARTED: 0, COMPLETED: 1 },
+  fields: {
+    /** As in JOB CREATED or JOB COMPLETED. */
+    job: job.codec as Field<PlainJob>,
+    /** The following are of STARTED. */
+    creation: processInstanceCreation.codec as Field<PlainCreation>,
+    /** Without white space or repeated names. Its members have the keys behind that of the instance; the creation has the next. */
+    input: documentText(),
+    inputCount: int(),
+    /** Of COMPLETED: the variable with the result. -1: the result is empty. */
+    resultKey: key(),
+  },
+});
