@@ -13,7 +13,7 @@ import { CallMetadata } from './call-metadata.ts';
 import { timerMs } from './cancellation.ts';
 import { type ClusterCommands, createClusterCommands } from './cluster-commands.ts';
 import type { VariableCodec } from './codec.ts';
-import { Connections } from './connections.ts';
+import { Connections, JOB_STREAM_WINDOW_BYTES } from './connections.ts';
 import { type DeprecatedClientMembers, withDeprecatedMembers } from './deprecated.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { Endpoint } from './endpoint.ts';
@@ -193,7 +193,12 @@ export function createClient(options: ClientOptions = {}): Client {
   const transport = new GrpcTransport({
     // The clients of a process share the connections for commands. Those for long calls belong to
     // one client, which counts their calls.
-    connections: new Connections(connect({}), () => connect({ 'grpc.use_local_subchannel_pool': 1 })),
+    connections: new Connections(connect({}), (isForJobStreams) =>
+      connect({
+        'grpc.use_local_subchannel_pool': 1,
+        ...(isForJobStreams && { 'grpc-node.flow_control_window': JOB_STREAM_WINDOW_BYTES }),
+      }),
+    ),
     authenticator,
     headers: options.headers,
     interceptor: composeInterceptors(options.interceptors ?? []),

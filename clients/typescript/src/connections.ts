@@ -17,11 +17,18 @@ export interface LongCallSlot {
  * 100 streams; HAProxy allows 100 and nginx 128 by default.
  */
 const LONG_CALLS_MAX = 100;
-/** Connections to one gateway for long calls. When all are full, further calls share them. */
+/** Connections to one gateway for each kind of long calls. When all are full, further calls share them. */
 const LONG_CONNECTIONS_MAX = 50;
+
+/**
+ * The HTTP/2 window of job streams, bytes. With the default of 64 KiB, each large job waits for a round trip. Credits limit these
+ * streams; on others, only the window keeps a gateway from pushing jobs to a reader that has no room.
+ */
+export const JOB_STREAM_WINDOW_BYTES = 512 * 1024;
 
 interface LongConnection {
   readonly gateways: GatewayList;
+  readonly isForJobStreams: boolean;
   calls: number;
 }
 
@@ -29,18 +36,18 @@ interface LongConnection {
 export class Connections {
   /** For calls that are answered at once. */
   readonly commands: GatewayList;
-  readonly #open: () => GatewayList;
+  readonly #open: (isForJobStreams: boolean) => GatewayList;
   readonly #long: LongConnection[] = [];
 
   /** `open` makes a list of the gateways that shares no connection with another list. */
-  constructor(commands: GatewayList, open: () => GatewayList) {
+  constructor(commands: GatewayList, open: (isForJobStreams: boolean) => GatewayList) {
     this.commands = commands;
     this.#open = open;
   }
 
   /** Finds room for a call that stays open: a long poll, a stream, an awaited result. */
-  reserve(): LongCallSlot {
-    const connection = this.#withRoom();
+  reserve(isForJobStreams = false): LongCallSlot {
+    const connection = this.#withRoom(isForJobStreams);
     connection.calls += 1;
     return {
       gateways: connection.gateways,
@@ -56,11 +63,12 @@ export class Connections {
     for (const { gateways } of this.#long) gateways.close();
   }
 
-  #withRoom(): LongConnection {
-    const free = this.#long.find(({ calls }) => calls < LONG_CALLS_MAX);
+  #withRoom(isForJobStreams: boolean): LongConnection {
+    const fitting = this.#long.filter((one) => one.isForJobStreams === isForJobStreams);
+    const free = fitting.find(({ calls }) => calls < LONG_CALLS_MAX);
     if (free !== undefined) return free;
-    if (this.#long.length >= LONG_CONNECTIONS_MAX) return this.#long.reduce((least, one) => (one.calls < least.calls ? one : least));
-    const opened = { gateways: this.#open(), calls: 0 };
+    if (fitting.length >= LONG_CONNECTIONS_MAX) return fitting.reduce((least, one) => (one.calls < least.calls ? one : least));
+    const opened = { gateways: this.#open(isForJobStreams), isForJobStreams, calls: 0 };
     this.#long.push(opened);
     return opened;
   }

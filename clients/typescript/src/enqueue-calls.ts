@@ -27,7 +27,7 @@ import {
   type JobDefinition,
   type JobRun,
 } from './job-definition.ts';
-import { groupsOf, joinTurn } from './joined-creations.ts';
+import { groupsOf, joinTurn, VARIABLES_LENGTH_MAX } from './joined-creations.ts';
 import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
@@ -51,6 +51,8 @@ const ENQUEUE_MANY = {
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
 /** Is added to the request part of a job with options of feature level 4. An older gateway then refuses it, and does not ignore them. */
 const NEWER_PARTS = 1_000;
+/** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
+const GROUPS_PER_CALL_MAX = 5;
 
 const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, at: true, tags: true, sequence: true };
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
@@ -71,12 +73,16 @@ const overridesId = ({ ifExists }: EnqueueJobRequest): boolean => ifExists !== u
 
 /** A job that waits for the end of the turn, and then for its answer. */
 interface Waiting extends Item {
-  readonly resolve: (run: Run | Promise<Run>) => void;
+  readonly resolve: (run: Run) => void;
   readonly reject: (error: unknown) => void;
 }
 
+interface Listed extends Waiting {
+  readonly index: number;
+}
+
 export function enqueueCalls(transport: Transport): EnqueueCommands {
-  const join = joinTurn<Waiting>(lengthOf, (group) => void sendGroup(transport, group));
+  const join = joinTurn<Waiting>(lengthOf, (group) => void sendGroups(transport, [group]));
   const send = (request: EnqueueJobRequest, options: CallOptions | undefined): Promise<Run> =>
     options !== undefined || transport.hasInterceptors
       ? sendAlone(transport, request, options)
@@ -103,57 +109,96 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
   const given: unknown = items;
   if (!Array.isArray(given)) throw invalidArgument(`Expected enqueueAll to get a list of items, but got ${typeof items}`);
   checkNames('options of enqueueAll', options ?? {}, CALL_OPTION_NAMES);
-  const requests = items.map(async (item) => {
-    checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
-    const request = requestOf(item?.job, item?.variables, item, transport.tenantId);
-    await checkInput(item.job, request.variables);
-    return request;
-  });
-  const runs: (Run | MillraceError)[] = [];
-  const valid: (Item & { readonly index: number })[] = [];
-  for (const [index, settled] of (await Promise.allSettled(requests)).entries())
-    if (settled.status === 'fulfilled') valid.push({ index, request: settled.value });
-    else runs[index] = MillraceError.from(settled.reason);
-  let unsent: MillraceError | undefined;
-  for (const group of groupsOf(valid, lengthOf, replaces)) {
-    const waiting: Waiting[] = [];
-    const answers = group.map(async ({ index, request }) => {
-      const run = unsent ?? new Promise<Run>((resolve, reject) => waiting.push({ request, resolve, reject })).catch(MillraceError.from);
-      return (runs[index] = await run);
-    });
-    if (!unsent) await sendGroup(transport, waiting, options);
-    const outcomes = await Promise.all(answers);
-    // Each further call would take as long to fail.
+  const runs: (Run | MillraceError)[] = Array(items.length);
+  const valid = await validItems(items, runs, transport.tenantId);
+  const hasOrder = valid.some(({ request }) => request.sequence !== undefined || request.debounceMs > 0n || overridesId(request));
+  const groups = [...groupsOf(valid, lengthOf, hasOrder ? replaces : undefined)];
+  // A call carries several groups only after one that has gone well.
+  for (let groupsMax = 1; groups.length > 0; ) {
+    const sent = takeCall(groups, groupsMax);
+    groupsMax = (await sendGroups(transport, sent, options)) && !hasOrder ? GROUPS_PER_CALL_MAX : 1;
+    const outcomes = sent.at(-1)?.map(({ index }) => runs[index]) ?? [];
     if (!outcomes.every((run) => MillraceError.is(run) && mayRetry(run, true))) continue;
+    // Each further call would take as long to fail.
     const cause = outcomes[0] as MillraceError;
     const settings = { retryable: true, details: { notWritten: true }, cause };
-    unsent ??= new MillraceError(cause.code, `The job was not sent, because those before it failed: ${cause.message}`, settings);
+    const unsent = new MillraceError(cause.code, `The job was not sent, because those before it failed: ${cause.message}`, settings);
+    for (const { reject } of groups.splice(0).flat()) reject(unsent);
   }
   return runs;
 }
 
-/** Settles each job, and never rejects. */
-async function sendGroup(transport: Transport, group: readonly Waiting[], options?: CallOptions): Promise<void> {
-  if (group.length === 1) return group[0]?.resolve(sendAlone(transport, group[0].request, options));
-  const requestId = randomUUID();
-  const items = group.map(({ request }, part) => Object.assign(request, { requestId, requestPart: firstPartOf(request) + part }));
+/** Each item settles its place in `runs`; an invalid one does so now. A promise for each would cost as much as its JSON. */
+async function validItems(items: readonly EnqueueItem[], runs: (Run | MillraceError)[], tenantId: string): Promise<Listed[]> {
+  const listed: Listed[] = [];
+  const checks: Promise<void>[] = [];
+  items.forEach((item, index) => {
+    const reject = (error: unknown): void => void (runs[index] ??= MillraceError.from(error));
+    try {
+      checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
+      const request = requestOf(item?.job, item?.variables, item, tenantId);
+      const check = checkInput(item.job, request.variables);
+      if (check !== undefined) checks.push(check.then(undefined, reject));
+      listed.push({ index, request, resolve: (run) => void (runs[index] = run), reject });
+    } catch (error) {
+      reject(error);
+    }
+  });
+  await Promise.all(checks);
+  return listed.filter(({ index }) => runs[index] === undefined);
+}
+
+/** Removes the first groups, as far as they fit one call, and at least one. */
+function takeCall(groups: Listed[][], groupsMax: number): Listed[][] {
+  let length = 0;
+  const end = groups.findIndex((group, at) => {
+    for (const { request } of group) length += request.variables.length + request.type.length + request.id.length;
+    return at === groupsMax || (at > 0 && length > VARIABLES_LENGTH_MAX);
+  });
+  return groups.splice(0, end < 0 ? groups.length : end);
+}
+
+/** Sends one call, with a request id for each group. Resolves when each job is settled: with true if none had to be sent again. */
+async function sendGroups(transport: Transport, groups: readonly (readonly Waiting[])[], options?: CallOptions): Promise<boolean> {
+  const only = groups.length === 1 && groups[0]?.length === 1 ? groups[0][0] : undefined;
+  if (only !== undefined) {
+    await sendAlone(transport, only.request, options).then(only.resolve, only.reject);
+    return true;
+  }
+  const items: EnqueueJobRequest[] = [];
+  for (const group of groups) {
+    const requestId = randomUUID();
+    group.forEach(({ request }, part) => {
+      request.requestId = requestId;
+      request.requestPart = firstPartOf(request) + part;
+      items.push(request);
+    });
+  }
   let isUnwritten = true;
   const failed = (error: MillraceError): void => void (isUnwritten &&= mayRetry(error, false));
   try {
     const answer = await transport.unary(ENQUEUE_MANY, { items }, { idempotent: true, failed }, options);
     const positions = tokensFromWire(answer.positions);
-    for (const [index, { request, resolve, reject }] of group.entries()) {
-      const result = answer.results[index] as EnqueueJobsResult;
-      if (result.run) {
-        resolve(runOf(request, result.run, positions));
-        continue;
+    const retries: Promise<void>[] = [];
+    let next = 0;
+    for (const group of groups) {
+      for (const { request, resolve, reject } of group) {
+        const result = answer.results[next++] as EnqueueJobsResult;
+        if (result.run) {
+          resolve(runOf(request, result.run, positions));
+          continue;
+        }
+        const error = itemError('EnqueueJob', { ...result, message: explainMissingMethod(result.message) });
+        if (!mayRetry(error, true)) reject(error);
+        else retries.push(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)).then(resolve, reject));
       }
-      const error = itemError('EnqueueJob', { ...result, message: explainMissingMethod(result.message) });
-      if (mayRetry(error, true)) resolve(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)));
-      else reject(error);
+      // A broker that refuses work gets the retries of one group at a time.
+      await Promise.all(retries);
     }
+    return retries.length === 0;
   } catch (error) {
-    for (const { request, reject } of group) reject(finalError(error, request, isUnwritten));
+    for (const { request, reject } of groups.flat()) reject(finalError(error, request, isUnwritten));
+    return false;
   }
 }
 

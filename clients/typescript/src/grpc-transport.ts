@@ -245,7 +245,7 @@ export class GrpcTransport implements Transport {
     if (signal !== undefined) allowManyListeners(signal);
     const headers = await this.#metadata.headersOf(name, options?.headers);
     const { metadata, authorization } = await withDeadline(this.#metadata.prepare(name, headers), connectUntilMs, signal);
-    const slot = this.#options.connections.reserve();
+    const slot = this.#options.connections.reserve(name === 'Work');
     try {
       const endpoint = slot.gateways.nextReady() ?? (await this.#connect(slot.gateways, name, connectUntilMs, signal));
       this.#checkOpen(name, signal);

@@ -25,7 +25,7 @@ import { write } from './write.ts';
 
 /** Most instances of one call, and the length of their variables after which the next call begins, in characters. */
 const ITEMS_MAX = 100;
-const VARIABLES_LENGTH_MAX = 256 * 1024;
+export const VARIABLES_LENGTH_MAX = 256 * 1024;
 
 const CREATE_MANY = {
   ...CommandsService.createProcessInstances,

@@ -1,7 +1,6 @@
 /** Encodes the messages of the job stream. Jobs arrive here as bytes and are not encoded again. */
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { WorkResponse } from '@millrace/proto/v1/job_stream';
-import { ByteWriter } from '../../../core/protocol/bytes.ts';
 
 /** Field tags of `WorkResponse.jobs` and of `JobBatch`. */
 const RESPONSE_JOBS = 0x12;
@@ -9,28 +8,40 @@ const BATCH_SUBSCRIPTION = 0x08;
 const BATCH_SEQUENCE = 0x10;
 const BATCH_JOBS = 0x1a;
 
-const batch = new ByteWriter();
-const message = new ByteWriter();
-
 /** Encodes a `WorkResponse`. */
 export function jobStreamMessage(response: WorkResponse): Buffer {
   return encodeMessage(WorkResponse, response);
 }
 
-/** Encodes a `WorkResponse` with a batch of encoded jobs. */
+/** Encodes a `WorkResponse` with a batch of encoded jobs. Its size is worked out first, so each job is copied once. */
 export function jobBatchMessage(subscription: number, sequence: number, jobs: readonly Uint8Array[]): Buffer {
-  batch.reset();
-  batch.byte(BATCH_SUBSCRIPTION);
-  batch.varint(subscription);
-  batch.byte(BATCH_SEQUENCE);
-  batch.varint(sequence);
+  let length = fieldBytes(subscription) + fieldBytes(sequence);
+  for (const job of jobs) length += fieldBytes(job.length) + job.length;
+  const message = Buffer.allocUnsafe(fieldBytes(length) + length);
+  let at = writeField(message, 0, RESPONSE_JOBS, length);
+  at = writeField(message, at, BATCH_SUBSCRIPTION, subscription);
+  at = writeField(message, at, BATCH_SEQUENCE, sequence);
   for (const job of jobs) {
-    batch.byte(BATCH_JOBS);
-    batch.bytes(job);
+    at = writeField(message, at, BATCH_JOBS, job.length);
+    message.set(job, at);
+    at += job.length;
   }
-  message.reset();
-  message.byte(RESPONSE_JOBS);
-  message.bytes(batch.view(0, batch.length));
-  // A small Buffer is a part of a larger one. Memory of its own would cost more than the encoding.
-  return Buffer.from(message.view(0, message.length));
+  return message;
+}
+
+/** The size of a tag with this varint. */
+function fieldBytes(value: number): number {
+  let bytes = 2;
+  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes++;
+  return bytes;
+}
+
+/** Writes a tag and a varint. Returns the offset behind them. */
+function writeField(message: Buffer, start: number, tag: number, value: number): number {
+  let at = start;
+  let rest = value;
+  message[at++] = tag;
+  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) message[at++] = rest | 0x80;
+  message[at] = rest;
+  return at + 1;
 }

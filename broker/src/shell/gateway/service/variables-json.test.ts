@@ -105,6 +105,11 @@ test('a fault behind thousands of nested values is found', () => {
   expect(isValid(`{"a":[${'{"b":[12,"x"]},'.repeat(2000)}]}`)).toBe(false);
 });
 
+test.each(['1', '[[]]', '{"":{}}', '"\\n"'])('a long list of %s does not exhaust the memory of the pattern', (item) => {
+  const items = `${item},`.repeat(262_000 / (item.length + 1));
+  expect([isValid(`{"a":[${items}1]}`), isValid(`{"a":[${items}]}`)]).toEqual([true, false]);
+});
+
 const documents = fc.dictionary(fc.string(), fc.jsonValue()).filter((value) => !/\d{19}/.test(JSON.stringify(value)));
 
 function parses(text: string): boolean {

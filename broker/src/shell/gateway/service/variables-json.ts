@@ -8,7 +8,7 @@ import { JsonScan } from './json-scan.ts';
 /** Levels of {@link COMMON_DOCUMENT}. Each one doubles the size of the pattern. */
 const COMMON_DEPTH_MAX = 4;
 /** The pattern takes memory for each token, so it gets no longer text. UTF-16 units. */
-const COMMON_LENGTH_MAX = 32 * 1024;
+const COMMON_LENGTH_MAX = 256 * 1024;
 
 const UNESCAPED = String.raw`[^"\\\x00-\x1f]*`;
 const STRING = String.raw`"${UNESCAPED}(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})${UNESCAPED})*"`;
