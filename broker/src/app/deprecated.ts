@@ -100,6 +100,7 @@ type LaterField =
 type LaterFieldOf<T> =
   | LaterField
   | (T extends { readonly retries: number } ? 'attempt' : never)
+  | (T extends { readonly outcome: unknown; readonly scopes: unknown } ? keyof T : never)
   | (T extends { readonly ifExists: unknown } ? 'atMs' : never)
   | (T extends { readonly messageNames: unknown } ? 'tags' | 'timeoutMs' | 'offset' | 'inputs' : never);
 

@@ -1,5 +1,6 @@
 /** Waits for the result of an instance. The gateway holds each call until there is one, for up to 50 s. */
-import { JobsService, type ResultIncident, ResultState } from '@millrace/proto/v1/jobs';
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import { GetResultRequest, JobsService, type ResultIncident, ResultState } from '@millrace/proto/v1/jobs';
 import { parseDuration } from './duration.ts';
 import { MillraceError } from './errors.ts';
 import type { ResultOptions } from './job-definition.ts';
@@ -13,6 +14,7 @@ const TIMEOUT_DEFAULT = '1m';
 /** Longest wait of a gateway, ms. */
 const WAIT_MS_MAX = 50_000;
 const method = 'GetResult';
+const GET_RESULT = { ...JobsService.getResult, requestSerialize: (message: GetResultRequest) => encodeMessage(GetResultRequest, message) };
 
 export async function awaitResult<Out>(transport: Transport, key: KeyInput, options: ResultOptions = {}): Promise<Out> {
   checkNames('options of result', options, { ...CALL_OPTION_NAMES, timeout: true });
@@ -26,7 +28,7 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
   const renew = (): void => void (request.waitMs = BigInt(waitMs()));
   do {
     renew();
-    const answer = await transport.unary(JobsService.getResult, request, { idempotent: true, waitMs: waitMs(), failed: renew }, ofCall);
+    const answer = await transport.unary(GET_RESULT, request, { idempotent: true, waitMs: waitMs(), failed: renew }, ofCall);
     if (answer.state === ResultState.RESULT_STATE_COMPLETED) return decodeVariables(answer.result) as Out;
     if (answer.incident !== undefined) throw incidentError(key, answer.incident);
     const { failure } = answer;

@@ -1,7 +1,7 @@
 /** The engine of one partition. See the README beside this file. */
 
 import { type FeatureLevels, LEVELS, levelRejection, rangeText } from '../protocol/levels.ts';
-import { type AnyCommand, type AnyRecord, type Rejection, rejection } from '../protocol/record.ts';
+import { type AnyCommand, type AnyRecord, type RecordOf, type Rejection, rejection } from '../protocol/record.ts';
 import { instanceOf, instanceToBan } from './banned.ts';
 import { processorOf } from './commands/index.ts';
 import { answerStays } from './commands/journal-stay.ts';
@@ -22,7 +22,7 @@ import { noteRunEvents } from './schedules/run-events.ts';
 import { skipFailedTime } from './schedules/schedule-draft.ts';
 import type { MissingRows } from './state/residency.ts';
 import { State } from './state/state.ts';
-import { Callers, type Step } from './step.ts';
+import { Callers, type EngineAnswer, type Step } from './step.ts';
 import { gate } from './suspension/gate.ts';
 import { refuseForeignTenant } from './target-tenant.ts';
 
@@ -79,12 +79,33 @@ export class Engine {
       releaseObjects(p);
       this.state.partition.commitKeys();
       this.state.undoLog.commit();
+      p.recentResults.note(p.records, this.state, p.nowMs);
       return { records: p.records, followUps, answers: p.answers, effects: p.effects, missing: undefined };
     } catch (fault) {
       this.#undo();
       const missing = this.state.residency.takeMissing();
       return missing === undefined ? this.#fail(command, fault) : { records: [], followUps: [], answers: [], effects: [], missing };
     }
+  }
+
+  /**
+   * Processes a command that changes no state and is in no log. Undefined: it needs rows from the store or is rejected, so nothing
+   * has happened, and it must go through the log.
+   */
+  processUnwritten(command: RecordOf<'INSTANCE_WATCH'>): readonly EngineAnswer[] | undefined {
+    const p = new Processing(this.state, this.#models, this.config, command, this.#callers);
+    this.state.undoLog.begin();
+    try {
+      if (this.#processOne(p, command) === undefined) {
+        this.state.undoLog.commit();
+        return p.answers;
+      }
+    } catch {
+      // `process` meets the same fault, and handles it.
+      this.state.residency.takeMissing();
+    }
+    this.#undo();
+    return undefined;
   }
 
   /**

@@ -117,6 +117,7 @@ export class Processing {
   readonly awaited: Awaited<AwaitedResult>;
   readonly awaitedDistributions: Awaited<AwaitedDistribution>;
   readonly watches: Watches;
+  readonly recentResults: Callers['recentResults'];
   readonly stays: Awaited<Stay>;
   #random: (() => number) | undefined;
   /** That of the current command. A follow-up has none. */
@@ -131,6 +132,7 @@ export class Processing {
     this.awaited = callers.results;
     this.awaitedDistributions = callers.distributions;
     this.watches = callers.watches;
+    this.recentResults = callers.recentResults;
     this.stays = callers.stays;
   }
 

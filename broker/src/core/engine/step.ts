@@ -1,6 +1,7 @@
 /** The result of processing a command. The partition acts on it. */
 import type { AnyCommand, AnyRecord } from '../protocol/record.ts';
 import { TenantUse } from '../protocol/shared-limit.ts';
+import { RecentResults } from './enqueue/recent-results.ts';
 import type { MissingRows } from './state/residency.ts';
 import type { Restorable, UndoLog } from './state/undo-log.ts';
 
@@ -177,6 +178,8 @@ export class Callers {
   /** They wait at most as long as a partition may take to acknowledge, see `RETRY_FIRST_MS`. */
   readonly distributions: Awaited<AwaitedDistribution>;
   readonly watches: Watches;
+  /** For those who ask a moment after the end. */
+  readonly recentResults = new RecentResults();
   /** By the key of the job. */
   readonly stays: Awaited<Stay>;
 

@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { jobProcessId, jobResource, jobTypeProblem, RESULT_VARIABLE } from '../../protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
-import type { AnyRecord } from '../../protocol/record.ts';
+import type { AnyRecord, RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { type JobOptions, jobOptions } from '../../protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
@@ -11,6 +11,7 @@ import { Watches } from '../step.ts';
 import { MovingFleet } from '../testing/moving-fleet.suite.ts';
 import { ControlledCluster } from '../testing/suspension.suite.ts';
 import { JOB_TYPES_MAX } from './job-definitions.ts';
+import { GENERATION_LENGTH_MAX, GENERATION_MS } from './recent-results.ts';
 
 type Creation = Partial<Value<'PROCESS_INSTANCE_CREATION'>>;
 
@@ -339,4 +340,53 @@ test('so does one that awaits the most results, and an outcome gives room back',
     (changes.mock.contexts[0] as Watches).instances.add(tenantId, max - 1);
     expect([watchNew(tenantId), watchNew(tenantId)]).toEqual([undefined, 'COMMAND_REJECTION']);
   }
+});
+
+describe('the leader', () => {
+  const outcomeOf = (cluster: Jobs, key: bigint, scopes: Value<'INSTANCE_WATCH'>['scopes'] = []): string => {
+    const { outcome, result } = (cluster.ask('INSTANCE_WATCH', 'GET', counterOfKey(key), { scopes }) as RecordOf<'INSTANCE_WATCH'>).value;
+    return outcome + result;
+  };
+
+  test('shows a run and its result only to those who may see it', () => {
+    const cluster = new Jobs();
+    const { key } = cluster.enqueue();
+    const own = { isAnyTenant: false, tenantIds: ['<default>'], isAnyProcess: false, processIds: ['job.mail'] };
+    const scopes = [own, { ...own, tenantIds: ['south'] }, { ...own, processIds: ['job.other'] }];
+    expect(scopes.map((scope) => outcomeOf(cluster, key, [scope]))).toEqual(['RUNNING', 'UNKNOWN', 'UNKNOWN']);
+    cluster.finish('{"a":1}');
+    expect(scopes.map((scope) => outcomeOf(cluster, key, [scope]))).toEqual(['COMPLETED{"a":1}', 'UNKNOWN', 'UNKNOWN']);
+  });
+
+  test('leaves incidents and other processes to the history', () => {
+    const [cluster, own] = [new Jobs(), new Jobs([OWN_PROCESS])];
+    const failed = cluster.enqueue().key;
+    cluster.ask('JOB', 'FAIL', cluster.take('mail'), { retries: 0 });
+    const { key } = runOf(own.ask('PROCESS_INSTANCE_CREATION', 'CREATE', -1, { bpmnProcessId: 'job.mail' }));
+    const whileOpen = outcomeOf(own, key);
+    own.finish();
+    expect([outcomeOf(cluster, failed), whileOpen, outcomeOf(own, key)]).toEqual(Array(3).fill('UNKNOWN'));
+  });
+
+  const finishMany = (count: number, length: number) => (cluster: Jobs) => {
+    for (let done = 0; done < count; done++) {
+      cluster.enqueue();
+      cluster.finish(`{"a":"${'x'.repeat(length)}"}`);
+    }
+  };
+
+  test.each<[string, (cluster: Jobs) => unknown]>([
+    ['some time', (cluster) => cluster.skip(2 * GENERATION_MS)],
+    ['a deletion', (cluster) => cluster.ask('HISTORY_DELETION', 'DELETE', -1)],
+    ['an erasure', (cluster) => cluster.ask('HISTORY_DELETION', 'ERASE', -1)],
+    ['its term', (cluster) => cluster.engines[0]?.forgetCallers()],
+    ['large ones', finishMany(20, GENERATION_LENGTH_MAX / 10)],
+  ])('forgets a result after %s', (_, happen) => {
+    const cluster = new Jobs();
+    const { key } = cluster.enqueue();
+    cluster.finish();
+    expect(outcomeOf(cluster, key)).toBe('COMPLETED{}');
+    happen(cluster);
+    expect(outcomeOf(cluster, key)).toBe('UNKNOWN');
+  });
 });

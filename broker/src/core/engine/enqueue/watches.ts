@@ -1,8 +1,11 @@
 /** Tells gateways when a process instance has an outcome. Only the leader knows who waits, so nothing is written. */
+import { isJobDefinition } from '../../protocol/job-definition.ts';
 import { rejection } from '../../protocol/record.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
+import type { Value } from '../../protocol/value-types.ts';
 import { WATCH_MS } from '../../protocol/values/instance-watch.ts';
 import type { Processing, Processors } from '../processing.ts';
+import { isAllowed } from '../schedules/views.ts';
 
 /** The instances of one partition that are watched. */
 const WATCHED: SharedLimit = { sharedMax: 100_000, tenantShare: 1_000, totalMax: 150_000 };
@@ -32,7 +35,23 @@ export const instanceWatchCommands: Processors<'INSTANCE_WATCH'> = {
     watches.set(key, [...staying, { requestId, tenantId: instance.tenantId, untilMs: p.nowMs + WATCH_MS }]);
     return undefined;
   },
+  GET(p, { key, value }) {
+    p.answer(p.compose('INSTANCE_WATCH', 'NOTICED', key, outcomeOf(p, key, value)));
+    return undefined;
+  },
 };
+
+/** Reads only what is in memory: most other keys are of runs that have ended long ago. */
+function outcomeOf(p: Processing, key: number, { scopes }: Value<'INSTANCE_WATCH'>): Partial<Value<'INSTANCE_WATCH'>> {
+  const { plainRuns, elements, incidents, definitions } = p.state;
+  const completed = p.recentResults.get(key, p.nowMs);
+  if (completed !== undefined)
+    return isAllowed(scopes, completed.tenantId, completed.bpmnProcessId) ? { outcome: 'COMPLETED', result: completed.variables } : {};
+  const open = plainRuns.get(key)?.value ?? elements.table.get(key);
+  if (open?.processInstanceKey !== key || !isAllowed(scopes, open.tenantId, open.bpmnProcessId)) return {};
+  const definition = definitions.get(open.processDefinitionKey);
+  return definition !== undefined && isJobDefinition(definition.value) && !incidents.isAnyIn(key) ? { outcome: 'RUNNING' } : {};
+}
 
 /** Must be called at the end of a step. */
 export function noticeOutcomes(p: Processing): void {

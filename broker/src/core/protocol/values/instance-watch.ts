@@ -1,11 +1,26 @@
 /** Records of callers that wait for the outcome of a process instance. */
+import { since, text, word } from '../field.ts';
+import { RUNS_LEVEL } from '../job-definition.ts';
 import { valueType } from '../value-type.ts';
+import { scopes } from './schedule.ts';
 
 /** After this time a partition forgets a watch, and its gateway makes a new one. Milliseconds. */
 export const WATCH_MS = 5 * 60_000;
 
 /**
  * INSTANCE_WATCH: WATCH is answered with NOTICED as soon as the instance of its key does not run here, or has an incident.
- * The answer is not written.
+ * GET is answered with NOTICED at once. The answers are not written, and the commands only if the leader cannot answer from its memory.
  */
-export const instanceWatch = valueType({ number: 210, level: 3, intents: { WATCH: 0, NOTICED: 1 }, fields: {} });
+export const instanceWatch = valueType({
+  number: 210,
+  level: 3,
+  intents: { WATCH: 0, NOTICED: 1, GET: 2 },
+  intentLevels: { GET: RUNS_LEVEL },
+  fields: {
+    /** Of GET: what the caller may see. Empty: everything. */
+    scopes: since(RUNS_LEVEL, scopes),
+    /** Of the answer to GET. UNKNOWN: it is no run, has an incident, has ended otherwise or earlier, is paged out, or is hidden. */
+    outcome: since(RUNS_LEVEL, word(['UNKNOWN', 'RUNNING', 'COMPLETED'], 'UNKNOWN')),
+    result: since(RUNS_LEVEL, text()),
+  },
+});

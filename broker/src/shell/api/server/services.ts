@@ -20,6 +20,7 @@ import * as suspensions from '../../gateway/service/commands/suspension-commands
 import { readOutcomes } from '../../gateway/service/commands/write-journal.ts';
 import { watchInstance } from '../../gateway/service/enqueue/instance-watches.ts';
 import { deployJobType } from '../../gateway/service/enqueue/job-definitions.ts';
+import { outcomeByKey } from '../../gateway/service/enqueue/leader-outcome.ts';
 import type { GatewayContext, ServiceContext } from '../../gateway/service/gateway-context.ts';
 import { giveBackJob } from '../../gateway/service/jobs/give-back.ts';
 import { extendLease } from '../../gateway/service/jobs/outcomes.ts';
@@ -106,6 +107,7 @@ const outcomes: WithoutMethod = {
   extendLease,
   deployJobType,
   watchInstance,
+  outcomeByKey,
   runByKey,
   runById,
   restartRun,

@@ -1,14 +1,22 @@
 /** The service millrace.v1.Jobs: enqueues jobs, and waits for results. */
 import { encodeMessage } from '@millrace/proto/fast-writer';
-import { EnqueueJobsResponse, JobsService } from '@millrace/proto/v1/jobs';
+import { EnqueueJobResponse, EnqueueJobsResponse, GetResultResponse, JobsService } from '@millrace/proto/v1/jobs';
 import { enqueueItem, enqueueJob, enqueueJobs, enqueueOne } from '../../gateway/service/enqueue/enqueue-jobs.ts';
 import { getResult } from '../../gateway/service/enqueue/get-result.ts';
 import { service, unary } from '../grpc/service.ts';
 import { PING_INTERVAL_MS } from '../wire/keepalive.ts';
 
-/** The generated service, with a faster encoder for its busiest response. */
+/** The generated service, with a faster encoder for its responses. */
 const definition = {
   ...JobsService,
+  enqueueJob: {
+    ...JobsService.enqueueJob,
+    responseSerialize: (response: EnqueueJobResponse): Buffer => encodeMessage(EnqueueJobResponse, response),
+  },
+  getResult: {
+    ...JobsService.getResult,
+    responseSerialize: (response: GetResultResponse): Buffer => encodeMessage(GetResultResponse, response),
+  },
   enqueueJobs: {
     ...JobsService.enqueueJobs,
     responseSerialize: (response: EnqueueJobsResponse): Buffer => encodeMessage(EnqueueJobsResponse, response),

@@ -9,7 +9,7 @@ export interface Gathered<K extends keyof Answers = keyof Answers> {
   readonly freshness: Freshness;
 }
 
-export interface AnswerSource extends Pick<ReadModel, 'freshness' | 'onChange'> {
+export interface AnswerSource extends Pick<ReadModel, 'freshness' | 'onChange' | 'revealed'> {
   /** The size of the question's filter is checked before. It never rejects. */
   ask(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem>;
 }

@@ -8,7 +8,18 @@ import { mergePages, mergeStatistics } from './questions/merge.ts';
 import { orderOf } from './questions/order.ts';
 import { type PlacedItem, rangeOf } from './questions/partition-questions.ts';
 import type { Answers, Question } from './questions/thread-messages.ts';
-import type { DeployedFile, Found, Freshness, Page, QuestionOptions, QuestionProblem, ReadModel, Search, Statistics } from './questions.ts';
+import type {
+  DeployedFile,
+  Found,
+  Freshness,
+  Page,
+  PositionToken,
+  QuestionOptions,
+  QuestionProblem,
+  ReadModel,
+  Search,
+  Statistics,
+} from './questions.ts';
 
 type ErrorGroup = Statistics['errors']['item'];
 
@@ -68,6 +79,10 @@ export class MergedReadModel implements ReadModel {
     const needsCompletions = name === 'errors' && found.answers.length > 1;
     const items = needsCompletions ? await this.#withLastCompletions(merged as readonly ErrorGroup[], options) : merged;
     return isProblem<QuestionProblem>(items) ? items : { items, ...found.freshness };
+  }
+
+  revealed(token: PositionToken): void {
+    this.source.revealed?.(token);
   }
 
   freshness(): Freshness {

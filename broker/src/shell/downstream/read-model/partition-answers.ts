@@ -7,7 +7,11 @@ import { type AnswerSource, type Gathered, isAboutDeployed } from './answer-sour
 import type { LocalAnswers, PartialAnswer } from './local-answers.ts';
 import { withBatchInstances } from './questions/batch-filter.ts';
 import type { Answers, Question } from './questions/thread-messages.ts';
-import type { Freshness, QuestionOptions, QuestionProblem } from './questions.ts';
+import type { Freshness, PositionToken, QuestionOptions, QuestionProblem } from './questions.ts';
+
+/** Longest wait for a position that the question does not name itself, ms. A history that lags by more is not waited for. */
+const REVEALED_WAIT_MS_MAX = 5_000;
+const CHEAPEST_QUESTION: Question = { kind: 'get', collection: 'processInstances', key: '0' };
 
 /** Asks another broker about one partition. */
 export type AskOther = (number: number, question: Question, options: QuestionOptions) => Promise<PartialAnswer | QuestionProblem>;
@@ -29,12 +33,33 @@ export class PartitionAnswers implements AnswerSource {
   readonly #othersBehindMs = new Map<number, number>();
   /** Since when the last answer about each partition was complete. Without an entry: it had all. */
   readonly #completeSinceMs = new Map<number, number>();
+  /** See `ReadModel.revealed`. By partition, until a question has waited for it. */
+  readonly #revealed = new Map<number, PositionToken>();
 
   constructor(parts: PartitionAnswersParts) {
     this.#parts = parts;
   }
 
-  async ask(given: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
+  revealed(token: PositionToken): void {
+    if (token.position > (this.#revealed.get(token.partitionId)?.position ?? 0n)) this.#revealed.set(token.partitionId, token);
+  }
+
+  async ask(question: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
+    if (this.#revealed.size > 0 && !isAboutDeployed(question)) await this.#reachRevealed(options);
+    return await this.#ask(question, options);
+  }
+
+  /** The caller has not asked for this wait, so its failure must not fail the question. */
+  async #reachRevealed({ partitions = this.#parts.partitions, after: named = [] }: QuestionOptions): Promise<void> {
+    const after = partitions
+      .flatMap((number) => this.#revealed.get(number) ?? [])
+      .filter((token) => !named.some(({ partitionId, position }) => partitionId === token.partitionId && position >= token.position));
+    if (after.length === 0 || this.freshness().behindMs >= REVEALED_WAIT_MS_MAX) return;
+    await this.#ask(CHEAPEST_QUESTION, { after, partitions: after.map(({ partitionId }) => partitionId), timeoutMs: REVEALED_WAIT_MS_MAX });
+    for (const token of after) if (this.#revealed.get(token.partitionId) === token) this.#revealed.delete(token.partitionId);
+  }
+
+  async #ask(given: Question, options: QuestionOptions): Promise<Gathered | QuestionProblem> {
     const question = await this.#withBatchInstances(given, options);
     if (isProblem<QuestionProblem>(question)) return question;
     const { local, askOther } = this.#parts;

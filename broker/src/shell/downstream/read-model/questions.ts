@@ -36,6 +36,8 @@ export interface ReadModel {
     about: Statistics[S]['about'],
     options?: QuestionOptions,
   ): Promise<(Freshness & { readonly items: readonly Statistics[S]['item'][] }) | QuestionProblem>;
+  /** A caller has seen the state at this position, so later questions wait for it, unless the history lags. A proxy leaves it to clusters. */
+  revealed?(token: PositionToken): void;
   /** Says how old the answers are at present. */
   freshness(): Freshness;
   /**

@@ -40,6 +40,7 @@ const PART_OF: Readonly<Record<string, string>> = {
   extendLease: 'work',
   deployJobType: 'enqueueJob',
   watchInstance: 'getResult',
+  outcomeByKey: 'getResult',
   runByKey: 'getRun',
   runById: 'getRun',
   sendByKey: 'sendToRun',

@@ -112,6 +112,8 @@ const rows = {
   enqueueJob: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   enqueueJobs: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   getResult: { permission: ['read', 'operate'], routing: 'key', fleet: 'proxy', askedBy: 'client' },
+  // A step of it, in the name of the caller. It adds no work, so neither a rate nor a full inbox refuses it.
+  outcomeByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
   // Steps of these, which a proxy takes in its own name.
   // Only an admitted command leads to it. On a full disk, that is a job that cannot end without its call.
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client', endsWork: true },

@@ -31,6 +31,8 @@ const NAMES_TENANT: ReadonlySet<string> = new Set([
   'CONDITIONAL_EVALUATION',
 ]);
 
+const HAS_SCOPES: ReadonlySet<string> = new Set(['SCHEDULE', 'SCHEDULE_LIST', 'RUN', 'INSTANCE_WATCH']);
+
 /** Returns the command in such a form that it changes only what belongs to some tenants, or a refusal. */
 export function limitedToTenants(command: AnyCommand, tenantIds: readonly string[], method: string): AnyCommand | Refusal {
   if (NAMES_TENANT.has(command.valueType) && 'tenantId' in command.value)
@@ -40,7 +42,7 @@ export function limitedToTenants(command: AnyCommand, tenantIds: readonly string
 
 /** Only its partition knows what a schedule starts or a run is, so their commands take the rules along. Undefined for other commands. */
 export function withScopes(command: AnyCommand, parts: readonly VisiblePart[]): AnyCommand | undefined {
-  if (command.valueType !== 'SCHEDULE' && command.valueType !== 'SCHEDULE_LIST' && command.valueType !== 'RUN') return undefined;
+  if (!HAS_SCOPES.has(command.valueType) || command.intent === 'WATCH') return undefined;
   return { ...command, value: { ...command.value, scopes: scopesOf(parts) } } as AnyCommand;
 }
 

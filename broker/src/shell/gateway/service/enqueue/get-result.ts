@@ -1,4 +1,4 @@
-/** Waits for the result of a process instance. The leader of its partition says when it is there, and the history says what it is. */
+/** Waits for the result of a process instance. The leader of its partition knows that of a run for a moment, and the history all others. */
 
 import { type GetResultRequest, type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -14,6 +14,7 @@ import { durationMs } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
 import { type Outcome, outcomeInHistory } from './instance-outcome.ts';
 import { outcomeNoticed } from './instance-watches.ts';
+import { outcomeAtLeader } from './leader-outcome.ts';
 
 /** Longest wait of one call, ms. Load balancers end calls that are silent for a minute, and a caller may have gone unnoticed. */
 const RESULT_WAIT_MS_MAX = 50_000;
@@ -36,7 +37,10 @@ export async function getResult(
 ): Promise<GetResultResponse | Refusal> {
   const { timers, shuttingDown, outcomeInLog } = context;
   const readModel = context.readModel?.();
-  const look = readModel === undefined ? outcomeInLog : (key: bigint) => outcomeInHistory(key, readModel, context, caller);
+  const look =
+    readModel === undefined
+      ? outcomeInLog
+      : async (key: bigint) => (await outcomeAtLeader(key, context, caller)) ?? outcomeInHistory(key, readModel, context, caller);
   if (look === undefined) return NO_RESULTS;
   const over = new AbortController();
   const end = (): void => over.abort();

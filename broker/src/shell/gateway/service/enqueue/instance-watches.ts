@@ -1,7 +1,7 @@
 /** Waits at the leader of a partition until an instance has an outcome. All callers of one gateway share one command for an instance. */
 import { counterOfKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { WATCH_MS } from '../../../../core/protocol/values/instance-watch.ts';
+import { instanceWatch, WATCH_MS } from '../../../../core/protocol/values/instance-watch.ts';
 import { Done, WatchedInstance } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
@@ -19,7 +19,12 @@ export const watchInstance: CommandRpc<WatchedInstance, Done> = {
   codec: commandCodec(WatchedInstance, Done),
   keyOf: ({ processInstanceKey }) => processInstanceKey,
   resultTimeoutOf: () => BigInt(WATCH_MS),
-  prepare: ({ processInstanceKey }) => ({ valueType: 'INSTANCE_WATCH', intent: 'WATCH', key: counterOfKey(processInstanceKey), value: {} }),
+  prepare: ({ processInstanceKey }) => ({
+    valueType: 'INSTANCE_WATCH',
+    intent: 'WATCH',
+    key: counterOfKey(processInstanceKey),
+    value: instanceWatch.codec.initial,
+  }),
   respond: () => ({}),
 };
 

@@ -98,12 +98,9 @@ export class Admission {
 
   #enqueue(command: AnyCommand, { signal, requestId, exempt }: SubmitOptions, bytes: number): Promise<Answer> {
     return new Promise((resolve) => {
-      this.#queues.inbox.add({
-        command,
-        requestId: this.#parts.requests.add(resolve, signal, requestId),
-        bytes,
-        endsWork: exempt === true,
-      });
+      const id = this.#parts.requests.add(resolve, signal, requestId);
+      if (command.valueType === 'INSTANCE_WATCH' && this.#queues.committed.processUnwritten(command, id)) return;
+      this.#queues.inbox.add({ command, requestId: id, bytes, endsWork: exempt === true });
       this.#queues.committed.forecast.waiting(command);
       this.#pacer.wake();
     });

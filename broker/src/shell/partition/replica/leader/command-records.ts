@@ -21,23 +21,33 @@ export class CommandRecords {
   /** Returns a record without a position. `requestId` is 0 when nobody waits for the answer. */
   of(command: AnyCommand, requestId: number, sourcePosition = -1): AnyRecord {
     this.#randomBytes ??= this.#random.bytes(RANDOM_BYTES);
-    // All records have their members in this order, so the engine sees one object shape. Spreading
-    // takes ten times as long.
-    const record = {
-      position: 0,
-      sourcePosition,
-      key: command.key,
-      timestampMs: this.#timestampMs,
-      recordType: 'COMMAND',
-      valueType: command.valueType,
-      intent: command.intent,
-      rejectionType: 'NULL_VAL',
-      rejectionReason: '',
-      operationReference: command.operationReference ?? -1,
-      requestId,
-      randomBytes: this.#randomBytes,
-      value: command.value,
-    } as AnyRecord;
-    return withCaller(record, command);
+    return commandRecordOf(command, requestId, this.#timestampMs, sourcePosition, this.#randomBytes);
   }
+}
+
+export function commandRecordOf(
+  command: AnyCommand,
+  requestId: number,
+  timestampMs: number,
+  sourcePosition = -1,
+  randomBytes?: Uint8Array,
+): AnyRecord {
+  // All records have their members in this order, so the engine sees one object shape. Spreading
+  // takes ten times as long.
+  const record = {
+    position: 0,
+    sourcePosition,
+    key: command.key,
+    timestampMs,
+    recordType: 'COMMAND',
+    valueType: command.valueType,
+    intent: command.intent,
+    rejectionType: 'NULL_VAL',
+    rejectionReason: '',
+    operationReference: command.operationReference ?? -1,
+    requestId,
+    randomBytes,
+    value: command.value,
+  } as AnyRecord;
+  return withCaller(record, command);
 }

@@ -4,10 +4,11 @@ import { queueName } from '../../../../core/engine/state/jobs.ts';
 import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import type { Effect, Step } from '../../../../core/engine/step.ts';
 import type { Problem } from '../../../../core/protocol/problem.ts';
-import { type AnyRecord, variablesOf } from '../../../../core/protocol/record.ts';
+import { type AnyRecord, type CommandOf, type RecordOf, variablesOf } from '../../../../core/protocol/record.ts';
 import { JobForecast } from '../jobs/job-forecast.ts';
 import { RECORDS_AHEAD } from '../state/page-store.ts';
 import { proofOf, withCause } from './causes.ts';
+import { commandRecordOf } from './command-records.ts';
 import type { DueCommands } from './due-commands.ts';
 import { LoopBrake } from './loop-brake.ts';
 import { count, type PartitionLoopParts } from './loop-parts.ts';
@@ -122,6 +123,16 @@ export class CommittedCommands {
     this.#waiting = next === commands.length ? [] : commands.slice(next);
     this.#sendJobNotices();
     return next;
+  }
+
+  /** Processes a command now, which spares it a commit. False: it must go through the log. */
+  processUnwritten(command: CommandOf<'INSTANCE_WATCH'>, requestId: number): boolean {
+    const { engine, clock, requests } = this.#parts;
+    // Otherwise the state may show what the next leader decides differently.
+    if (!this.#stages.outbox.answersEarly) return false;
+    const answers = engine.processUnwritten(commandRecordOf(command, requestId, clock.nowMs()) as RecordOf<'INSTANCE_WATCH'>);
+    for (const answer of answers ?? []) requests.answer(answer.requestId, answer.record, Math.max(0, this.#recordedPosition));
+    return answers !== undefined;
   }
 
   /** Returns what the command needs before it can be processed. */

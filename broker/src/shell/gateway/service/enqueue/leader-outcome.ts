@@ -1,0 +1,59 @@
+/** Asks the leader of a partition whether a run goes on or has just completed. That needs neither a commit nor a query. */
+import { GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
+import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
+import { counterOfKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { instanceWatch } from '../../../../core/protocol/values/instance-watch.ts';
+import { WatchedInstance } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
+import type { Caller } from '../authorization/caller.ts';
+import { commandCodec } from '../command-codec.ts';
+import { type CommandRpc, expectRecord } from '../command-rpc.ts';
+import type { ServiceContext } from '../gateway-context.ts';
+import { operations } from '../operations.ts';
+import type { Refusal } from '../refusal.ts';
+import { submitCommand } from '../submit.ts';
+
+/** After so long without an answer the history is asked, ms. */
+const ANSWER_MS_MAX = 1_000n;
+
+const STATES = {
+  UNKNOWN: ResultState.RESULT_STATE_UNSPECIFIED,
+  RUNNING: ResultState.RESULT_STATE_RUNNING,
+  COMPLETED: ResultState.RESULT_STATE_COMPLETED,
+};
+
+export const outcomeByKey: CommandRpc<WatchedInstance, GetResultResponse> = {
+  name: 'OutcomeByKey',
+  operation: operations.outcomeByKey,
+  codec: commandCodec(WatchedInstance, GetResultResponse),
+  keyOf: ({ processInstanceKey }) => processInstanceKey,
+  resultTimeoutOf: () => ANSWER_MS_MAX,
+  prepare: ({ processInstanceKey }) => ({
+    valueType: 'INSTANCE_WATCH',
+    intent: 'GET',
+    key: counterOfKey(processInstanceKey),
+    value: instanceWatch.codec.initial,
+  }),
+  respond(record, partition, context, { processInstanceKey }, position) {
+    const answer = expectRecord(record, 'INSTANCE_WATCH');
+    if (isProblem(answer)) return answer;
+    const { outcome, result } = answer.value;
+    // Programs await a result and then search for its run, and a result has no position that they could pass on.
+    if (outcome !== 'UNKNOWN') context.readModel?.()?.revealed?.({ partitionId: partition.number, position: BigInt(position) });
+    return { processInstanceKey, state: STATES[outcome], result };
+  },
+};
+
+/** Undefined: only the history can tell. It also words all refusals, and serves clusters that do not know this command. */
+export async function outcomeAtLeader(
+  processInstanceKey: bigint,
+  context: ServiceContext,
+  caller: Caller | undefined,
+): Promise<GetResultResponse | undefined> {
+  if ((context.cluster.upgrade?.level ?? RUNS_LEVEL) < RUNS_LEVEL) return undefined;
+  // A command takes only the cluster's rules along, and those of a proxy may be narrower.
+  const isProxy = !('router' in context);
+  if (isProxy && caller?.grant(operations.getResult).limits !== undefined) return undefined;
+  const answer = await submitCommand(outcomeByKey, { processInstanceKey }, context, { caller });
+  return isProblem<Refusal>(answer) || answer.state === STATES.UNKNOWN ? undefined : answer;
+}
