@@ -17,11 +17,12 @@ async function opponentOf(name, against, commandOf) {
   return { command: [...commandOf('peer'), '--engine', against], env: {} };
 }
 
-async function builtFolderOf(against) {
+/** Returns the folder of a checkout or commit, which it builds if need be. `engines`: what else the error offers. */
+export async function builtFolderOf(against, engines = Object.keys(peers)) {
   if (existsSync(programIn(against))) return resolve(against);
   const id = commitId(against);
   if (id !== undefined) return await buildCommit(id);
-  throw new Error(`Expected --against with a built checkout, a commit or one of ${Object.keys(peers).join(', ')}, but got '${against}'`);
+  throw new Error(`Expected --against with a built checkout, a commit or one of ${engines.join(', ')}, but got '${against}'`);
 }
 
 /**

@@ -5,6 +5,7 @@
  * - `--against COMMIT [--pairs 5]`: runs it in turn with the broker of that commit, and prints the ratios. The folder
  *   of a built checkout does, too
  * - `--against temporal|operaton`: the same with another engine, for `one-task`; `--against bullmq|dbos` for `end-to-end`
+ * - `--against bullmq,bullmq-everysec,graphile,graphile-batched,COMMIT`: any of these at once, for `everyday`
  * - `--svg FILE [--figure brokerCpuMicros]`: also draws one of them
  * - `--noisy yes`: accepts figures while other programs use the processors
  *
@@ -12,6 +13,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { compareEveryday } from './bench-everyday.mjs';
 import { benchCommand, printTables, quietFigures, writeChart } from './bench-figures.mjs';
 import { comparePairs } from './bench-pairs.mjs';
 import { runSuite } from './bench-suite.mjs';
@@ -43,5 +45,6 @@ let lines;
 if (own['--against'] === '') {
   lines = await quietFigures(commandOf(name), { echo: true, isNoiseAccepted });
   printTables(lines);
-} else lines = await comparePairs(name, commandOf, own['--against'], Number(own['--pairs']), isNoiseAccepted);
+} else if (name === 'everyday') lines = await compareEveryday(commandOf(name), own['--against'], Number(own['--pairs']), isNoiseAccepted);
+else lines = await comparePairs(name, commandOf, own['--against'], Number(own['--pairs']), isNoiseAccepted);
 if (own['--svg'] !== '') writeChart(own['--svg'], lines, own['--figure']);

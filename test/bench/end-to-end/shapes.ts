@@ -16,7 +16,7 @@ export interface Shape {
 }
 
 /** 460 bytes of JSON: what a single job gets, and what the last job of each shape returns. */
-export function orderOf(id: number): Record<string, unknown> {
+export function orderOf(id: number): { readonly id: number } & Record<string, unknown> {
   return { id, customer: { name: 'Test Customer', number: 12_345, tags: ['a', 'b'] }, total: 6.5, note: 'n'.repeat(350) };
 }
 

@@ -69,7 +69,7 @@ export class ClosedLoop {
    * for a part of the engine that can fall behind. The loop stops for it before and after, so all of its work counts.
    */
   async measure(seconds: number, cpuMicros: () => number, caughtUp?: () => Promise<unknown>): Promise<LoopFigures> {
-    if (caughtUp !== undefined) await this.#stopUntil(caughtUp);
+    if (caughtUp !== undefined) await this.stopUntil(caughtUp);
     this.completed = 0;
     this.#errors = 0;
     this.#toJobMs = [];
@@ -77,7 +77,7 @@ export class ClosedLoop {
     const before = { machine: machineMicros(), engine: cpuMicros(), own: process.cpuUsage(), atMs: performance.now() };
     if (caughtUp !== undefined) this.run(this.#start);
     await wait(seconds * 1000);
-    if (caughtUp !== undefined) await this.#stopUntil(caughtUp);
+    if (caughtUp !== undefined) await this.stopUntil(caughtUp);
     const { user, system } = process.cpuUsage(before.own);
     const engine = cpuMicros() - before.engine;
     const others = machineMicros() - before.machine - engine - user - system;
@@ -113,7 +113,8 @@ export class ClosedLoop {
     this.#answered(slot);
   }
 
-  async #stopUntil(caughtUp: () => Promise<unknown>): Promise<void> {
+  /** Stops, and waits for the open instances and then for `caughtUp`. */
+  async stopUntil(caughtUp: () => Promise<unknown>): Promise<void> {
     this.stop();
     while (this.#slots.some(({ open }) => open > 0)) await wait(TICK_MS);
     await caughtUp();

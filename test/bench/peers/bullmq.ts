@@ -1,10 +1,12 @@
-/** BullMQ on Redis: the shape `job` of the benchmark `end-to-end`, driven by BullMQ's own queue and worker. */
+/** BullMQ on Redis: the shape `job` of the benchmark `end-to-end` and the loads of `everyday`, driven by BullMQ's own queue and worker. */
+import type { ChildProcess } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { eventually, freePort, runProgram, stopProgram } from '../../exporters/target.ts';
-import { cpuMicros } from '../../process-usage.ts';
+import { cpuMicros, residentBytes } from '../../process-usage.ts';
 import { OpenInstances } from '../end-to-end/open-instances.ts';
 import { orderOf } from '../end-to-end/shapes.ts';
+import type { Payload, Queues } from '../everyday/queues.ts';
 import { type StartPeer, startEngine } from './peer.ts';
 import { fetchedOnce, requireCommand } from './programs.ts';
 
@@ -13,17 +15,24 @@ const IOREDIS_VERSION = '5.11.1';
 const QUEUE = 'bench';
 /** Completed jobs that Redis keeps. By default it would keep all of them in memory. */
 const KEPT_JOBS_MAX = 1_000;
-/** Redis writes to the disk before it answers, as a broker does. */
-const DURABLE = ['--save', '', '--appendonly', 'yes', '--appendfsync', 'always'];
+
+/** When Redis syncs its log: before each answer, as a broker does, or once a second. */
+type Sync = 'always' | 'everysec';
+
+interface Closable {
+  close(): Promise<void>;
+}
+
+interface SdkQueue extends Closable {
+  add(name: string, data: object): Promise<{ waitUntilFinished(events: Closable): Promise<Payload> }>;
+  addBulk(jobs: readonly object[]): Promise<unknown>;
+}
 
 /** What is used of the package `bullmq`. */
 interface Sdk {
-  readonly Queue: new (name: string, options: object) => { add(name: string, data: object): Promise<unknown>; close(): Promise<void> };
-  readonly Worker: new (
-    name: string,
-    handler: (job: { readonly data: { readonly id: number } }) => Promise<object>,
-    options: object,
-  ) => { close(): Promise<void> };
+  readonly Queue: new (name: string, options: object) => SdkQueue;
+  readonly QueueEvents: new (name: string, options: object) => Closable;
+  readonly Worker: new (name: string, handler: (job: { readonly data: Payload }) => Promise<object>, options: object) => Closable;
 }
 
 async function fetchSdk(folder: string): Promise<void> {
@@ -31,29 +40,56 @@ async function fetchSdk(folder: string): Promise<void> {
   await runProgram('npm', ['install', '--prefix', folder, '--ignore-scripts', '--no-audit', '--no-fund', ...packages]);
 }
 
-export const startBullmq: StartPeer = async (folder, loop) => {
+async function startRedis(folder: string, sync: Sync): Promise<{ sdk: Sdk; redis: ChildProcess; connection: object }> {
   requireCommand('redis-server', 'install Redis, such as the package redis-server of Debian');
   const packages = await fetchedOnce(`bullmq-${BULLMQ_VERSION}-ioredis-${IOREDIS_VERSION}`, fetchSdk);
   const require = createRequire(join(packages, 'package.json'));
-  const { Queue, Worker } = require('bullmq') as Sdk;
+  const storage = ['--dir', folder, '--save', '', '--appendonly', 'yes', '--appendfsync', sync];
   const connection = { host: '127.0.0.1', port: await freePort() };
-  const redis = await startEngine(folder, 'redis-server', [
-    '--bind',
-    connection.host,
-    '--port',
-    `${connection.port}`,
-    '--dir',
-    folder,
-    ...DURABLE,
-  ]);
+  const redis = await startEngine(folder, 'redis-server', ['--bind', connection.host, '--port', `${connection.port}`, ...storage]);
   await eventually(() => runProgram('redis-cli', ['-p', `${connection.port}`, 'ping'], { stdio: 'ignore' }), 'Redis does not start');
+  return { sdk: require('bullmq') as Sdk, redis, connection };
+}
+
+export async function startBullmqQueues(folder: string, sync: Sync): Promise<Queues> {
+  const { sdk, redis, connection } = await startRedis(folder, sync);
+  const opened: Closable[] = [];
+  return {
+    hasResults: true,
+    folder,
+    queue(name) {
+      const queue = new sdk.Queue(name, { connection });
+      // Only a queue whose results are awaited pays for reading its events.
+      let events: Closable | undefined;
+      opened.push({ close: () => queue.close().then(() => events?.close()) });
+      return {
+        async add(data) {
+          const job = await queue.add('j', data);
+          return { result: () => job.waitUntilFinished((events ??= new sdk.QueueEvents(name, { connection, lastEventId: '0' }))) };
+        },
+        addAll: (payloads, idOf) => queue.addBulk(payloads.map((data) => ({ name: 'j', data, opts: idOf ? { jobId: idOf(data) } : {} }))),
+        work(concurrency, handler, options) {
+          const kept = options?.isEndless ? { removeOnComplete: { count: KEPT_JOBS_MAX } } : {};
+          const worker = new sdk.Worker(name, ({ data }) => Promise.resolve(handler(data)), { connection, concurrency, ...kept });
+          return Promise.resolve(() => worker.close());
+        },
+      };
+    },
+    cpuMicros: () => cpuMicros(redis),
+    residentBytes: () => residentBytes(redis),
+    stop: () => Promise.all(opened.map((one) => one.close())).then(() => stopProgram(redis)),
+  };
+}
+
+export const startBullmq: StartPeer = async (folder, loop) => {
+  const { sdk, redis, connection } = await startRedis(folder, 'always');
   const open = new OpenInstances(loop);
-  const queue = new Queue(QUEUE, { connection });
+  const queue = new sdk.Queue(QUEUE, { connection });
   const handler = ({ data: { id } }: { readonly data: { readonly id: number } }): Promise<object> => {
     open.finish(id);
     return Promise.resolve(orderOf(id));
   };
-  const worker = new Worker(QUEUE, handler, { connection, concurrency: loop.inFlight, removeOnComplete: { count: KEPT_JOBS_MAX } });
+  const worker = new sdk.Worker(QUEUE, handler, { connection, concurrency: loop.inFlight, removeOnComplete: { count: KEPT_JOBS_MAX } });
   return {
     protocol: 'redis',
     start: (slot) => open.start(slot, (id) => queue.add('work', orderOf(id))),
