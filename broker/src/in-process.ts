@@ -57,7 +57,7 @@ export interface InProcessBroker {
   read(): Promise<readonly RecordLine[]>;
   /**
    * Resolves when there are new records, when a demand was opened or closed, or when the signal
-   * aborts.
+   * aborts. A change since the last call of `demands` counts too, once, so a caller may await something between the two.
    */
   more(signal: AbortSignal): Promise<void>;
   /** Whether all commands are processed and all records have been read. */
@@ -141,13 +141,24 @@ async function startInMemory({ partitions = 1, timeZone = 'UTC', history }: InPr
 class Demands {
   readonly open = new Set<() => OpenDemand>();
   readonly #listeners = new Set<() => void>();
+  /** Whether the last list is still right. Undefined: none was made since the last wait began. */
+  #listed: 'current' | 'outdated' | undefined;
+
+  list(): OpenDemand[] {
+    this.#listed = 'current';
+    return [...this.open].map((demand) => demand());
+  }
 
   changed(): void {
+    this.#listed &&= 'outdated';
     for (const listener of [...this.#listeners]) listener();
   }
 
-  /** Resolves with the next change, or when the signal aborts. */
+  /** Resolves with the next change, or when the signal aborts. At once if the last list has missed a change. */
   change(signal: AbortSignal): Promise<void> {
+    const isMissed = this.#listed === 'outdated';
+    this.#listed = undefined;
+    if (isMissed) return Promise.resolve();
     return new Promise((resolve) => {
       const done = (): void => {
         this.#listeners.delete(done);
@@ -178,7 +189,7 @@ function inProcess(
     address: broker.gatewayAddress,
     managementAddress: broker.managementAddress,
     restAddress: broker.restAddress,
-    demands: () => [...demands.open].map((demand) => demand()),
+    demands: () => demands.list(),
     restraints,
     async read() {
       const lines: RecordLine[] = [];
@@ -245,10 +256,14 @@ async function readFeed(feed: Feed, lines: RecordLine[]): Promise<void> {
 
 /** Waits until a reader has records, a demand has changed or the signal aborts. */
 async function waitForChange(readers: readonly RecordReader[], demands: Demands, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
   const done = new AbortController();
-  const both = AbortSignal.any([signal, done.signal]);
-  await Promise.race([...readers.map((reader) => reader.more(both)), demands.change(both)]);
-  done.abort();
+  const end = (): void => done.abort();
+  // A listener keeps a signal of `AbortSignal.timeout` from being collected before it fires. On Node 20, `AbortSignal.any` does not.
+  signal.addEventListener('abort', end);
+  await Promise.race([...readers.map((reader) => reader.more(done.signal)), demands.change(done.signal)]);
+  signal.removeEventListener('abort', end);
+  end();
 }
 
 /** Wraps a partition, so that its open demands for jobs are known. */

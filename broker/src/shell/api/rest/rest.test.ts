@@ -71,12 +71,15 @@ test('the OpenAPI document describes every operation', async () => {
 });
 
 test('a worker that hangs up during its poll does not get the next job', async () => {
-  const body = JSON.stringify({ type: 'lost', timeout: 60_000, maxJobsToActivate: 1 });
+  // The poll outlasts the test, so only the hang-up can close its demand.
+  const body = JSON.stringify({ type: 'lost', timeout: 60_000, maxJobsToActivate: 1, requestTimeout: 600_000 });
   const opened = request(`http://${broker.restAddress}/v2/jobs/activation`, { method: 'POST' });
-  opened.on('error', () => undefined);
+  const ends: unknown[] = [];
+  opened.on('error', (error) => ends.push(error)).on('response', ({ statusCode }) => ends.push(statusCode));
   opened.end(body);
   const wait = async (count: number): Promise<void> => {
     while (broker.demands().length !== count) {
+      if (count > 0) expect(ends, 'the poll has ended before its demand was seen').toEqual([]);
       await broker.read();
       await broker.more(AbortSignal.timeout(5_000));
     }
