@@ -73,7 +73,8 @@ test('the OpenAPI document describes every operation', async () => {
 test('a worker that hangs up during its poll does not get the next job', async () => {
   // The poll outlasts the test, so only the hang-up can close its demand.
   const body = JSON.stringify({ type: 'lost', timeout: 60_000, maxJobsToActivate: 1, requestTimeout: 600_000 });
-  const opened = request(`http://${broker.restAddress}/v2/jobs/activation`, { method: 'POST' });
+  // A connection that an earlier test has left open may be about to close.
+  const opened = request(`http://${broker.restAddress}/v2/jobs/activation`, { method: 'POST', agent: false });
   const ends: unknown[] = [];
   opened.on('error', (error) => ends.push(error)).on('response', ({ statusCode }) => ends.push(statusCode));
   opened.end(body);

@@ -194,6 +194,9 @@ interface Asked {
 }
 
 async function answerOperation({ request, response, url, caller }: Asked, options: Served): Promise<void> {
+  const gone = new AbortController();
+  if (response.closed) gone.abort();
+  else response.on('close', () => gone.abort());
   // Loaded with the first request, because most brokers of tests never get one.
   const [{ findOperation }, body] = await Promise.all([import('./api.ts'), bodyOf(request, options.bodyBudget)]);
   const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
@@ -205,8 +208,6 @@ async function answerOperation({ request, response, url, caller }: Asked, option
   audit(options.log, servedBy(operation), caller, { path: url.pathname });
   // A connection that stays open would delay the shutdown.
   if (options.gateway.shuttingDown.aborted) response.setHeader('connection', 'close');
-  const gone = new AbortController();
-  response.on('close', () => gone.abort());
   const asked: RestRequest = {
     path,
     query: url.searchParams,

@@ -132,6 +132,7 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
     // A client that has gone away must not get the next job.
     request.signal.addEventListener('abort', () => poll.cancel(), { once: true });
     poll.start();
+    if (request.signal.aborted) poll.cancel();
   });
 }
 
