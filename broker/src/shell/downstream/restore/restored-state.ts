@@ -133,7 +133,8 @@ export class RestoredState {
       const taken = pages.take(PAGES_PER_COMMIT, lastOldKey);
       const rows: RowChange[] = [];
       for (const table of this.state.tables.values()) table.takeDirty(rows);
-      orThrow(await this.#store.commit({ position, changes: rows.concat(await pages.changesOf(taken)) }));
+      const { level } = this.state.partition;
+      orThrow(await this.#store.commit({ position, level, changes: rows.concat(await pages.changesOf(taken, level)) }));
       await pages.stored(taken);
     } while (this.state.pages.hasMore);
   }

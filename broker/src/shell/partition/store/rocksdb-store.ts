@@ -1,13 +1,14 @@
 /** The state store of real brokers, on RocksDB. */
+
 import type RocksDB from 'rocksdb-native';
 import type { WriteBatch } from 'rocksdb-native';
-import type { RowChange } from '../../../core/engine/state/table.ts';
 import { FIRST_LEVEL } from '../../../core/protocol/levels.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { turn } from '../../platform/event-loop.ts';
 import { explainRocksDbFailure } from '../../platform/system-requirements.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { chunksOf, unpackRows } from './copied-rows.ts';
+import { PACKED_VALUES_LEVEL, packValues, unpackValues } from './packed-values.ts';
 import { openProblemKind } from './rocksdb-errors.ts';
 import { RocksFiles, writeBufferBytes } from './rocksdb-files.ts';
 import { decodeRow, encodeRow, RowCodec, type RowForm } from './row-codec.ts';
@@ -43,9 +44,12 @@ const LARGE_ROWS_PER_READ = 64;
 /**
  * Format of keys and rows. A store with a higher format is refused. Since format 2, rows may omit
  * the names of their members. Since format 3, process instances that wait are pages. Format 4
- * has further tables. A new format is appended with its first feature level, and is written only from then on.
+ * has further tables, and format 5 packed values. A new format is appended with its first feature level, and is written only from then on.
  */
-export const STORE_FORMATS: readonly StoreFormat[] = [{ level: FIRST_LEVEL, format: 4 }];
+export const STORE_FORMATS: readonly StoreFormat[] = [
+  { level: FIRST_LEVEL, format: 4 },
+  { level: PACKED_VALUES_LEVEL, format: 5 },
+];
 
 interface StoreFormat {
   readonly level: number;
@@ -172,7 +176,7 @@ class RocksStore implements StateStore {
       const problem = refuseBatch(batch, this.#committedPosition);
       if (problem !== undefined) return problem;
       const write = this.#database.write({ capacity: capacityFor(batch.changes.length), autoDestroy: true });
-      await this.#addChanges(write, batch.changes).catch((error: unknown) => {
+      await this.#addChanges(write, batch).catch((error: unknown) => {
         // The database would not close while the batch is open.
         write.destroy();
         throw error;
@@ -214,7 +218,7 @@ class RocksStore implements StateStore {
       const range = { gte: tableStart(firstTable), lt: tableStart(lastTable + 1) };
       for await (const { key, value } of this.#database.iterator(range, { capacity: LARGE_ROWS_PER_READ })) {
         const decoded = decodeRowKey(key);
-        visit(decoded.table, decoded.key, this.#codec.decode(value));
+        visit(decoded.table, decoded.key, this.#decode(decoded.table, value));
       }
       return undefined;
     });
@@ -225,7 +229,7 @@ class RocksStore implements StateStore {
       const batch = this.#database.read({ capacity: capacityFor(rows.length), autoDestroy: true });
       const reading = Promise.all(rows.map(({ table, key }) => batch.get(encodeRowKey(table, key))));
       batch.tryFlush();
-      return (await reading).map((bytes) => (bytes === null ? undefined : this.#codec.decode(bytes)));
+      return (await reading).map((bytes, at) => (bytes === null ? undefined : this.#decode((rows[at] as RowAddress).table, bytes)));
     });
   }
 
@@ -235,18 +239,18 @@ class RocksStore implements StateStore {
       const range = { gte: encodeRowKey(table, `${after}\0`), lt: encodeRowKey(table, before) };
       const found: KeyedRow[] = [];
       for await (const { key, value } of this.#database.iterator(range, { capacity: Math.min(max, ROWS_PER_READ), limit: max }))
-        found.push([decodeRowKey(key).key, this.#codec.decode(value)]);
+        found.push([decodeRowKey(key).key, this.#decode(table, value)]);
       return found;
     });
   }
 
   scan(table: number): TableScan {
-    const codec = this.#codec;
+    const decode = (bytes: Buffer): Row => this.#decode(table, bytes);
     const rows = this.#rowsNow(table, table);
     return {
       async *[Symbol.asyncIterator]() {
         for (let row = await rows.next(); row !== undefined; row = await rows.next())
-          yield [decodeRowKey(row.key).key, codec.decode(row.value)] as const;
+          yield [decodeRowKey(row.key).key, decode(row.value)] as const;
       },
       close: () => rows.close(),
     };
@@ -280,6 +284,10 @@ class RocksStore implements StateStore {
     this.#failure = closedProblem;
     await this.#closeDatabase();
     return problem;
+  }
+
+  #decode(table: number, bytes: Buffer): Row {
+    return unpackValues(table, this.#codec.decode(bytes));
   }
 
   /** It does not wait its turn: commits go on. */
@@ -323,7 +331,7 @@ class RocksStore implements StateStore {
   }
 
   /** Encodes the rows in pieces, so that a large batch does not stop the partition meanwhile. */
-  async #addChanges(write: WriteBatch, changes: readonly RowChange[]): Promise<void> {
+  async #addChanges(write: WriteBatch, { changes, level = FIRST_LEVEL }: StateBatch): Promise<void> {
     // The batch before is written, or the disk has refused it.
     this.#memory.reset();
     const allocate = (bytes: number): Buffer => this.#memory.take(bytes);
@@ -331,7 +339,7 @@ class RocksStore implements StateStore {
       if (start > 0) await turn();
       for (const { table, key, row } of changes.slice(start, start + ROWS_PER_TURN)) {
         const keyBytes = encodeRowKey(table, key, allocate);
-        if (row) write.tryPut(keyBytes, this.#codec.encode(row, allocate));
+        if (row) write.tryPut(keyBytes, this.#codec.encode(level < PACKED_VALUES_LEVEL ? row : packValues(table, row, allocate), allocate));
         else write.tryDelete(keyBytes);
       }
     }

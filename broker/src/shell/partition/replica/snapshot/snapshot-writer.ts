@@ -117,8 +117,7 @@ export class SnapshotWriter {
     this.#notePayload();
     // What the disk has refused waits for the interval.
     const mayWriteEarly = this.#phase === 'waiting' && this.#refused === undefined;
-    const isEarly =
-      mayWriteEarly && (this.#askForFlush() || memory?.wantsWrite === true || this.#countChangedRows(position) >= this.#rowsPerCommit);
+    const isEarly = mayWriteEarly && (this.#askForFlush() || memory?.wantsWrite === true || this.#hasBatch(position));
     if (this.#phase !== 'due' && !isEarly) return this.#phase === 'writing' && this.#parts.machine.pages.hasTooManyNew;
     this.#cancel?.();
     this.#phase = 'writing';
@@ -178,6 +177,11 @@ export class SnapshotWriter {
     health.unflushedPayloadBytes = (machine.pages.memory?.payloadBytes ?? 0) - this.#payloadBytes.flushed;
   }
 
+  /** Instances beyond the pages of one batch would be written row by row first, and then again as pages. */
+  #hasBatch(position: number): boolean {
+    return this.#parts.machine.pages.excess >= PAGES_PER_COMMIT || this.#countChangedRows(position) >= this.#rowsPerCommit;
+  }
+
   /** Returns the number of changed rows, or 0 if they were counted only a few records ago. */
   #countChangedRows(position: number): number {
     if (Math.abs(position - this.#countedAt) < POSITIONS_PER_COUNT) return 0;
@@ -216,7 +220,7 @@ export class SnapshotWriter {
     if (this.#refused !== undefined) return this.#write(this.#refused.batch, this.#refused.pages);
     if (changes === undefined) return;
     const { position, rows, pages, level, erasedPosition } = changes;
-    await this.#write({ position, level, changes: rows.concat(await this.#parts.machine.pages.changesOf(pages)) }, pages);
+    await this.#write({ position, level, changes: rows.concat(await this.#parts.machine.pages.changesOf(pages, level)) }, pages);
     if (this.#refused !== undefined) return;
     this.#parts.purge.look(erasedPosition);
     if (this.#phase !== 'stopped') this.#shrinker.look(rows.length + pages.length === 0);

@@ -2,6 +2,7 @@
  * Tests that an engine whose process instances are in the store behaves like one that has everything in
  * memory, while instances are written, removed from memory and read at the same time.
  */
+
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { Engine } from '../../../../core/engine/engine.ts';
@@ -10,9 +11,11 @@ import type { JobRow } from '../../../../core/engine/state/jobs.ts';
 import type { RowChange } from '../../../../core/engine/state/table.ts';
 import { TABLES } from '../../../../core/engine/state/tables.ts';
 import type { Step } from '../../../../core/engine/step.ts';
+import { jobResource } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
+import { jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import { turn } from '../../../platform/event-loop.ts';
 import { createSeededRandom } from '../../../platform/random.ts';
 import { MemoryStore } from '../../store/memory-store.ts';
@@ -27,6 +30,7 @@ const config: EngineConfig = {
   followUpsMax: 99,
   messageBytesMax: 4 * 1024 * 1024,
   callDepthMax: 100,
+  hasPlainRuns: true,
 };
 /** Tables of the store. */
 const [PAGES, PAGE_TOTALS] = [1_000, 1_003];
@@ -150,7 +154,7 @@ class Pair {
       const rows: RowChange[] = [];
       for (const table of engine.state.tables.values()) table.takeDirty(rows);
       const position = this.#position;
-      const changes = rows.concat(await pages.changesOf(taken));
+      const changes = rows.concat(await pages.changesOf(taken, engine.state.partition.level));
       await turn();
       expect(await this.#store.commit({ position, changes })).toBeUndefined();
       await turn();
@@ -321,5 +325,37 @@ test.each([0, 10])('the lanes of a limit keep their order over a restart, with %
     await pair.restart();
   }
   expect([...pair.paging.engine.state.jobs.queue.paged.counts()]).toEqual([]);
+  await pair.compare();
+});
+
+test.each([0, 5])('plain runs are stored, expanded and read back with %i in memory', async (inMemory) => {
+  const pair = await start(inMemory);
+  const random = createSeededRandom(inMemory);
+  const give = (valueType: keyof typeof valueTypes, intent: string, value: object, key = -1): Promise<Step> =>
+    pair.run({ valueType, intent, key, value: valueTypes[valueType].codec.complete(value) } as AnyCommand);
+  await give('PARTITION', 'CONFIGURE', { level: 4 });
+  await give('DEPLOYMENT', 'CREATE', { resources: [jobResource('work')] });
+  const [held, runs]: [number[], number[]] = [[], []];
+  const enqueue = async (): Promise<void> => {
+    const enqueued = jobOptions.complete({ priority: random.integer(3) });
+    const [event] = (await give('PROCESS_INSTANCE_CREATION', 'ENQUEUE', { bpmnProcessId: 'job.work', variables: '{"a":1}', enqueued }))
+      .records;
+    if (event?.valueType === 'PLAIN_RUN') runs.push(event.value.job.processInstanceKey, event.value.job.elementInstanceKey);
+  };
+  const anyScope = (): number => runs[random.integer(runs.length + 1)] ?? 1;
+  const actions = [
+    enqueue,
+    enqueue,
+    enqueue,
+    async () => held.push(...jobsOf(await pair.run(activate(2)))),
+    () => give('JOB', 'COMPLETE', { variables: '{"b":2}' }, held.shift()),
+    () => give('JOB', 'YIELD', {}, held.pop()),
+    () => give('VARIABLE_DOCUMENT', 'UPDATE', { scopeKey: anyScope(), variables: '{"c":3}' }),
+    () => give('PROCESS_INSTANCE', 'CANCEL', {}, anyScope()),
+    () => (random.integer(6) === 0 ? pair.restart() : void pair.write()),
+  ];
+  for (let step = 0; step < 400; step++) await actions[random.integer(actions.length)]?.();
+  expect(runs.length).toBeGreaterThan(100);
+  await pair.restart();
   await pair.compare();
 });

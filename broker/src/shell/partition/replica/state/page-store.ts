@@ -10,8 +10,10 @@ import type { MissingRows } from '../../../../core/engine/state/residency.ts';
 import type { State } from '../../../../core/engine/state/state.ts';
 import { completeRow } from '../../../../core/engine/state/stored-rows.ts';
 import type { RowChange, TableRow } from '../../../../core/engine/state/table.ts';
+import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import { turn } from '../../../platform/event-loop.ts';
+import { PAGES } from '../../store/packed-values.ts';
 import type { StateStore, TableScan } from '../../store/state-store.ts';
 import type { MemoryAccount } from '../budgets/memory-account.ts';
 import { RowStore } from './row-store.ts';
@@ -19,8 +21,6 @@ import { addDigests, digestOfRows, NO_ROWS } from './state-digest.ts';
 
 /** The highest table of the state. Behind it are those of the pages. */
 export const STATE_TABLE_MAX = 999;
-/** Pages by process instance. */
-const PAGES = 1_000;
 /** From the key of an element instance or a job to its process instance. */
 const PAGE_KEYS = 1_001;
 /** Jobs in pages that wait for a worker, in service order. */
@@ -43,11 +43,15 @@ const ROWS_PER_TURN = 10_000;
 const KEYS_PER_READ = 500;
 /** Jobs of a queue that are read together. */
 const JOBS_PER_READ = 1_000;
+const JOBS_REMEMBERED_MAX = 4 * JOBS_PER_READ;
 
 /** When a step lacks rows that were not foreseen, so many records behind it are looked at again. */
 export const RECORDS_AHEAD = 64;
 /** An incident leads to its page, that to its creation, and that to its id. */
 const ROUNDS_AHEAD_MAX = 4;
+
+/** No build that reads stored digests opens a store of this feature level. */
+const NO_DIGESTS_LEVEL = 4;
 
 /** Names in the table of totals. */
 const DIGEST = 'digest';
@@ -58,7 +62,7 @@ interface StoredPage {
   /** Table, key and row of each row, one after the other. */
   readonly rows: readonly (number | object)[];
   /** By the build that has stored it. Earlier releases need it, and the sum of all, after a rollback. */
-  readonly digest: bigint;
+  readonly digest?: bigint;
 }
 
 interface StoredJob extends WaitingJob {
@@ -89,6 +93,8 @@ export class PageStore {
   #pagedOutSum: { readonly first: Promise<bigint>; change: bigint } | undefined;
   /** Instances that were ever paged out. A read that began before the last one is repeated. */
   #pagedOut = 0;
+  /** The instances of the jobs that were last read from their queues. They spare the read of a link. */
+  #instancesOfJobs = new Map<number, number>();
 
   private constructor(state: State, store: StateStore, limits: PageLimits, totals: Map<string, number>, digest: bigint) {
     this.#state = state;
@@ -132,9 +138,14 @@ export class PageStore {
     return addDigests(...(await Promise.all([first, this.#rowsDigest()])), change);
   }
 
+  /** New instances beyond those that may stay in memory. */
+  get excess(): number {
+    return this.#state.pages.withoutPage - this.#waitingInMemoryMax;
+  }
+
   /** Whether new instances come faster than they end or leave the memory. Then the newest get pages first. */
   get hasTooManyNew(): boolean {
-    return this.#state.pages.withoutPage > this.#waitingInMemoryMax || this.memory?.budget.mustPage === true;
+    return this.excess > 0 || this.memory?.budget.mustPage === true;
   }
 
   /** Returns why a command that begins work is refused at present; undefined if it is not. */
@@ -155,8 +166,8 @@ export class PageStore {
     return taken.flatMap((instance) => pages.toPage(instance) ?? []);
   }
 
-  /** Returns what the store must write for pages that were taken. Call it once, in the order of the batches. */
-  async changesOf(pages: readonly PageChange[]): Promise<RowChange[]> {
+  /** Returns what the store must write for pages that were taken. Call it once, in the order of the batches. `level`: of the batch. */
+  async changesOf(pages: readonly PageChange[], level = FIRST_LEVEL): Promise<RowChange[]> {
     const changes: RowChange[] = [];
     const counted = new Set<string>();
     // The batch was collected in this turn. It may have thousands of rows, also without a page.
@@ -165,14 +176,14 @@ export class PageStore {
     for (const { before, after, inTables } of pages) {
       if (isTurnOver(after)) await turn();
       for (const { table, key } of inTables) changes.push({ table, key, row: null });
-      changes.push(...linksOf(before, after?.index));
+      for (const link of linksOf(before, after?.index)) changes.push(link);
       if (before !== undefined) this.#count(before, -1, counted);
       if (after === undefined) {
         if (before !== undefined) this.#removePage(before.instance, changes);
         continue;
       }
       this.#count(after.index, 1, counted);
-      this.#addPage(after, changes);
+      changes.push({ table: PAGES, key: after.index.instance, row: this.#storedPage(after, level) });
     }
     if (pages.length === 0) return changes;
     for (const name of counted) {
@@ -309,16 +320,19 @@ export class PageStore {
     );
   }
 
-  #addPage({ index: { instance }, rows }: InstancePage, changes: RowChange[]): void {
-    const digest = digestOfRows(rows);
+  #storedPage({ index: { instance }, rows }: InstancePage, level: number): StoredPage {
+    const flat: (number | object)[] = [];
+    for (const { table, key, row } of rows) flat.push(table, key, row);
+    if (level >= NO_DIGESTS_LEVEL) return { rows: flat };
+    const digest = digestOfRows(rows, true);
     this.#digest = addDigests(this.#digest, digest, -(this.#digests.get(instance) ?? NO_ROWS));
     this.#digests.set(instance, digest);
-    const page: StoredPage = { rows: rows.flatMap(({ table, key, row }) => [table, key, row]), digest };
-    changes.push({ table: PAGES, key: instance, row: page });
+    return { rows: flat, digest };
   }
 
   #removePage(instance: number, changes: RowChange[]): void {
-    this.#digest = addDigests(this.#digest, -(this.#digests.get(instance) ?? NO_ROWS));
+    const digest = this.#digests.get(instance);
+    if (digest !== undefined) this.#digest = addDigests(this.#digest, -digest);
     changes.push({ table: PAGES, key: instance, row: null });
   }
 
@@ -346,16 +360,8 @@ export class PageStore {
   async #loadPages(keys: readonly number[]): Promise<Problem | number> {
     const { pages, residency } = this.#state;
     const before = this.#pagedOut;
-    const addresses = keys.flatMap((key) => [PAGES, PAGE_KEYS].map((table) => ({ table, key })));
-    const found = await this.#store.read(addresses);
-    if (isProblem(found)) return found;
-    const wanted = new Map<number, StoredPage | undefined>();
-    for (const [index, key] of keys.entries()) {
-      const page = found[2 * index] as StoredPage | undefined;
-      const link = found[2 * index + 1] as { readonly instance: number } | undefined;
-      const instance = page === undefined ? link?.instance : key;
-      if (instance !== undefined && !pages.isResident(instance)) wanted.set(instance, page ?? wanted.get(instance));
-    }
+    const wanted = await this.#findPages(keys);
+    if (isProblem(wanted)) return wanted;
     const linked = [...wanted].filter(([, page]) => page === undefined).map(([key]) => ({ table: PAGES, key }));
     const others = linked.length === 0 ? [] : await this.#store.read(linked);
     if (isProblem(others)) return others;
@@ -368,10 +374,29 @@ export class PageStore {
     return pages.bytes - bytes;
   }
 
+  /** Returns the paged-out instances of some keys. One that was named by its own key comes with its page. */
+  async #findPages(keys: readonly number[]): Promise<Map<number, StoredPage | undefined> | Problem> {
+    const wanted = new Map<number, StoredPage | undefined>();
+    const want = (instance: number | undefined, page?: StoredPage): void => {
+      if (instance !== undefined && !this.#state.pages.isResident(instance)) wanted.set(instance, page ?? wanted.get(instance));
+    };
+    const instances = keys.map((key) => this.#instancesOfJobs.get(key));
+    const others = keys.filter((_, index) => instances[index] === undefined);
+    const addresses = others.flatMap((key) => [PAGES, PAGE_KEYS].map((table) => ({ table, key })));
+    const found = addresses.length === 0 ? [] : await this.#store.read(addresses);
+    if (isProblem(found)) return found;
+    for (const instance of instances) want(instance);
+    for (const [index, key] of others.entries()) {
+      const page = found[2 * index] as StoredPage | undefined;
+      want(page === undefined ? (found[2 * index + 1] as { readonly instance: number } | undefined)?.instance : key, page);
+    }
+    return wanted;
+  }
+
   #pageIn(instance: number, page: StoredPage): void {
     const [rows, sum] = [rowsOf(page), this.#pagedOutSum];
     this.#state.pages.pageIn(instance, rows);
-    this.#digests.set(instance, page.digest);
+    if (page.digest !== undefined) this.#digests.set(instance, page.digest);
     if (sum !== undefined) sum.change = addDigests(sum.change, -this.#digestOfStored(rows));
   }
 
@@ -385,6 +410,8 @@ export class PageStore {
       if (isProblem(rows)) return rows;
       if (this.#pagedOut !== before) continue;
       const found = rows.map(([, row]) => row as StoredJob);
+      if (this.#instancesOfJobs.size >= JOBS_REMEMBERED_MAX) this.#instancesOfJobs = new Map();
+      for (const { key, instance } of found) this.#instancesOfJobs.set(key, instance);
       const pagedOut = found.filter(({ instance }) => !pages.isResident(instance)).map(({ key, priority }) => ({ key, priority }));
       jobs.queue.paged.extend(name, pagedOut, found.at(-1), rows.length < JOBS_PER_READ);
     }
@@ -413,6 +440,8 @@ function rowsOf({ rows }: StoredPage): PageRow[] {
 
 /** Changes of the rows by which a page is found. */
 function linksOf(before: PageIndex | undefined, after: PageIndex | undefined): RowChange[] {
+  if (before === undefined) return linkRowsOf(after);
+  if (after === undefined) return linkRowsOf(before).map(({ table, key }) => ({ table, key, row: null }));
   const changes = new Map<number | string, RowChange>();
   for (const { table, key } of linkRowsOf(before)) changes.set(key, { table, key, row: null });
   for (const link of linkRowsOf(after)) if (!changes.delete(link.key)) changes.set(link.key, link);
@@ -433,9 +462,15 @@ function queuePrefix(queue: string): string {
   return `${queue.length}:${queue}`;
 }
 
+function priorityDigits(priority: number): string {
+  return (BigInt(Number.MAX_SAFE_INTEGER) - BigInt(priority)).toString(16).padStart(14, '0');
+}
+
+const USUAL_PRIORITY = priorityDigits(0);
+
 /** The priority comes first, the highest before the others; it is any safe integer. */
 function orderKey(queue: string, job: WaitingJob | undefined): string {
   if (job === undefined) return queuePrefix(queue);
-  const priority = (BigInt(Number.MAX_SAFE_INTEGER) - BigInt(job.priority)).toString(16).padStart(14, '0');
+  const priority = job.priority === 0 ? USUAL_PRIORITY : priorityDigits(job.priority);
   return `${queuePrefix(queue)}${priority}${job.key.toString(16).padStart(14, '0')}`;
 }

@@ -14,7 +14,7 @@ export function shareMembers(decoded: object, other: object): boolean {
   let isEqual = true;
   for (const name in decoded) {
     const own = (decoded as Members)[name];
-    // The digest of a row depends on the order of its members.
+    // The stored digest of a page depends on the order of its members.
     const theirs = otherNames[index++] === name ? (other as Members)[name] : undefined;
     if (theirs === undefined || !(isObject(own) && isObject(theirs) ? shareMembers(own, theirs) : own === theirs)) isEqual = false;
     else if (typeof own !== 'number') (decoded as Members)[name] = theirs;

@@ -1,0 +1,36 @@
+/** Tests that rows with packed values come back as they were. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { TABLES } from '../../../core/engine/state/tables.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { job } from '../../../core/protocol/values/job.ts';
+import { PAGES } from './packed-values.ts';
+import { openRocksStore } from './rocksdb-store.ts';
+
+test('a store reads the rows and pages of both forms, and packs them only from feature level 4', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'millrace-packed-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const opened = await openRocksStore(folder);
+  if (isProblem(opened)) throw new Error(opened.problem);
+  const { store } = opened;
+  const row = { state: 'ACTIVATED', value: job.codec.complete({ type: 'größe', deadline: 2 ** 42, customHeaders: { a: '😀' } }) };
+  const page = { rows: [TABLES.variables, 1, { value: '1' }, TABLES.jobs, 2, row] };
+  for (const level of [3, 4]) {
+    const changes = [
+      { table: TABLES.jobs, key: level, row },
+      { table: PAGES, key: level, row: page },
+    ];
+    await store.commit({ position: level, level, changes });
+    const found = await store.read(changes);
+    expect(JSON.stringify(found)).toBe(JSON.stringify([row, page]));
+    expect((found as readonly (typeof row)[])[0]?.value.result === job.codec.initial.result).toBe(level === 4);
+  }
+  const rows: object[] = [];
+  await store.load((_table, _key, loaded) => rows.push(loaded));
+  const scan = store.scan(PAGES);
+  for await (const [, scanned] of scan) rows.push(scanned);
+  await store.close();
+  expect(rows).toEqual([row, row, page, page, page, page]);
+});

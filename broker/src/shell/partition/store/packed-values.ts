@@ -1,0 +1,53 @@
+/**
+ * The most numerous rows keep the value of a record, most of whose members have their defaults. From feature level 4, the store has that
+ * value in the binary form of the log, which leaves them out. Decoded values then share the defaults, as new ones do.
+ */
+import { TABLES } from '../../../core/engine/state/tables.ts';
+import { ByteReader, ByteWriter } from '../../../core/protocol/bytes.ts';
+import type { Field } from '../../../core/protocol/field.ts';
+import { valueTypes } from '../../../core/protocol/value-types.ts';
+import type { Allocate } from './row-key.ts';
+import type { Row } from './state-store.ts';
+
+export const PACKED_VALUES_LEVEL = 4;
+
+/** Pages by process instance. Their `rows` have table, key and row of each row, one after the other. */
+export const PAGES = 1_000;
+
+const CODECS = new Map<number, Field<unknown>>([
+  [TABLES.jobs, valueTypes.JOB.codec],
+  [TABLES.creations, valueTypes.PROCESS_INSTANCE_CREATION.codec],
+  [TABLES['create-requests'], valueTypes.PROCESS_INSTANCE_CREATION.codec],
+  [TABLES.messages, valueTypes.MESSAGE.codec],
+]);
+
+interface Members {
+  value?: unknown;
+  readonly rows?: readonly unknown[];
+}
+
+const scratch = new ByteWriter();
+
+/** Returns the row to store. */
+export function packValues(table: number, row: Members, allocate: Allocate): Row {
+  if (table === PAGES)
+    return { ...row, rows: row.rows?.map((one, at, all) => (at % 3 < 2 ? one : packValues(all[at - 2] as number, one as Row, allocate))) };
+  const codec = CODECS.get(table);
+  if (codec === undefined) return row;
+  scratch.reset();
+  codec.write(scratch, row.value);
+  const value = allocate(scratch.length);
+  value.set(scratch.view(0, scratch.length));
+  return { ...row, value };
+}
+
+/** Changes a row that was just decoded, and returns it. */
+export function unpackValues(table: number, row: Members): Row {
+  if (table === PAGES) {
+    const { rows = [] } = row;
+    for (let at = 0; at < rows.length; at += 3) unpackValues(rows[at] as number, rows[at + 2] as Row);
+  }
+  const codec = CODECS.get(table);
+  if (codec !== undefined && row.value instanceof Uint8Array) row.value = codec.read(new ByteReader(row.value));
+  return row;
+}
