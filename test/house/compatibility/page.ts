@@ -89,7 +89,9 @@ function extensionTable(): string {
 }
 
 function valueTypeTable(): string {
-  const rows = Object.entries(valueTypes).map(([name, { number, intents }]) => [
+  // Readers get the events that those of a plain run stand for.
+  const { PLAIN_RUN: _, ...visible } = valueTypes;
+  const rows = Object.entries(visible).map(([name, { number, intents }]) => [
     `\`${name}\``,
     String(number),
     Object.keys(intents).map(spoken).join(', '),
