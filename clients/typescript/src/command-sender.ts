@@ -6,11 +6,11 @@ import type { Client } from '@grpc/grpc-js';
 import { GatewayService } from '@millrace/proto/gateway';
 import { StreamedMethod } from '@millrace/proto/v1/command_stream';
 import { CommandsService } from '@millrace/proto/v1/commands';
-import { CommandStream, PAUSE_MS_MAX, REQUEST_BYTES_MAX } from './command-stream.ts';
+import { CommandStream, REQUEST_BYTES_MAX, TICK_MS } from './command-stream.ts';
 import { POSITION_FIELD } from './position-token.ts';
 import { startUnaryCall, type UnaryCall, type UnaryDone } from './unary-call.ts';
 
-/** A stream is opened after so many commands with the same metadata, each within {@link PAUSE_MS_MAX} of the one before. */
+/** A stream is opened after so many commands with the same metadata, each within a tick of the one before. */
 const STREAK_MIN = 16;
 /** The same if the last stream has worked. Commands then wait for the new one, or all of a burst would be calls. */
 const PROVEN_STREAK_MIN = 3;
@@ -50,7 +50,7 @@ export class CommandSender {
     const nowMs = Date.now();
     if (method === undefined || call.message.length > REQUEST_BYTES_MAX || call.deadlineMs - nowMs < DEADLINE_MS_MIN)
       return startUnaryCall(client, call, done);
-    this.#streak = identity === this.#lastIdentity && nowMs - this.#lastMs <= PAUSE_MS_MAX ? this.#streak + 1 : 1;
+    this.#streak = identity === this.#lastIdentity && nowMs - this.#lastMs <= TICK_MS ? this.#streak + 1 : 1;
     this.#lastIdentity = identity;
     this.#lastMs = nowMs;
     if (this.#wantsStream(nowMs)) this.#open(client, call, identity);

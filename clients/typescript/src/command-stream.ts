@@ -17,11 +17,7 @@ import { STATUS_DETAILS } from './status-details.ts';
 import { failureOf, NO_BYTES, startUnaryCall, type Trailer, type UnaryCall, type UnaryDone } from './unary-call.ts';
 
 /** Time between two looks at deadlines and idleness, ms. An open stream keeps the process alive, so it must end soon. */
-const TICK_MS = 50;
-/** A stream ends after so many ticks without a command. */
-const IDLE_TICKS_MAX = 2;
-/** Longest pause between two commands that a stream is sure to outlast, ms. */
-export const PAUSE_MS_MAX = IDLE_TICKS_MAX * TICK_MS;
+export const TICK_MS = 50;
 /** A stream takes commands for so many ticks. Then a load balancer can choose another gateway. */
 const AGE_TICKS_MAX = 20;
 /** Ticks for which the gateway may leave a stream open that has no commands any more. */
@@ -56,7 +52,6 @@ export class CommandStream {
   #bytes = 0;
   #lastId = 0;
   #lastIdOfTick = -1;
-  #idleTicks = 0;
   #ageTicks = 0;
   #endTicks = 0;
   #hasWorked = false;
@@ -169,8 +164,7 @@ export class CommandStream {
       if (command.call.deadlineMs <= nowMs) this.#giveUp(command, status.DEADLINE_EXCEEDED, 'Deadline exceeded');
     const isIdle = this.#lastId === this.#lastIdOfTick && this.#open.size === 0;
     if (this.#hasWorked) this.#lastIdOfTick = this.#lastId;
-    this.#idleTicks = isIdle ? this.#idleTicks + 1 : 0;
-    if (this.#idleTicks >= IDLE_TICKS_MAX || ++this.#ageTicks >= AGE_TICKS_MAX) this.finish();
+    if (isIdle || ++this.#ageTicks >= AGE_TICKS_MAX) this.finish();
     if (this.isSpent && this.#open.size === 0 && ++this.#endTicks > END_TICKS_MAX) this.#cancel('the gateway has not ended it');
   }
 

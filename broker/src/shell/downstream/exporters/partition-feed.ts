@@ -202,7 +202,6 @@ export class PartitionFeed {
   /** Somebody waits for a position: records are not collected until then. */
   hurry(position: number): void {
     this.#hurryTo = Math.max(this.#hurryTo, position);
-    this.#parts.source.hurry?.(this.#stopped.signal);
     this.#endDelay();
   }
 

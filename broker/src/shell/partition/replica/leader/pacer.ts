@@ -15,13 +15,6 @@ const EVENTS_WAIT_MS = 5;
  */
 const EVENTS_WAIT_COMMITS = 4;
 const EVENTS_WAIT_MS_MAX = 50;
-/**
- * On a single broker they wait so long while commands keep coming within that time, in milliseconds. In a cluster, the queries of a
- * follower would wait for them.
- */
-export const STEADY_WAIT_MS = 100;
-/** So many commits of events alone must each have been followed by a command within that time. */
-export const STEADY_AFTER_COMMITS = 16;
 /** Pause after an append that found the disk full, in milliseconds. */
 const DISK_FULL_PAUSE_MS = 500;
 
@@ -47,11 +40,6 @@ export class Pacer {
   #commitMs = 0;
   /** The timer of events that wait, or `over` when they must not wait any longer. */
   #eventsWait: Cancel | 'over' | undefined;
-  /** When the events of the last append began to wait, if their time ran out. */
-  #loneSinceMs: number | undefined;
-  #restingSinceMs = 0;
-  /** Such appends in a row that a longer wait would have saved. */
-  #needlessCommits = 0;
 
   /** `run` takes turns while {@link hasWork}. It never rejects. */
   constructor(parts: PartitionLoopParts, queues: LoopQueues, run: () => Promise<void>) {
@@ -120,11 +108,8 @@ export class Pacer {
   /** The loop appends, with the events that have waited. */
   appending(): void {
     if (typeof this.#eventsWait === 'function') this.#eventsWait();
-    this.#appendedAtMs = this.#parts.monotonicMs();
-    if (this.#loneSinceMs !== undefined)
-      this.#needlessCommits = this.#appendedAtMs - this.#loneSinceMs < STEADY_WAIT_MS ? this.#needlessCommits + 1 : 0;
-    this.#loneSinceMs = this.#eventsWait === 'over' ? this.#restingSinceMs : undefined;
     this.#eventsWait = undefined;
+    this.#appendedAtMs = this.#parts.monotonicMs();
   }
 
   committed(): void {
@@ -133,12 +118,9 @@ export class Pacer {
 
   /** The loop has no work, but may have events left. */
   resting(): void {
-    if (!this.#queues.next.hasEvents || this.#eventsWait !== undefined) return;
-    this.#restingSinceMs = this.#parts.monotonicMs();
-    const isSteady = this.#needlessCommits >= STEADY_AFTER_COMMITS && this.#parts.build === undefined;
+    if (!this.#queues.next.hasEvents) return;
     const waitMs = Math.min(EVENTS_WAIT_MS_MAX, Math.max(EVENTS_WAIT_MS, Math.round(EVENTS_WAIT_COMMITS * this.#commitMs)));
-    this.#eventsWait = this.#parts.timers.schedule(isSteady ? STEADY_WAIT_MS : waitMs, () => {
-      if (isSteady) this.#needlessCommits = 0;
+    this.#eventsWait ??= this.#parts.timers.schedule(waitMs, () => {
       this.#eventsWait = 'over';
       this.wake();
     });

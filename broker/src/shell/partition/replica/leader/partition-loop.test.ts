@@ -11,7 +11,6 @@ import { MemoryStore } from '../../store/memory-store.ts';
 import { StateMachine } from '../state/state-machine.ts';
 import { LATE_REASON } from './inbox.ts';
 import { LogClock } from './log-clock.ts';
-import { STEADY_AFTER_COMMITS, STEADY_WAIT_MS } from './pacer.ts';
 import { PartitionLoop } from './partition-loop.ts';
 import type { Replication } from './replication.ts';
 import { Requests } from './requests.ts';
@@ -169,28 +168,4 @@ test.each([
   await expect.poll(() => schedule.mock.calls.map(([delayMs]) => delayMs)).toContain(waitMs);
   schedule.mockRestore();
   await loop.close();
-});
-
-test('the events of a steady trickle wait for the next command, until it ends', async () => {
-  let nowMs = 0;
-  const loop = await openLoop(
-    () => undefined,
-    () => nowMs,
-  );
-  const schedule = vi.spyOn(systemTimers, 'schedule').mockReturnValue(() => {});
-  const rest = async (): Promise<void> => {
-    for (let round = 0; round < 5; round++) await turn();
-  };
-  const waits: number[] = [];
-  for (const pauseMs of [...Array<number>(STEADY_AFTER_COMMITS + 2).fill(50), 500, 500]) {
-    await loop.submit(signal).then(rest);
-    const [waitMs = 0, end] = schedule.mock.lastCall ?? [];
-    waits.push(waitMs);
-    if (waitMs < pauseMs) end?.();
-    await rest();
-    nowMs += pauseMs;
-  }
-  schedule.mockRestore();
-  await loop.close();
-  expect(waits).toEqual([...Array<number>(STEADY_AFTER_COMMITS).fill(5), ...Array<number>(3).fill(STEADY_WAIT_MS), 5]);
 });

@@ -30,8 +30,6 @@ export interface ExportSource {
   readonly lastRestore?: LastRestore | undefined;
   /** Opens a reader that begins at a position. It must not be older than {@link firstPosition}. */
   open(position: number): PackedReader;
-  /** Has the records up to {@link lastPosition} committed now. Events would wait for the next command. */
-  hurry?(signal: AbortSignal): void;
   /** The first position of the newest segments that have at most this many bytes together. */
   firstPositionWithin(bytes: number): number;
   /**
@@ -66,7 +64,6 @@ export interface LiveState {
 export class LogExportSource implements ExportSource {
   readonly #committed: CommittedLog;
   readonly #state: LiveState;
-  #hurrying: Promise<void> | undefined;
 
   constructor(committed: CommittedLog, state: LiveState) {
     this.#committed = committed;
@@ -95,10 +92,6 @@ export class LogExportSource implements ExportSource {
 
   get committedPosition(): number {
     return this.#committed.committedPosition;
-  }
-
-  hurry(signal: AbortSignal): void {
-    this.#hurrying ??= committedFrom(this.#committed, this.lastPosition, signal, false).then(() => void (this.#hurrying = undefined));
   }
 
   firstPositionWithin(bytes: number): number {
