@@ -17,6 +17,7 @@ import { warnOfDroppedWork } from './dropped-work.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { explainMissingMethod } from './error-texts.ts';
 import { invalidArgument, MillraceError, withRetryable } from './errors.ts';
+import { groupsOf } from './groups.ts';
 import { itemError } from './instance-creation.ts';
 import { awaitResult } from './instance-result.ts';
 import {
@@ -27,7 +28,7 @@ import {
   type JobDefinition,
   type JobRun,
 } from './job-definition.ts';
-import { groupsOf, joinTurn, VARIABLES_LENGTH_MAX } from './joined-creations.ts';
+import { CALL_LIMITS, joinTurn } from './joined-creations.ts';
 import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
@@ -112,7 +113,7 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
   const runs: (Run | MillraceError)[] = Array(items.length);
   const valid = await validItems(items, runs, transport.tenantId);
   const hasOrder = valid.some(({ request }) => request.sequence !== undefined || request.debounceMs > 0n || overridesId(request));
-  const groups = [...groupsOf(valid, lengthOf, hasOrder ? replaces : undefined)];
+  const groups = [...groupsOf(valid, CALL_LIMITS, lengthOf, hasOrder ? replaces : undefined)];
   // A call carries several groups only after one that has gone well.
   for (let groupsMax = 1; groups.length > 0; ) {
     const sent = takeCall(groups, groupsMax);
@@ -153,7 +154,7 @@ function takeCall(groups: Listed[][], groupsMax: number): Listed[][] {
   let length = 0;
   const end = groups.findIndex((group, at) => {
     for (const { request } of group) length += request.variables.length + request.type.length + request.id.length;
-    return at === groupsMax || (at > 0 && length > VARIABLES_LENGTH_MAX);
+    return at === groupsMax || (at > 0 && length > CALL_LIMITS.lengthMax);
   });
   return groups.splice(0, end < 0 ? groups.length : end);
 }

@@ -22,6 +22,7 @@ export type {
   FleetState,
   RiskyChangeOptions,
 } from './fleet-commands.ts';
+export { groupsOf } from './groups.ts';
 export type { InstanceCommands, MigrateInstanceRequest, SetVariablesRequest } from './instance-commands.ts';
 export type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './instance-creation.ts';
 export type { ModifyInstanceRequest, ModifyVariables } from './instance-modification.ts';
@@ -175,6 +176,7 @@ export { createFetch } from './tls-fetch.ts';
 export type { FinalizeUpgradeRequest, MemberBuild } from './upgrade.ts';
 export type { UserTaskCommands } from './user-task-commands.ts';
 export { checkVariables, encodeVariables, encodeVariablesLeniently, type Variables } from './variables.ts';
+export { timeToWire } from './wire-values.ts';
 export type {
   ConnectedWorker,
   JobBacklog,

@@ -18,14 +18,14 @@ import {
   type CreateProcessInstancesResult,
 } from '@millrace/proto/v1/commands';
 import { MillraceError } from './errors.ts';
+import { groupsOf } from './groups.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
 import { write } from './write.ts';
 
 /** Most instances of one call, and the length of their variables after which the next call begins, in characters. */
-const ITEMS_MAX = 100;
-export const VARIABLES_LENGTH_MAX = 256 * 1024;
+export const CALL_LIMITS = { itemsMax: 100, lengthMax: 256 * 1024 };
 
 const CREATE_MANY = {
   ...CommandsService.createProcessInstances,
@@ -114,23 +114,7 @@ export class JoinedCreations<R> {
 export function joinTurn<T>(lengthOf: (item: T) => number, send: (group: readonly T[]) => void): (item: T) => void {
   const waiting: T[] = [];
   const sendAll = (): void => {
-    for (const group of groupsOf(waiting.splice(0), lengthOf)) send(group);
+    for (const group of groupsOf(waiting.splice(0), CALL_LIMITS, lengthOf)) send(group);
   };
   return (item) => void (waiting.push(item) === 1 && setImmediate(sendAll));
-}
-
-/** Divides items into groups that fit one call. `lengthOf` gives the length of their variables. */
-export function* groupsOf<T>(items: readonly T[], lengthOf: (item: T) => number, areApart?: (a: T, b: T) => boolean): Generator<T[]> {
-  let group: T[] = [];
-  let length = 0;
-  for (const item of items) {
-    const isFull = group.length === ITEMS_MAX || (group.length > 0 && length + lengthOf(item) > VARIABLES_LENGTH_MAX);
-    if (isFull || (areApart && group.some((other) => areApart(item, other)))) {
-      yield group;
-      [group, length] = [[], 0];
-    }
-    group.push(item);
-    length += lengthOf(item);
-  }
-  if (group.length > 0) yield group;
 }

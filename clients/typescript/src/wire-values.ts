@@ -7,7 +7,11 @@ export function numberOf(name: string, words: readonly string[], word: string | 
   throw invalidArgument(`Expected '${name}' to be one of ${words.join(', ')}, but got '${word}'`);
 }
 
-/** A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. `Date` puts February 30 into March. */
+/**
+ * A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. `Date` puts February 30 into March.
+ *
+ * @internal
+ */
 export function timeToWire(time: Date | number | string, name: string): bigint {
   const isClear =
     typeof time !== 'string' ||

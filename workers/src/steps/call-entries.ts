@@ -8,6 +8,7 @@ import {
   type NamesOf,
   parseJson,
   stringifyJson,
+  timeToWire,
 } from '@millrace/client';
 import { checkNumber } from '../check-number.ts';
 import { type Duration, durationMs } from '../duration.ts';
@@ -132,18 +133,10 @@ function callOfJob(
     failWhenExhausted: onExhausted === 'fail' || undefined,
     queue: options.queue ?? defaults.queue,
     delayMs: delay === undefined ? undefined : remainingMs(delay),
-    atMs: options.at === undefined ? undefined : timeOf(options.at),
+    atMs: options.at === undefined ? undefined : Math.max(0, Number(timeToWire(options.at, 'at'))),
     tags,
     keepCompletedMs: msOf(keep.completed),
     keepFailedMs: msOf(keep.failed),
     timeoutMs: options.timeout === undefined ? undefined : remainingMs(options.timeout),
   };
-}
-
-/** A text without an offset would depend on the time zone of the worker. */
-function timeOf(at: Date | number | string): number {
-  const timeMs = typeof at === 'string' && !/T.*(Z|[+-]\d\d:\d\d)$/.test(at) ? Number.NaN : new Date(at).getTime();
-  if (Number.isNaN(timeMs))
-    throw new TypeError(`Expected a Date, ms since the epoch, or ISO 8601 text with an offset as at, but got ${shown(at)}`);
-  return Math.max(0, timeMs);
 }

@@ -1,5 +1,5 @@
 /** Prepares new entries for the wire: encodes them with the job's codec, and splits them into requests. */
-import type { JobCodec, NewJournalEntry } from '@millrace/client';
+import { groupsOf, type JobCodec, type NewJournalEntry } from '@millrace/client';
 
 /** Most characters of the values in one request, unless it has only one. Each has up to 3 bytes, and a gateway takes 4 MiB. */
 const PART_LENGTH_MAX = 1_000_000;
@@ -23,14 +23,15 @@ export async function encodeEntries(entries: readonly NewJournalEntry[], codec: 
 
 /** The entries of each request. There is at least one. */
 export function requestsOf(entries: readonly NewJournalEntry[]): NewJournalEntry[][] {
-  return groupsOf(entries.flatMap(partsOf), lengthOf, Number.POSITIVE_INFINITY);
+  const limits = { itemsMax: Number.POSITIVE_INFINITY, lengthMax: PART_LENGTH_MAX };
+  return entries.length === 0 ? [[]] : [...groupsOf(entries.flatMap(partsOf), limits, lengthOf)];
 }
 
 function partsOf(entry: NewJournalEntry): NewJournalEntry[] {
-  if (entry.kind !== 'call' || !entry.all) return [entry];
+  if (entry.kind !== 'call' || !entry.all?.inputs.length) return [entry];
   const { all } = entry;
   let end = 0;
-  return groupsOf(all.inputs, ({ length }) => length, PART_INPUTS_MAX).map((inputs) => {
+  return [...groupsOf(all.inputs, { itemsMax: PART_INPUTS_MAX, lengthMax: PART_LENGTH_MAX }, ({ length }) => length)].map((inputs) => {
     end += inputs.length;
     return { ...entry, all: { ...all, inputs, offset: end - inputs.length } };
   });
@@ -39,18 +40,4 @@ function partsOf(entry: NewJournalEntry): NewJournalEntry[] {
 function lengthOf(entry: NewJournalEntry): number {
   if (entry.kind === 'call') return entry.all ? PART_LENGTH_MAX : entry.variables.length;
   return entry.kind === 'step' ? entry.value.length : 0;
-}
-
-function groupsOf<T>(items: readonly T[], lengthOfItem: (item: T) => number, countMax: number): T[][] {
-  let [group, length] = [[] as T[], 0];
-  const groups = [group];
-  for (const item of items) {
-    length += lengthOfItem(item);
-    if (group.length >= countMax || (group.length > 0 && length > PART_LENGTH_MAX)) {
-      [group, length] = [[], lengthOfItem(item)];
-      groups.push(group);
-    }
-    group.push(item);
-  }
-  return groups;
 }
