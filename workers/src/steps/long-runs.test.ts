@@ -150,3 +150,15 @@ test.each([
   );
   expect(end).toMatchObject(expected);
 });
+
+test('parallel branches get their messages if they receive again after Lost, as its message says', async () => {
+  const end = await runHandler(
+    async (_job, ctx) => {
+      const receive = (name: string): ReturnType<typeof ctx.receive> => ctx.receive(name).catch(() => receive(name));
+      return { got: await Promise.all(['a', 'b'].map((name) => receive(name).then((mail) => ctx.step(name, () => mail?.name)))) };
+    },
+    {},
+    { strict: true, steps: { mailbox: [{ name: 'a' }, { name: 'b' }] } },
+  );
+  expect(end).toEqual({ kind: 'complete', variables: { got: ['a', 'b'] } });
+});

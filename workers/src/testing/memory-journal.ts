@@ -70,7 +70,9 @@ type Call = Extract<NewJournalEntry, { readonly kind: 'call' }>;
 const LOST = {
   type: 'Lost',
   code: '',
-  message: 'This receive counts as the loser of a race. Receive several names in one call, or catch this and receive again',
+  message:
+    'Another branch went on while this receive waited, so it counts as the loser of a race, even if all branches are awaited. ' +
+    'It has taken no message. Receive after the other branches, since the mailbox keeps messages, or catch Lost and receive again.',
 };
 
 const failedBy = (error: unknown): End => ({

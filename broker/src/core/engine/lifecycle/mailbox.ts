@@ -10,8 +10,8 @@ const ROUNDING_MS = 2;
 /** From this occurrence on, a step is a note of a codec or an SDK about another entry. */
 const NOTE_OCCURRENCE = 1_000_000;
 const LOST_MESSAGE =
-  'The handler began something else after another result, so this receive counts as the loser of a race, and has taken no message. ' +
-  'Receive several names in one call, or catch this and receive again.';
+  'Another branch went on while this receive waited, so it counts as the loser of a race, even if all branches are awaited. ' +
+  'It has taken no message. Receive after the other branches, since the mailbox keeps messages, or catch Lost and receive again.';
 
 /** `members` say whose it is, and have its value. */
 export function storeMessage(p: Processing, key: number, members: Partial<Entry>): void {
