@@ -29,12 +29,15 @@ function check(holds: boolean, reason: string): void {
 
 /**
  * Counts the credits of a pool. `held + requested <= max` holds after every call: a call that would
- * break this, or would return credits that nobody has, throws and changes nothing.
+ * break this, or would return credits that nobody has, throws and changes nothing. Only the end of
+ * a loan may overdraw the pool, and then no credit is free until that is made up for.
  */
 export class CreditCounts {
   readonly max: number;
   #held = 0;
   #requested = 0;
+  /** Credits beyond `max` for which jobs may still arrive. */
+  #overdraft = 0;
 
   constructor(max: number) {
     this.max = max;
@@ -49,12 +52,17 @@ export class CreditCounts {
   }
 
   get free(): number {
+    return Math.max(0, this.balance);
+  }
+
+  /** Negative while the pool is overdrawn. */
+  get balance(): number {
     return this.max - this.#held - this.#requested;
   }
 
   /** Jobs that the type may still request, whether or not credits are free. */
   roomOf(jobType: JobTypeCount): number {
-    return jobType.max - jobType.held - jobType.requested;
+    return Math.max(0, jobType.max - jobType.held - jobType.requested);
   }
 
   /** The source requests jobs. Its demand limits reserve them. */
@@ -78,7 +86,7 @@ export class CreditCounts {
 
   /** Jobs have arrived whose credits are free. */
   hold(source: SourceCount, jobs: number): void {
-    check(jobs * source.jobType.weight <= this.free, 'more jobs arrived than credits are free');
+    check(jobs * source.jobType.weight <= this.balance + this.#overdraft, 'more jobs arrived than credits are free');
     source.held += jobs;
     source.jobType.held += jobs;
     this.#held += jobs * source.jobType.weight;
@@ -96,10 +104,16 @@ export class CreditCounts {
   release(source: SourceCount, jobs: number): void {
     check(jobs >= 0 && jobs <= source.held, 'more jobs were released than are held');
     source.held -= jobs;
-    source.jobType.held -= jobs;
-    this.#held -= jobs * source.jobType.weight;
+    this.changeHeld(source.jobType, -jobs);
     for (const limit of source.jobType.demandLimits) limit.settled?.(jobs);
     for (const limit of source.demandLimits) limit.settled?.(jobs);
+  }
+
+  /** A loan begins or ends, or jobs are settled. */
+  changeHeld(jobType: JobTypeCount, jobs: number): void {
+    jobType.held += jobs;
+    this.#held += jobs * jobType.weight;
+    this.#overdraft = Math.max(0, -this.balance);
   }
 
   #removeRequested(source: SourceCount, jobs: number): void {

@@ -70,8 +70,8 @@ export interface SourceCredits {
    * True when there are fewer credits than sources: a poll should not keep an idle credit for long.
    */
   readonly isScarce: boolean;
-  /** True when the jobs in hand leave room for one more of its type, and for one of the heaviest. */
-  readonly hasRoom: boolean;
+  /** True when the end of a loan has left more credits taken than there are. */
+  readonly isOverdrawn: boolean;
   /** True when other sources use the same pool. */
   readonly isShared: boolean;
   /**
@@ -93,6 +93,10 @@ export interface SourceCredits {
   cancelRequested(jobs: number): void;
   /** Held jobs are settled. */
   release(jobs: number): void;
+  /** Frees the credit of a held job until `endLoan`. */
+  lend(): void;
+  /** The job holds its credit again, even if none is free. */
+  endLoan(): void;
   /** Reports the result of a poll, so that an idle source requests less while others wait. */
   reportPoll(requested: number, received: number): void;
   /** Ends the demand for ever. Held jobs can still be released. */
@@ -151,8 +155,6 @@ interface PoolParts {
   readonly distributor: CreditDistributor;
   readonly sources: Set<SourceDemand>;
   readonly timing: Timing;
-  /** Of the heaviest job type. */
-  weightMax: number;
   /** A source has to wait because no credit is free. */
   onWait(): void;
 }
@@ -194,10 +196,8 @@ class PooledSource implements SourceCredits, SourceDemand {
     return this.#pool.distributor.creditsNeeded > this.#pool.counts.max;
   }
 
-  get hasRoom(): boolean {
-    const { jobType } = this;
-    const { counts, weightMax } = this.#pool;
-    return !jobType.paused && jobType.held < jobType.max && counts.held + weightMax <= counts.max;
+  get isOverdrawn(): boolean {
+    return this.#pool.counts.balance < 0;
   }
 
   get isShared(): boolean {
@@ -264,6 +264,15 @@ class PooledSource implements SourceCredits, SourceDemand {
     this.#changed();
   }
 
+  lend(): void {
+    this.#pool.counts.changeHeld(this.jobType, -1);
+    this.#changed();
+  }
+
+  endLoan(): void {
+    this.#pool.counts.changeHeld(this.jobType, 1);
+  }
+
   reportPoll(requested: number, received: number): void {
     const { max } = this.#pool.counts;
     if (received >= requested) this.window = Math.min(max, Math.max(this.window, requested) * WINDOW_GROWTH);
@@ -289,7 +298,7 @@ class PooledSource implements SourceCredits, SourceDemand {
  *
  * These always hold:
  * - `held + requested <= max`. So the worker never has more jobs than `max`, whatever the broker
- * sends: a job without a requested credit is given back at once.
+ * sends: a job without a requested credit is given back at once. The loans of staying handlers are the exception: see `Slots`.
  * - Each credit is free, requested (the broker may send a job for it), or held (a job has it until
  * the broker has confirmed its outcome).
  * - A source that waits gets a credit at some time, whatever the others do.
@@ -308,7 +317,7 @@ export class CreditPool {
     const onWait = () => {
       this.#waits += 1;
     };
-    this.#parts = { counts, sources, timing, distributor: new CreditDistributor(counts, sources, timing), weightMax: 1, onWait };
+    this.#parts = { counts, sources, timing, distributor: new CreditDistributor(counts, sources, timing), onWait };
   }
 
   get held(): number {
@@ -327,7 +336,6 @@ export class CreditPool {
   /** Throws a RangeError when one job costs more credits than there are. */
   addJobType(options: JobTypeOptions): JobTypeCredits {
     const jobType = new PooledJobType(options, this.max, this.#parts.distributor);
-    this.#parts.weightMax = Math.max(this.#parts.weightMax, jobType.weight);
     if (jobType.weight <= this.max) return jobType;
     throw new RangeError(
       `A job of type ${jobType.name} weighs ${jobType.weight} credits, but max is ${this.max}. Raise max or lower the weight`,

@@ -11,6 +11,7 @@ import type { RawJob } from './gateway.ts';
 import { hasStoredBackoff } from './job.ts';
 import type { JobRun } from './job-run.ts';
 import type { Lease } from './lease.ts';
+import { Slot } from './slots.ts';
 import type { Task } from './task.ts';
 
 /** A job that has arrived, with the credit that it holds. */
@@ -50,6 +51,7 @@ export class HeldJob {
   readonly id: string;
   readonly raw: JobSummary;
   readonly credits: SourceCredits;
+  readonly slot: Slot;
   readonly task: Task;
   readonly cluster: Cluster;
   /** Times that this process has received the job, from 1. */
@@ -60,7 +62,7 @@ export class HeldJob {
   /** When it arrived, in milliseconds since 1970. */
   readonly sinceMs: number;
   /**
-   * `waiting`: for its rate, or for handlers that compute. `working`: its handler runs. `reporting`: the handler has
+   * `waiting`: for a slot, for its rate, or for handlers that compute. `working`: its handler runs. `reporting`: the handler has
    * ended, and the broker is being told.
    */
   phase: 'waiting' | 'working' | 'reporting' = 'waiting';
@@ -81,6 +83,7 @@ export class HeldJob {
     this.raw = new JobSummary(raw);
     this.headersJson = raw.headersJson;
     this.credits = credits;
+    this.slot = new Slot(credits);
     this.task = task;
     this.cluster = cluster;
     this.attempt = attempt;

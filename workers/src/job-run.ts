@@ -3,7 +3,6 @@ import { checkVariables, encodeVariablesLeniently, type JobCodec, parseJson } fr
 import { type AttemptScope, logResultDropped } from './attempt.ts';
 import type { Cluster } from './cluster.ts';
 import type { ProgressReport } from './context.ts';
-import type { SourceCredits } from './credit-pool.ts';
 import { type LeaseLost, messageOf } from './errors.ts';
 import type { RawJob } from './gateway.ts';
 import { hasStoredBackoff, type Job, readJob } from './job.ts';
@@ -14,6 +13,7 @@ import type { Lease } from './lease.ts';
 import type { LogFields, Logger } from './log.ts';
 import { type Outcome, outcome } from './outcome.ts';
 import { ProgressWriter } from './progress-writer.ts';
+import type { Slot, Slots } from './slots.ts';
 import type { HandlerRun } from './steps/handler-run.ts';
 import { hasJournal, Journal } from './steps/journal.ts';
 import type { StepRules } from './steps/step-rules.ts';
@@ -29,8 +29,9 @@ interface Subject {
     readonly warnsOfLogFields: boolean;
     readonly stepRules: StepRules;
     readonly stayAgeMsMax: number;
+    readonly canLendSlot: boolean;
   };
-  readonly credits: Pick<SourceCredits, 'hasRoom'>;
+  readonly slot: Slot;
   readonly cluster: Pick<Cluster, 'id' | 'gateway' | 'channel'>;
   readonly lease: Lease;
   readonly headersJson: string;
@@ -38,6 +39,7 @@ interface Subject {
 
 interface Surroundings {
   readonly timing: Timing;
+  readonly slots: Slots;
   readonly log: Logger;
   /** Cancels the calls that are under way. */
   readonly stop: AbortSignal;
@@ -108,23 +110,24 @@ export class JobRun implements AttemptScope {
 
   openJournal(): Journal {
     const { timing, log, stop } = this.#worker;
-    const { cluster, lease, headersJson } = this.#held;
+    const { cluster, lease, headersJson, slot, task } = this.#held;
     const flush = () => this.#flush();
-    const stayMs = () => this.#stayMs();
+    const stay = { begin: () => this.#beginStay(), end: () => this.#worker.slots.endStay(slot, task.stayAgeMsMax) };
     const { gateway, channel } = cluster;
     this.journal ??= new Journal(
-      { job: this.#raw, gateway, channel, lease, timing, log, stop, flush, stayMs, codec: this.codec },
+      { job: this.#raw, gateway, channel, lease, timing, log, stop, flush, stay, codec: this.codec },
       headersJson,
     );
     if (this.#hasEnded) this.journal.close();
     return this.journal;
   }
 
-  /** A handler stays only in a slot that no other job needs. That of a task in a process may rely on fresh variables in each replay. */
-  #stayMs(): number {
-    const { task, credits } = this.#held;
-    if (this.isDraining || !credits.hasRoom || !(task.stepRules.isStrict || hasStoredBackoff(this.#raw))) return 0;
-    return Math.min(STAY_MS_MAX, Math.floor(this.beganAtMs + task.stayAgeMsMax - this.timing.now()));
+  /** The handler of a task in a process may rely on fresh variables in each replay. */
+  #beginStay(): number {
+    const { task, slot } = this.#held;
+    if (!(task.stepRules.isStrict || hasStoredBackoff(this.#raw))) return 0;
+    const stayMs = Math.min(STAY_MS_MAX, Math.floor(this.beganAtMs + task.stayAgeMsMax - this.timing.now()));
+    return stayMs > 0 && this.#worker.slots.beginStay(slot, task.canLendSlot) ? stayMs : 0;
   }
 
   async readJournal(): Promise<Outcome | undefined> {

@@ -20,6 +20,7 @@ import type { Logger } from './log.ts';
 import type { TypeMetrics } from './metrics.ts';
 import { isOutcome, type Outcome, outcome } from './outcome.ts';
 import { interruptedBy, type ReportContext, report, type Settled } from './report.ts';
+import type { Slots } from './slots.ts';
 import { closeOn } from './sources/source.ts';
 import type { Task } from './task.ts';
 import { pause, type Timing } from './timing.ts';
@@ -36,6 +37,7 @@ export interface SettledJob extends Settled {
 /** What a runner works with. */
 export interface RunnerContext {
   readonly timing: Timing;
+  readonly slots: Slots;
   readonly scheduler: HandlerScheduler;
   readonly log: Logger;
   readonly failures: FailureLog;
@@ -162,8 +164,8 @@ export class Runner {
   }
 
   #begin(id: string, delivery: Delivery): void {
-    const { timing, scheduler, metricsOf } = this.#context;
-    const { raw, task, cluster, credits, sinceMs } = delivery;
+    const { timing, slots, metricsOf } = this.#context;
+    const { raw, task, cluster, sinceMs } = delivery;
     const lease = new Lease(raw.key, task, { timing, cluster, metrics: metricsOf(task.type), id, onLost: this.#onLost }, sinceMs);
     lease.token = raw.leaseToken;
     const held = new HeldJob(id, delivery, (this.#attempts.get(id) ?? 0) + 1, lease);
@@ -171,7 +173,17 @@ export class Runner {
     this.#leaseTimers.add(lease);
     // Half of the time for which the worker can keep the job is left for its handler.
     const waitMsMax = (task.renew ? Math.max(task.lifetimeMsMax, task.leaseMs) : task.leaseMs) / 2;
-    const waitMs = credits.admit(waitMsMax);
+    const waiting = slots.take(held.slot, task.leaseMs / 10);
+    if (!waiting) return this.#schedule(held, raw, waitMsMax);
+    this.#after(held, waiting, (hasSlot) => {
+      if (hasSlot) this.#schedule(held, raw, waitMsMax - (timing.now() - sinceMs));
+      else this.#settle(held, outcome.giveBack(), timing.now());
+    });
+  }
+
+  #schedule(held: HeldJob, raw: RawJob, waitMsMax: number): void {
+    const { timing, scheduler } = this.#context;
+    const waitMs = held.credits.admit(waitMsMax);
     if (waitMs === 0) scheduler.run((nowMs) => this.#run(held, raw, nowMs));
     else if (waitMs <= waitMsMax) this.#awaitRate(held, raw, waitMs);
     else this.#after(held, Promise.resolve(), () => this.#settle(held, outcome.giveBack(), timing.now()));
@@ -329,6 +341,7 @@ export class Runner {
     if (this.#held.get(id) === held) this.#held.delete(id);
     this.#rememberAttempt(id, isFinal ? 0 : held.attempt - (settled === parked ? 1 : 0));
     metricsOf(task.type).settled[kind] += 1;
+    this.#context.slots.leave(held.slot);
     credits.release(1);
     if (unintendedKinds.has(kind)) {
       const fields = { code: `worker-job-${kind}`, type: task.type, jobKey: raw.key, cluster: cluster.id, problem };

@@ -21,6 +21,7 @@ import { type ClusterOptions, type WorkerOptions, workerDefaults } from './optio
 import { createPauses, type Pauses } from './pauses.ts';
 import { Runner, type SettledJob } from './runner.ts';
 import { sample } from './rx/sample.ts';
+import { Slots } from './slots.ts';
 import { type RunningSources, startSources } from './start-sources.ts';
 import { createStatus, type StatusKeeper, type WorkerStatus } from './status.ts';
 import type { Task } from './task.ts';
@@ -175,6 +176,7 @@ class JobWorker implements RunningWorker {
   #createRunner(): Runner {
     return new Runner({
       timing: this.#timing,
+      slots: new Slots(this.#pool.max, this.#timing, this.#draining.signal),
       scheduler: new HandlerScheduler(this.#timing),
       log: this.#log,
       failures: this.#options.logFailures === false ? noFailureLog : createFailureLog(this.#log, this.#timing),

@@ -137,6 +137,8 @@ export interface Task {
   readonly stepRules: StepRules;
   /** A waiting handler stays in the worker only while its delivery is younger, so its time limits hardly shrink. Milliseconds. */
   readonly stayAgeMsMax: number;
+  /** Not so in a pipeline: the job that got the slot could wait in an operator for the staying one. */
+  readonly canLendSlot: boolean;
   readonly hasCodec: boolean;
   readonly onDuplicate: 'join' | 'restart';
   readonly work: Work;
@@ -180,6 +182,7 @@ export function createTask(
     stayAgeMsMax: mayStay(options, defaults, demandLimits, pipelineKey in run)
       ? Math.min(terms.lifetimeMsMax, ...interceptors.flatMap((one) => builtInOf(one)?.timeoutMs ?? [])) / 10
       : 0,
+    canLendSlot: !(pipelineKey in run),
     fetch: fetchOf(declared ?? [], codec, interceptors),
     isFetchInferred,
     weight: options.weight ?? 1,

@@ -50,7 +50,7 @@ export class CreditWindow {
   allowRefills(pool: RefillingPool): void {
     if (!('refill' in pool)) return;
     pool.refill = {
-      isWanted: () => !this.#isClosed && !this.credits.isShared && this.credits.jobType.max < pool.creditsMax,
+      isWanted: () => !this.#isClosed && !this.credits.isShared && !this.credits.isOverdrawn && this.credits.jobType.max < pool.creditsMax,
       onAdded: (count) => {
         if (this.#isClosed) pool.takeCredits(count).catch(() => {});
         else this.#refilled += count;

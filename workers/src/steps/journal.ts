@@ -58,8 +58,12 @@ export interface JournalParts {
   readonly stop: AbortSignal;
   /** Returns a promise while checkpoints, progress or log lines are being written. */
   flush(): Promise<unknown> | undefined;
-  /** How long a handler that waits now may stay in the worker, in milliseconds. */
-  stayMs?(): number;
+  readonly stay?: {
+    /** Returns how long a handler that waits now stays in the worker, in milliseconds; 0 if it does not. */
+    begin(): number;
+    /** Resolves with whether the handler has a slot to go on in. */
+    end(): Promise<boolean>;
+  };
 }
 
 /** Whether a job has come with a journal. */
@@ -71,6 +75,7 @@ export class Journal {
   readonly #parts: JournalParts;
   readonly #positions = new Map<string, number>();
   #isClosed = false;
+  #isStaying = false;
   #parkedWith: string | undefined;
   /** In the order in which they have settled. */
   readonly settled: JournalEntry[] = [];
@@ -145,7 +150,16 @@ export class Journal {
 
   /** Begins a write. The caller waits until none is under way. */
   write(entries: readonly NewJournalEntry[], park: boolean): void {
-    this.#occupy(this.#write(entries, park));
+    const written = this.#write(entries, park);
+    this.#occupy(park ? written.then(() => this.#endStay()) : written);
+  }
+
+  /** The handler sees nothing before it has a slot. Without one, its job is given back. */
+  async #endStay(): Promise<void> {
+    const { stay, lease } = this.#parts;
+    if (!this.#isStaying || this.isParked || this.refusal || lease.lost) return;
+    this.#isStaying = false;
+    if (!(await stay?.end())) this.close();
   }
 
   /** Begins to read the outcomes of a fan-out, unless a write is under way. */
@@ -232,7 +246,8 @@ export class Journal {
       const written = await this.#persist(async (token, limitMs, isRepeat) => {
         leaseToken = token;
         const request = { jobKey: job.key, leaseToken, known, entries, park };
-        const stayMs = park && !isRepeat && known >= STAY_ENTRIES_MIN ? (this.#parts.stayMs?.() ?? 0) : 0;
+        const stayMs = park && !isRepeat && known >= STAY_ENTRIES_MIN ? (this.#parts.stay?.begin() ?? 0) : 0;
+        this.#isStaying ||= stayMs > 0;
         if (stayMs > 0) return this.#call({ ...request, stayMs }, limitMs + stayMs);
         // A repeat is a call of its own: the stream may be the reason for it.
         const streamed = isRepeat ? undefined : channel?.writeJournal(request, { deadlineMs: limitMs });

@@ -258,7 +258,7 @@ test('the handler of a pipeline has steps, and a parked job frees its key', asyn
 
 test.each([
   ['offers to stay once its journal is long', { max: 2 }, {}, 4],
-  ['does not keep the last slot', { max: 1 }, {}, 0],
+  ['does so in the last slot', { max: 1 }, {}, 4],
   ['does not stay without renewals', { max: 2 }, { renew: false }, 0],
 ])('a waiting handler %s', async (_name, options, task, offers) => {
   const { timing, gateway } = setUp();

@@ -420,6 +420,8 @@ class _RunningWorker:
     async def _drain(self, limit: float) -> tuple[LeftJob, ...]:
         runner = self._runner
         runner.is_draining = True
+        for held in runner.held.values():
+            runner.slots.dismiss(held)
         self._context.stop.set()
         began = self._loop.time()
         # Jobs that are on their way arrive, and are given back like all that have not begun.

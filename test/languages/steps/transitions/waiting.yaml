@@ -21,12 +21,12 @@
   plan: [probe: top, *sleeps]
   expect: { state: completed, probes: { top: [2, 9] } }
 
-- case: a handler does not stay in a full worker
-  event: parked
-  next: ended
+- case: a handler stays in a full worker
+  event: entries come
+  next: running
   worker: { slots: 1 }
   plan: *long-with-sleeps
-  expect: { state: completed, probes: { top: [2, 9] } }
+  expect: { state: completed, probes: { top: [1, 3] } }
 
 - case: a handler does not stay if its task has a time-out
   event: parked

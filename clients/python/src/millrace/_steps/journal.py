@@ -45,7 +45,7 @@ _PART_MAX = 1_000_000
 _PART_INPUTS_MAX = 5_000
 """Most inputs of a fan-out in one request."""
 _STAY_MAX = 2.0
-"""How long a waiting handler may keep a slot that no other job needs, in seconds."""
+"""How long a waiting handler may stay in the worker, in seconds."""
 _STAY_ENTRIES_MIN = 16
 """A shorter journal costs little to replay."""
 _STAY_SHARE = 0.1
@@ -138,12 +138,13 @@ class Journal:
 
     def write(self, entries: list[pb.NewEntry], *, park: bool) -> None:
         """Begin a write. The caller waits until none is under way."""
+        held = self._held
         request = pb.WriteJournalRequest(
-            job_key=self._held.wire.key, known=len(self.settled), entries=entries, park=park
+            job_key=held.wire.key, known=len(self.settled), entries=entries, park=park
         )
-        if park and (stay_ms := self._stay_ms()) > 0:
+        if park and (stay_ms := self._stay_ms()) > 0 and held.runner.slots.begin_stay(held):
             request.stay_ms = stay_ms
-        self.writing = self._held.runner.spawn(self._write(request))
+        self.writing = held.runner.spawn(self._write(request))
 
     def read_outcomes(self, fan_out: pb.FanOut) -> None:
         """Begin to read those of a fan-out. It takes the place of a write."""
@@ -173,15 +174,15 @@ class Journal:
         return functools.partial(_resume, self._held.runner, self._held.wire.type, request)
 
     def _stay_ms(self) -> int:
-        held, task, rules = self._held, self._held.job_type, self._held.job_type.steps
+        held, rules = self._held, self._held.job_type.steps
         # A time-out or an interceptor would see one long run in place of many short ones.
         is_unseen = self._is_run and rules.timeout == math.inf and not rules.has_interceptors
-        can_stay = held.renews and task.credits.has_free_slot and not held.runner.is_draining
+        can_stay = held.renews and not held.runner.is_draining
         if len(self.settled) < _STAY_ENTRIES_MIN or not (
             can_stay and (rules.is_strict or is_unseen)
         ):
             return 0
-        until = held.arrived + min(rules.timeout, task.lifetime_max) * _STAY_SHARE
+        until = held.arrived + _spare(held)
         return int(min(_STAY_MAX, until - held.runner.now()) * 1_000)
 
     async def _read_outcomes(self, fan_out: pb.FanOut) -> None:
@@ -216,6 +217,11 @@ class Journal:
             await self._held.flush()  # A parked job takes no checkpoints.
         if await self._encode(request):
             await self._write_parts(request)
+        held = self._held
+        goes_on = held.phase is Phase.WORKING and not (self.is_parked or self.refusal or held.lost)
+        # The handler sees nothing before it has a slot.
+        if request.stay_ms and goes_on and not await held.runner.slots.end_stay(held, _spare(held)):
+            self.stop(GivenBack())
         self.writing = None
         self.on_change()
         if self.is_parked:
@@ -308,6 +314,11 @@ class Journal:
             runner, reason = self._held.runner, _NO_JOURNAL
             _unsupported_until[runner] = runner.now() + _UNSUPPORTED_FOR
         self.refusal = Failed(reason)
+
+
+def _spare(held: HeldJob) -> float:
+    """Return the seconds that stays may cost a handler, and so may the wait for its slot."""
+    return min(held.job_type.steps.timeout, held.job_type.lifetime_max) * _STAY_SHARE
 
 
 def _parts_of(entries: Iterable[pb.NewEntry]) -> list[list[pb.NewEntry]]:

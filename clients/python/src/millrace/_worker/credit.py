@@ -41,6 +41,11 @@ class JobTypeCredits:
         if self.on_release is not None:
             self.on_release()
 
+    def end_loan(self) -> None:
+        """Hold the credit again that a staying handler has released, even if none is free."""
+        self.held += 1
+        self.pool.held += 1
+
 
 class Demand:
     """What one source requests for its job type.
@@ -128,7 +133,7 @@ class Demand:
 
 
 class CreditPool:
-    """Shares the credits between the job types. `held + requested` is never more than `max`."""
+    """Shares the credits between the job types. Only the end of a loan takes more than `max`."""
 
     def __init__(self, maximum: int) -> None:
         self.max = maximum

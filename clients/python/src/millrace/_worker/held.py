@@ -95,6 +95,7 @@ class HeldJob:
         "reported",
         "reporter",
         "runner",
+        "stayed",
         "task",
         "wire",
     )
@@ -126,6 +127,8 @@ class HeldJob:
         """Whether that run has a result or a BPMN error, and was not told to stop."""
         self.blocking: asyncio.Future[Any] | None = None
         """An abandoned thread that keeps the credit of the job."""
+        self.stayed = 0.0
+        """For how long its handler has stayed since it last lent its slot."""
         self.set_lease(arrived, job_type.lease)
 
     @property

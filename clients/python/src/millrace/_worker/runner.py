@@ -32,6 +32,7 @@ from millrace._worker.outcome import (
     send,
     without_variables,
 )
+from millrace._worker.slots import Slots
 from millrace._worker.turns import Turns
 from millrace._worker.unheld import LateResults, Surplus
 from millrace.errors import MillraceError
@@ -78,6 +79,7 @@ class Runner:
         """The job streams of the worker. Outcomes go over the first one that is open."""
         self.calls = OpenCalls(self.spawn)
         self.abandoned = Abandoned()
+        self.slots = Slots()
         self.surplus = Surplus(self._send)
         self.is_draining = False
         self.is_aborted = False
@@ -134,6 +136,7 @@ class Runner:
             held.lost = "gone" if reason == "gone" else held.lost
             return
         held.lost = reason
+        self.slots.dismiss(held)
         # A task that is cancelled before it begins would never settle its job.
         if held.phase is Phase.WORKING and held.task is not None:
             if is_cancelled:
@@ -302,16 +305,17 @@ class Runner:
     async def _work(self, held: HeldJob) -> Outcome | None:
         """Call the interceptors and the handler. Return their outcome, if they have one."""
         job_type = held.job_type
-        while not self._turns.may_begin(began := self.now()):
-            try:
+        try:
+            has_slot = self.slots.take(held) or await self.slots.wait(held)
+            while not self._turns.may_begin(began := self.now()):
                 await self._turns.wait()
-            except asyncio.CancelledError:
-                return None
+        except asyncio.CancelledError:
+            return None
         if began >= held.deadline:
             self.lose(held, "ended")
         if held.lost is not None:
             return None
-        if self.is_draining:
+        if self.is_draining or not has_slot:
             return GivenBack()
         try:
             variables = load_variables(held.wire.variables, job_type.read_number)
@@ -477,10 +481,16 @@ class Runner:
     def _pass_credit(self, held: HeldJob, again: tuple[ActivatedJob, float] | None) -> None:
         """Leave the credit of a settled job to its abandoned thread or its next delivery."""
         job_type = held.job_type
+
+        def release(_: object = None) -> None:
+            self.slots.leave(held)
+            job_type.credits.release()
+
         if held.blocking is not None and not held.blocking.done():
-            held.blocking.add_done_callback(lambda _: job_type.credits.release())
+            held.blocking.add_done_callback(release)
             self.give_back(job_type, [] if again is None else again[:1])
         elif again is None:
-            job_type.credits.release()
+            release()
         else:
+            self.slots.leave(held)
             self.begin(job_type, *again)
