@@ -38,6 +38,8 @@ type attempt struct {
 	hasWatcher atomic.Bool
 	// isWatchedSinceUse: any goroutine has done so since the end of the last use.
 	isWatchedSinceUse atomic.Bool
+	// awaitsLateWatcher: the job is parked until a message comes, and no such goroutine was seen before.
+	awaitsLateWatcher atomic.Bool
 	// isTold: the handler was given the reason to stop.
 	isTold atomic.Bool
 	// hasReturned: the handler has returned by itself, before any time-out.
@@ -57,6 +59,10 @@ func (a *attempt) Done() <-chan struct{} {
 	a.isWatchedSinceUse.Store(true)
 	if !isOnLane() {
 		a.hasWatcher.Store(true)
+		if a.awaitsLateWatcher.CompareAndSwap(true, false) {
+			// The caller may hold the lock of the journal.
+			go a.steps.Load().watchedLate(time.Now())
+		}
 	}
 	return a.Context.Done()
 }

@@ -15,7 +15,7 @@ const turn = time.Second
 type pool struct {
 	mu  sync.Mutex
 	max int
-	// held and requested are never more than max together.
+	// held and requested are never more than max together, except after overdraw.
 	held, requested int
 	sources         []*credits
 	// timer ends the turn of a stream; nil when nobody waits for that.
@@ -167,6 +167,14 @@ func (p *pool) release(t *task, jobs int) {
 	p.held -= jobs
 	p.refillWindow(t)
 	p.distribute()
+}
+
+// overdraw takes a credit for a job that has lent its own.
+func (p *pool) overdraw(t *task) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t.held++
+	p.held++
 }
 
 // close takes a source out of the pool.

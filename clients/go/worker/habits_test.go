@@ -20,7 +20,8 @@ var habitTests = map[string]func(*rig){
 	"recovered-panic": testRecoveredPanic, "passing-panic": testPassingPanic, "cause": testCause, "lost-field": testLostField,
 	"cancelled-step": testCancelledStep, "cancelled-sibling": testCancelledSibling, "cancelled-look-up": testCancelledLookUp,
 	"deadline": testDeadline, "deadline-of-run": testDeadlineOfRun, "strict-deadline": testStrictDeadline, "timer": testTimerBesideWait,
-	"pool": testPoolInAnotherOrder, "shared-context": testSharedContext,
+	"pool": testPoolInAnotherOrder, "shared-context": testSharedContext, "late-goroutine": testLateGoroutine,
+	"unseen-goroutine": testUnseenGoroutine,
 }
 
 func (r *rig) beStrict() {
@@ -307,4 +308,33 @@ func testSharedContext(r *rig) {
 		r.broker.AwaitSleeping(job.Key)
 		r.equal([]int{r.count("worker-park-unsure"), r.count("level=WARN")}, []int{lines, 0})
 	}
+}
+
+func testLateGoroutine(r *rig) {
+	r.expectResult(r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		go func() {
+			for r.parks.Load() == 0 && r.ctx.Err() == nil {
+				time.Sleep(time.Millisecond)
+			}
+			_, _ = r.client.PublishMessage(ctx, millrace.PublishMessageRequest{Name: "reply", CorrelationKey: r.Name(), TimeToLive: time.Hour})
+		}()
+		return is("replied"), r.wait(ctx, 0)
+	}), "replied")
+}
+
+func testUnseenGoroutine(r *rig) {
+	r.tap = func(request any, send func() error) error {
+		if report, isReport := request.(*millracepb.ReportProgressRequest); isReport {
+			fmt.Fprintf(r, "<sent %s>", report.Lines[0].Message)
+		}
+		return send()
+	}
+	r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		defer time.AfterFunc(time.Hour, func() { _ = r.publish("reply") }).Stop()
+		return nil, r.wait(ctx, 0)
+	})
+	_, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name()})
+	r.must(err)
+	until(r.T, "a line in each job", func() bool { return r.count(`<sent only a message ends the wait "reply"`) == 2 })
+	r.equal([]int{r.count(`msg="only a message`), r.count("level=WARN")}, []int{1, 0})
 }

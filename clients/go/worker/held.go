@@ -29,6 +29,7 @@ type heldJob struct {
 	session *session
 	wire    *gatewaypb.ActivatedJob
 	task    *task
+	slot    slot
 	// arrivedAt is when the first lease began, and endsAt when the present one ends.
 	arrivedAt, endsAt time.Time
 	// nextAt is the time of the next renewal, or the end of the lease.

@@ -17,7 +17,7 @@ import (
 var runTests = map[string]func(*rig){
 	"mailbox": testMailbox, "undo": testUndo, "children": testChildren, "check-replay": testCheckReplay,
 	"test-kit": testReplayAfterEachStep, "staying": testStaying, "undo-closure": testUndoClosure, "removed-patch": testRemovedPatch,
-	"check-left-over": testCheckLeftOver,
+	"check-left-over": testCheckLeftOver, "stay-lends-slot": testStayLendsSlot, "stay-without-slot": testStayWithoutSlot,
 }
 
 func testMailbox(r *rig) {

@@ -55,6 +55,9 @@ type session struct {
 	held map[int64]*heldJob
 	// waiting are jobs whose handler has not begun.
 	waiting []*heldJob
+	// running jobs have a slot. Those of slotLine wait for one, first those that have stayed.
+	running  int
+	slotLine []*heldJob
 	// hasJob wakes one of the idle runners. isWaking: one is on its way to the next job.
 	hasJob      *sync.Cond
 	idleRunners int
@@ -284,9 +287,10 @@ func (s *session) settle(held *heldJob, end *outcome, deadline time.Time, err er
 // work returns the outcome of a job, and the error that caused it. The outcome is nil when the job
 // is not ours any more.
 func (s *session) work(held *heldJob) (end *outcome, cause error) {
-	beganAt := time.Now()
 	ctx, cancel := context.WithCancelCause(s.values)
 	s.mu.Lock()
+	hasSlot := held.task.isDry || held.takeSlot(ctx, held.task.lease)
+	beganAt := time.Now()
 	// Another worker may have the job. Begun here, it would run twice.
 	held.checkLease(beganAt)
 	lost := held.lost
@@ -295,7 +299,7 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 	switch {
 	case lost != nil:
 		return nil, lost
-	case s.demand.Err() != nil:
+	case s.demand.Err() != nil, !hasSlot:
 		return givenBack(held.wire.Key), nil
 	}
 	t := held.task
@@ -397,6 +401,8 @@ func (s *session) finish(held *heldJob, how ending, err error) {
 	s.mu.Lock()
 	delete(s.held, key)
 	held.isSettled = true
+	held.endStay()
+	held.freeSlot()
 	if how == endUnknown && s.demand.Err() != nil {
 		s.unconfirmed = append(s.unconfirmed, JobRef{Type: t.jobType, Key: key})
 	}

@@ -262,7 +262,7 @@ func (r *stepRun) write(open []*use, parks bool) {
 	}
 	if parks {
 		r.enter(stateWaiting)
-		if stayMs := r.stay().Milliseconds(); stayMs > 0 {
+		if stayMs := r.beginStay().Milliseconds(); stayMs > 0 {
 			request.StayMs = proto.Uint32(uint32(stayMs))
 		}
 	}
@@ -275,9 +275,11 @@ func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, act
 	answer, delivery, err := j.write(r.ctx, request)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	defer r.advance()
-	r.isWriting = false
-	r.enter(stateRunning)
+	defer func() {
+		r.isWriting = false
+		r.enter(stateRunning)
+		r.advance()
+	}()
 	if err == nil && answer.Parked {
 		isFinal := !request.Park || slices.ContainsFunc(open, func(u *use) bool { return u.entry.Restart != nil })
 		if r.park(delivery, isFinal) {
@@ -290,6 +292,9 @@ func (r *stepRun) send(request *millracepb.WriteJournalRequest, open []*use, act
 		if isFinal {
 			err = errReplay
 		}
+	}
+	if request.StayMs != nil && !r.returnFromStay() {
+		return
 	}
 	if err == nil {
 		err = j.add(answer.Settled)

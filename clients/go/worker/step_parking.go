@@ -54,6 +54,11 @@ func (u *use) isEndless() bool {
 	return (wait != nil && wait.TimeoutMs == nil) || (receive != nil && receive.TimeoutMs == nil)
 }
 
+// needsMessage reports whether nothing else can wake a job with these uses.
+func needsMessage(uses []*use) bool {
+	return len(uses) > 0 && !slices.ContainsFunc(uses, func(u *use) bool { return !u.isEndless() })
+}
+
 // mayHaveNeighbours reports whether goroutines that make no use may be at work beside this one.
 func (r *stepRun) mayHaveNeighbours(u *use) bool {
 	if u.lane == nil || r.attempt.hasWatcher.Load() {
@@ -101,19 +106,41 @@ func (r *stepRun) timeLimit() time.Duration {
 	return limit
 }
 
-// stay returns how long the handler can wait in this worker. Unless that is strict, nothing may count on a replay after each wait.
-func (r *stepRun) stay() time.Duration {
+// beginStay returns how long the handler can wait here. Unless the worker is strict, nothing may count on a replay after each wait.
+func (r *stepRun) beginStay() time.Duration {
 	j, t, h := r.journal, r.task, r.journal.held
 	isUnnoticed := j.isOfRun && t.timeout <= 0 && !t.hasInterceptors && !r.hasDeadline
-	if len(j.settled) < stayEntriesMin || !(t.isStrict || isUnnoticed) || h.session.replaysEachStep || !r.hasFreeSlot() {
+	if len(j.settled) < stayEntriesMin || !(t.isStrict || isUnnoticed) || h.session.replaysEachStep {
 		return 0
 	}
 	h.session.mu.Lock()
 	defer h.session.mu.Unlock()
-	if !h.renews {
+	length := min(stayMax, r.timeLimit()/stayShare-time.Since(h.arrivedAt))
+	if !h.renews || length < time.Millisecond || !h.beginStay() {
 		return 0
 	}
-	return min(stayMax, r.timeLimit()/stayShare-time.Since(h.arrivedAt))
+	return length
+}
+
+// returnFromStay reports whether the handler has a slot again. If not, it ends as if parked, and the job is given back.
+func (r *stepRun) returnFromStay() (hasSlot bool) {
+	h := r.journal.held
+	r.unlocked(func() {
+		h.session.mu.Lock()
+		defer h.session.mu.Unlock()
+		hasSlot = h.returnFromStay(r.ctx, r.timeLimit())
+	})
+	if hasSlot {
+		return true
+	}
+	if r.ctx.Err() == nil {
+		_ = r.end(ErrParked)
+	}
+	h.session.mu.Lock()
+	defer h.session.mu.Unlock()
+	h.cancel(ErrParked)
+	h.abort(ErrClosing)
+	return false
 }
 
 // park ends the run, unless the job has come again already. isFinal: the broker has ended this run of the handler for good.
@@ -136,6 +163,7 @@ func (r *stepRun) park(delivery *gatewaypb.ActivatedJob, isFinal bool) bool {
 		p.toldAt = p.toldAt.Add(tellAfter)
 	}
 	r.parked = p
+	r.attempt.awaitsLateWatcher.Store(!p.hasNeighbours && needsMessage(r.pending))
 	_ = r.end(ErrParked)
 	r.enter(stateEnded)
 	h.abort(ErrParked)
@@ -152,6 +180,20 @@ func (r *stepRun) wentOn(own *lane) {
 	default:
 		// Right after ErrParked, it is most likely a clean-up, or the next item of a pool.
 		r.doubtParking(sinceTold < 0 || sinceTold > parkDelayMargin)
+	}
+}
+
+// watchedLate deals with a goroutine that first uses the context after the parking, perhaps to ask for the message. It takes the lock.
+func (r *stepRun) watchedLate(at time.Time) {
+	r.journal.mu.Lock()
+	defer r.journal.mu.Unlock()
+	switch late := at.Sub(r.parked.toldAt); {
+	case r.mayShareContext && late < parkDelayMargin:
+		// It is most likely the clean-up of a goroutine that the parking has woken.
+	case late < doubtDelayMax:
+		r.doubtParking(true)
+	default:
+		r.warnOfDoubt()
 	}
 }
 
@@ -173,7 +215,13 @@ func (r *stepRun) returnedParked(wasParked bool, err error) {
 func (r *stepRun) doubtParking(isLikely bool) {
 	if (isLikely || r.parked.hasWaits) && r.journal.parkDelay < doubtDelayMax {
 		r.resume()
-	} else if !r.parked.isFinal {
+	} else {
+		r.warnOfDoubt()
+	}
+}
+
+func (r *stepRun) warnOfDoubt() {
+	if !r.parked.isFinal {
 		r.warn("worker-park-unsure", "job parked while its handler may have been at work. "+unseenWorkProblem)
 	}
 }
@@ -182,10 +230,14 @@ func (r *stepRun) doubtParking(isLikely bool) {
 func (r *stepRun) warnOfRisk(live []*use) {
 	u := r.atRisk(live)
 	isClear := u != nil
-	if !isClear && r.mayShareContext && !slices.ContainsFunc(live, func(u *use) bool { return !u.isEndless() }) {
+	switch {
+	case isClear:
+	case !needsMessage(live):
+		return
+	case r.mayShareContext:
 		u = live[0]
-	}
-	if u == nil {
+	default:
+		r.explainWait(live[0])
 		return
 	}
 	message := fmt.Sprintf("job parked until %s gets a message. %s", u.key, unseenWorkProblem)
@@ -193,6 +245,20 @@ func (r *stepRun) warnOfRisk(live []*use) {
 		r.attempt.job.Logger().Info(message, "code", "worker-park-unsure")
 	}
 	r.hasLoggedRisk = true
+}
+
+// explainWait needs no sign of other work, because a goroutine or timer that has not used the context gives none.
+// The worker's log gets the line once for each job type, and the job's at the first wait of a name.
+func (r *stepRun) explainWait(u *use) {
+	const code = "worker-parked-for-message"
+	message := fmt.Sprintf("only a message ends %s. Parking ends the handler and its context, so ask for that message in a step, "+
+		"not in a goroutine or timer, or give the wait a timeout", u.key)
+	if _, isKnown := r.task.warned.LoadOrStore(code, true); !isKnown {
+		r.attempt.job.Logger().Info(message, "code", code)
+	} else if u.key.occurrence == 1 && !r.hasExplainedWait && !r.task.keepsLogs {
+		r.attempt.job.historyLogger().Info(message, "code", code)
+	}
+	r.hasExplainedWait = true
 }
 
 func (r *stepRun) resume() {

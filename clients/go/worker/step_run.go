@@ -107,6 +107,7 @@ type stepRun struct {
 	hasGoroutines bool
 	// mayShareContext: an unseen goroutine may work with a context of the handler. hasLoggedRisk: the job's log says so.
 	mayShareContext, hasLoggedRisk bool
+	hasExplainedWait               bool
 	// hasDeadline: the handler has given a use a deadline. expired is the last wait that one has ended.
 	hasDeadline bool
 	expired     *use

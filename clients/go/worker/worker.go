@@ -143,6 +143,8 @@ type task struct {
 	warned sync.Map
 	// held and requested are jobs now. They belong to the pool.
 	held, requested int
+	// running handlers have a slot, and staying ones may have lent it. They belong to the session.
+	running, staying int
 	// window is set while the job type is a limited member of a stream's pool. It belongs to the pool.
 	window *window
 }
