@@ -1,11 +1,11 @@
 package dev.millrace;
 
-import java.util.Arrays;
 import java.util.List;
 
 /**
  * The credits of a worker: one for each job that it may hold or request at a time. {@code held} and
- * {@code requested} are never more than {@code max} together. The session locks it.
+ * {@code requested} are never more than {@code max} together, except after {@link #overdraw}. The
+ * session locks it.
  */
 final class Credits {
   /** How long a stream keeps its last credit while another job type has none, in ms. */
@@ -163,9 +163,8 @@ final class Credits {
     return held[task];
   }
 
-  /** Whether the worker could hold another job of this type. */
-  boolean hasRoom(int task) {
-    return held[task] < maxOfTask[task] && Arrays.stream(held).sum() < max;
+  int maxOf(int task) {
+    return maxOfTask[task];
   }
 
   /** The jobs of this type that may still come. */
@@ -217,6 +216,11 @@ final class Credits {
     return taken;
   }
 
+  /** Takes a credit for a job that has lent its own. */
+  void overdraw(int task) {
+    held[task]++;
+  }
+
   /** Frees the credit of a job that is settled. */
   void release(int task) {
     held[task]--;
@@ -242,7 +246,7 @@ final class Credits {
       neediest.granted++;
       neediest.grantedAt = now;
     }
-    var mustWait = free == 0 && isAnyWaiting() && reclaim(now);
+    var mustWait = free <= 0 && isAnyWaiting() && reclaim(now);
     for (var share : shares) {
       if (share.windowMax > 0) {
         refillWindow(share);

@@ -13,6 +13,7 @@ final class Held {
   volatile ActivatedJob wire;
 
   final int task;
+  final Slots.Slot slot = new Slots.Slot();
   private final long arrivedAt;
   private long lifetime;
 

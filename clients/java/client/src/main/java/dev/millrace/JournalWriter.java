@@ -242,14 +242,18 @@ final class JournalWriter {
         replay.handler.beforePark().run();
       }
 
-      var stayMs = request.getPark() ? parking.stayMs(request.getKnown()) : 0;
+      var stayMs = request.getPark() ? parking.beginStay(request.getKnown()) : 0;
       if (stayMs > 0) {
         request.setStayMs(stayMs);
       }
       return journal.write(request);
     } finally {
+      var lacksSlot = request.hasStayMs() && !parking.returnFromStay();
       journal.lock.lock();
       journal.isWriting = false;
+      if (lacksSlot) {
+        replay.endWith(Replay.End.GIVEN_BACK);
+      }
     }
   }
 

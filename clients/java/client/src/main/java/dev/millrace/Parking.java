@@ -13,13 +13,22 @@ final class Parking {
   private static final int STAY_ENTRIES_MIN = 16;
 
   /** Staying may use up one in so many parts of the task's timeout and lifetime. */
-  private static final int STAY_PARTS = 10;
+  static final int STAY_PARTS = 10;
 
   /** How long a timeout of the handler's own, as in {@code Future.get}, puts parking off. */
   private static final long TIMED_WAIT_MAX_MS = 15_000;
 
   /** No signal tells when the state of a thread changes. */
   private static final long THREAD_POLL_MS = 10;
+
+  /** How long a new thread gets for its first step, while the worker has a free slot. */
+  private static final long UNSEEN_THREAD_MS = 5_000;
+
+  private static final String UNSURE_CODE = "worker-park-unsure";
+  private static final String MESSAGE_CODE = "worker-parked-for-message";
+  private static final String UNWINDS =
+      "Parking unwinds the handler, and what its finally blocks cancel cannot ask for the message. "
+          + "Ask in a step of the handler or of job.all, or give the wait a timeout";
 
   private static final String CODE = "worker-wait-in-thread";
   private static final String NOT_DURABLE =
@@ -30,6 +39,7 @@ final class Parking {
   private final Journal journal;
   private final Task task;
   private boolean hasWaitedInVain;
+  private boolean hasExplainedWait;
 
   Parking(Replay replay) {
     this.replay = replay;
@@ -53,7 +63,21 @@ final class Parking {
       return Long.MAX_VALUE;
     }
     var timedMs = hasOwnTimeout() && !replay.checks.isStrict ? timedWaitMs() : 0;
-    return replay.nanosToRest(Math.max(journal.parkDelayMs, timedMs));
+    return replay.nanosToRest(Math.max(journal.parkDelayMs, Math.max(timedMs, unseenThreadMs())));
+  }
+
+  private boolean needsMessage() {
+    return openUses().allMatch(use -> use.needsMessage);
+  }
+
+  private long unseenThreadMs() {
+    var session = journal.session;
+    var isWorthIt =
+        replay.handler.started().hasUnseen()
+            && needsMessage()
+            && session.slots.hasFree(journal.job.task)
+            && !session.demand.isDone();
+    return isWorthIt ? Math.min(UNSEEN_THREAD_MS, limitMs() / STAY_PARTS - journal.job.ageMs()) : 0;
   }
 
   private long timedWaitMs() {
@@ -118,7 +142,29 @@ final class Parking {
           .map(label -> "parked at " + label + ". " + NOT_DURABLE)
           .filter(text -> !replay.checks.warnOnce(CODE, text))
           .ifPresent(replay.handler.warn());
+    } else if (needsMessage()) {
+      openUses().findFirst().ifPresent(this::explainWait);
     }
+  }
+
+  /**
+   * Work in a thread that has existed before gives no sign, so each job gets a line at the first
+   * wait of a name. The worker's log gets it once for each job type.
+   */
+  private void explainWait(Replay.Use use) {
+    var session = journal.session;
+    var text = "only a message ends " + use.id.label() + ". " + UNWINDS;
+    var hasWarned =
+        replay.handler.started().hasUnseen()
+            && replay.checks.warnOnce(
+                UNSURE_CODE, "the handler has started a thread that has made no step, and " + text);
+    if (!hasWarned && task.warned().add(MESSAGE_CODE)) {
+      session.about(journal.job, session.info(MESSAGE_CODE)).log(journal.json.redact(text));
+    }
+    if (!hasWarned && !hasExplainedWait && use.id.occurrence() == 1) {
+      replay.handler.inform().accept(text + " code=" + MESSAGE_CODE);
+    }
+    hasExplainedWait = true;
   }
 
   private Optional<String> endlessUse() {
@@ -129,7 +175,7 @@ final class Parking {
   }
 
   /** 0 if the handler may not stay. It is called without the lock of the journal. */
-  int stayMs(int settled) {
+  int beginStay(int settled) {
     var session = journal.session;
     var job = journal.job;
     // A timeout or an interceptor would notice that the run takes longer.
@@ -142,13 +188,31 @@ final class Parking {
     }
     session.lock.lock();
     try {
-      var mayStay =
-          !session.demand.isDone()
-              && session.credits.hasRoom(job.task)
-              && job.mayRenew(System.nanoTime());
-      return mayStay
-          ? (int) Math.max(0, Math.min(STAY_MS, limitMs() / STAY_PARTS - job.ageMs()))
+      var ms = Math.min(STAY_MS, limitMs() / STAY_PARTS - job.ageMs());
+      return ms > 0 && job.mayRenew(System.nanoTime()) && session.slots.beginStay(job)
+          ? (int) ms
           : 0;
+    } finally {
+      session.lock.unlock();
+    }
+  }
+
+  /**
+   * False if the handler needs a slot and gets none. It is called without the lock of the journal.
+   */
+  boolean returnFromStay() {
+    var session = journal.session;
+    var job = journal.job;
+    session.lock.lock();
+    try {
+      if (job.isParked || job.lost != null || session.slots.returnFromStay(job, limitMs())) {
+        return true;
+      }
+      if (replay.end != null) {
+        // An interceptor must not call the handler again.
+        job.abort(Lost.CLOSING);
+      }
+      return false;
     } finally {
       session.lock.unlock();
     }

@@ -27,9 +27,16 @@ final class Replay {
    *
    * @param variables those that it began with
    * @param warn adds a warning to the log of the job
+   * @param inform adds information to it
    */
   record Handler(
-      Thread thread, String jobId, String variables, Consumer<String> warn, Runnable beforePark) {}
+      Thread thread,
+      StartedThreads started,
+      String jobId,
+      String variables,
+      Consumer<String> warn,
+      Consumer<String> inform,
+      Runnable beforePark) {}
 
   /** Why no use begins any more. */
   enum End {
@@ -63,6 +70,9 @@ final class Replay {
 
     /** Only the broker can end it. */
     boolean isOpen;
+
+    /** It is a wait without a timeout. */
+    boolean needsMessage;
 
     Use(Entries.Id id, int place) {
       this.id = id;
@@ -189,7 +199,10 @@ final class Replay {
         || journal.session.lacksJournal()) {
       throw refuse(JournalWriter.NO_JOURNAL);
     }
-    hasOwnThreads |= isInOwnThread();
+    if (isInOwnThread()) {
+      hasOwnThreads = true;
+      handler.started().noteUse(thread);
+    }
     readJournal();
     check();
   }
@@ -244,10 +257,12 @@ final class Replay {
     uses.add(use);
     writer.addFailures();
     touch();
+    StartedThreads.pause();
     return use;
   }
 
   void leave(Use use) {
+    StartedThreads.resume();
     uses.remove(use);
     Branch.setBusy(use.branch, true);
     touch();

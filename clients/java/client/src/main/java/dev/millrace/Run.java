@@ -19,6 +19,7 @@ final class Run {
   /** One call of the handler. An interceptor that retries makes several. */
   static final class Attempt {
     private final Thread thread = Thread.currentThread();
+    private final StartedThreads started = new StartedThreads();
     private volatile boolean isRunning = true;
 
     /** The failure of an attempt whose time-out has passed, else null. */
@@ -175,7 +176,7 @@ final class Run {
   private Object handle(Attempt attempt, Job fresh) throws Exception {
     Object result;
     try {
-      result = task.handler().handle(fresh);
+      result = attempt.started.watch(task.handler(), fresh);
     } catch (Exception | Error e) {
       finishSteps(attempt, fresh, e);
       throw e;
@@ -229,9 +230,11 @@ final class Run {
         var handler =
             new Replay.Handler(
                 attempt.thread,
+                attempt.started,
                 id,
                 caller.wireVariables(),
                 text -> sendLine(attempt, LogLevel.LOG_LEVEL_WARN, text),
+                text -> sendLine(attempt, LogLevel.LOG_LEVEL_INFO, text),
                 this::flushReports);
         attempt.steps = new Steps(new Replay(journal, handler));
       }

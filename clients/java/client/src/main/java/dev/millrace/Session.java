@@ -48,6 +48,7 @@ final class Session {
   final ReentrantLock lock = new ReentrantLock();
 
   final Credits credits;
+  final Slots slots;
   final Map<Long, Held> held = new HashMap<>();
 
   /** Streams that can carry outcomes. */
@@ -93,6 +94,7 @@ final class Session {
             tasks.stream()
                 .map(task -> task.options().max == null ? options.max : task.options().max)
                 .toList());
+    this.slots = new Slots(this);
     this.health =
         new Health(
             problem ->
@@ -251,13 +253,14 @@ final class Session {
     }
   }
 
-  /** Works on a job, unless it is lost already or the worker stops. */
+  /** Works on a job, unless it is lost already, gets no slot or the worker stops. */
   private void run(Held job) {
     lock.lock();
     try {
+      var hasSlot = slots.take(job, tasks.get(job.task).lease().toMillis());
       // After its lease another worker may have the job. Begun here, it would run twice.
       job.checkLease();
-      job.isReporting = job.lost != null || demand.isDone();
+      job.isReporting = job.lost != null || demand.isDone() || !hasSlot;
       job.run = job.isReporting ? null : new Run(this, job);
     } finally {
       lock.unlock();
@@ -292,6 +295,7 @@ final class Session {
     try {
       task.counts().settled[how.ordinal()]++;
       held.remove(job.wire.getKey());
+      slots.leave(job);
       if (how == Ending.UNKNOWN && demand.isDone()) {
         unconfirmed.add(new JobRef(task.type(), job.wire.getKey()));
       }

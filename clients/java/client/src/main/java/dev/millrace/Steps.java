@@ -198,7 +198,12 @@ final class Steps {
     var use = replay.open(id);
     try {
       if (replay.checks.admit(use, isChecked)) {
-        parts.apply(use).forEach(part -> replay.writer.add(id.named(part)));
+        for (var part : parts.apply(use)) {
+          use.needsMessage =
+              part.hasWait() && !part.getWait().hasTimeoutMs()
+                  || part.hasReceive() && !part.getReceive().hasTimeoutMs();
+          replay.writer.add(id.named(part));
+        }
         use.isOpen = id.kind() != EntryKind.ENTRY_KIND_STEP;
         replay.writer.wake();
       }

@@ -46,12 +46,15 @@ final class Threads implements Executor {
    */
   @Override
   public void execute(Runnable task) {
+    StartedThreads.pause();
     try {
       pool.execute(task);
     } catch (OutOfMemoryError | RejectedExecutionException e) {
       if (!pool.isShutdown()) {
         timer.schedule(() -> execute(task), NO_THREAD_WAIT_MS, TimeUnit.MILLISECONDS);
       }
+    } finally {
+      StartedThreads.resume();
     }
   }
 

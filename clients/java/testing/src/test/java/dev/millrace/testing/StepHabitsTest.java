@@ -194,6 +194,30 @@ class StepHabitsTest {
   }
 
   @Test
+  void aNewThreadGetsToItsFirstStepBeforeFinallyCancelsIt() {
+    var paid =
+        Message.of("paid").correlationKey(one.type).timeToLive(OneRun.DAY.multipliedBy(10_000));
+    one.lenient(
+        job -> {
+          var asking =
+              one.pool.submit(
+                  () -> {
+                    Thread.sleep(500);
+                    job.step("ask", step -> BROKER.client().publishMessage(paid));
+                    return null;
+                  });
+          try {
+            job.waitFor("paid", one.type, null, Map.class);
+            asking.get();
+            return note(job, "ship");
+          } finally {
+            asking.cancel(true);
+          }
+        });
+    one.assertEffects("ship");
+  }
+
+  @Test
   void strictStepsRefuseATimeoutAroundAWait() {
     one.strict(job -> timedWait(job, 50_000));
     one.assertNoResult("job.race");
