@@ -74,7 +74,7 @@ struct Type {
     held: usize,
 }
 
-/// The credits of all job types. `held` and `requested` are never more than `max` together.
+/// The credits of all job types. `held` and `requested` are never more than `max` together, except after `overdraw`.
 #[derive(Debug)]
 pub(super) struct Credits {
     max: usize,
@@ -162,6 +162,11 @@ impl Credits {
         share.returning = share.returning.min(share.requested);
         self.types[slot.task()].held += taken;
         taken
+    }
+
+    /// Takes a credit for a job that has lent its own.
+    pub(super) fn overdraw(&mut self, task: usize) {
+        self.types[task].held += 1;
     }
 
     /// Frees the credit of a job that is settled.

@@ -15,6 +15,7 @@ use super::job_log::JobLog;
 use super::progress::Checkpoints;
 use super::report::late;
 use super::run::Begun;
+use super::seats::Seat;
 use super::session::{Session, State};
 use super::signal::{Signal, StopReason, WeakSignal};
 use super::steps::{JOURNAL_HEADER, Journal};
@@ -82,6 +83,7 @@ pub(super) struct Held {
     /// For the log: the key of the process instance, the id of the process and that of the element.
     pub(super) about: (i64, String, String),
     pub(super) phase: Phase,
+    pub(super) seat: Seat,
     pub(super) signal: WeakSignal,
     /// When the running handler exceeds its timeout.
     pub(super) times_out_at: Option<Instant>,
@@ -128,6 +130,7 @@ impl Held {
             token: job.job_lease_token.take(),
             about: (job.process_instance_key, job.bpmn_process_id.clone(), job.element_id.clone()),
             phase: Phase::Working(wake),
+            seat: Seat::default(),
             signal: signal.downgrade(),
             times_out_at: None,
             arrived_at,
@@ -139,7 +142,7 @@ impl Held {
             redelivery: None,
         };
         held.begin_lease(arrived_at, session.lease(task), session.tasks[task].lifetime);
-        (held, Begun { claim, job, signal, woken })
+        (held, Begun { claim, job, signal, woken, has_seat: false })
     }
 
     /// Sets the lease to end so long after this time.

@@ -125,12 +125,22 @@ impl Session {
     /// The same, once for each job type.
     pub(super) fn warn_once(&self, claim: &Arc<Claim>, code: &str, message: &str) {
         let mut state = self.lock();
-        if state.warned.len() == WARNINGS_MAX {
+        if state.warned.len() >= WARNINGS_MAX {
             state.warned.clear();
         }
         if state.warned.insert((claim.task, message.to_owned())) {
             drop(state);
             self.warn(claim, code, message);
+        }
+    }
+
+    /// Writes information to the log of a job, and once for each job type to `tracing`.
+    pub(super) fn inform(&self, claim: &Arc<Claim>, code: &str, message: &str) {
+        if self.lock().warned.insert((claim.task, code.to_owned())) {
+            info!(code, r#type = self.tasks[claim.task].job_type, job_key = claim.key, "{message}");
+        }
+        if self.settings.send_logs {
+            claim.add_line(wire::LogLevel::Info, &format!("{message} code={code}"));
         }
     }
 }

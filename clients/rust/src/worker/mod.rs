@@ -17,6 +17,7 @@ mod push_lag;
 mod quick;
 mod report;
 mod run;
+mod seats;
 mod session;
 mod signal;
 mod sources;

@@ -290,7 +290,7 @@ impl Session {
         if matches!(ending, Ending::Unknown(_)) && self.demand.is_cancelled() {
             state.unconfirmed.push(JobRef { job_type: job_type.clone(), key });
         }
-        state.credits.release(task);
+        state.release(task, key);
         match state.held.remove(&key).and_then(|held| held.redelivery) {
             Some(_) if is_over => state.credits.release(task),
             Some((again, arrived_at)) => {

@@ -28,6 +28,7 @@ pub(super) struct Begun {
     pub(super) job: ActivatedJob,
     pub(super) signal: Signal,
     pub(super) woken: oneshot::Receiver<()>,
+    pub(super) has_seat: bool,
 }
 
 /// How a handler ended.
@@ -54,9 +55,15 @@ impl Session {
     }
 
     /// Calls the interceptors and the handler.
-    pub(super) async fn run(self: Arc<Self>, begun: Begun) -> End {
+    pub(super) async fn run(self: Arc<Self>, mut begun: Begun) -> End {
+        if !begun.has_seat {
+            tokio::select! {
+                has_seat = Box::pin(self.take_seat(&begun.claim, self.lease(begun.claim.task))) => begun.has_seat = has_seat,
+                _ = &mut begun.woken => {}
+            }
+        }
         let (claim, signal, began_at) = (begun.claim.clone(), begun.signal.clone(), Instant::now());
-        let result = if self.may_begin(&claim, began_at) { self.work(begun).await } else { None };
+        let result = if self.may_begin(&claim, began_at, begun.has_seat) { self.work(begun).await } else { None };
         let took = began_at.elapsed();
         let mut outcome = result.map(|result| match result {
             Ok(variables) => Kind::Complete(CompleteOutcome { variables, result: None }),
@@ -73,20 +80,20 @@ impl Session {
         End { claim, signal, outcome, took }
     }
 
-    fn may_begin(self: &Arc<Self>, claim: &Claim, now: Instant) -> bool {
+    fn may_begin(self: &Arc<Self>, claim: &Claim, now: Instant, has_seat: bool) -> bool {
         let mut state = self.lock();
         let Some(held) = state.claimed(claim) else { return false };
         if held.ends_at <= now {
             // Another worker may have the job. Begun here, it would run twice.
             self.stop(held, StopReason::LeaseEnded);
-        } else if self.demand.is_cancelled() {
+        } else if self.demand.is_cancelled() || !has_seat {
             self.stop(held, StopReason::Closing);
         }
         matches!(held.phase, Phase::Working(_))
     }
 
     /// Returns `None` when the signal was set first. A panic costs one job and not the worker.
-    async fn work(&self, Begun { claim, job, signal, mut woken }: Begun) -> Option<Result<String, JobError>> {
+    async fn work(&self, Begun { claim, job, signal, mut woken, .. }: Begun) -> Option<Result<String, JobError>> {
         let (task, coding) = (claim.task, claim.coding.clone());
         let mut job = match Job::from_wire(job, signal.clone()) {
             Ok(job) => Some(Job { claim: Some(claim), ..job }),

@@ -18,6 +18,7 @@ use super::job::has_header;
 use super::metrics::{Metrics, TypeMetrics};
 use super::open_calls::OpenCalls;
 use super::run::Begun;
+use super::seats::Seats;
 use super::signal::WeakSignal;
 use super::steps::JOURNAL_HEADER;
 use super::stream::{Outbox, SUBSCRIPTIONS_MAX};
@@ -28,6 +29,7 @@ use crate::{Client, Error};
 /// What the tasks of a session share.
 pub(super) struct State {
     pub(super) credits: Credits,
+    pub(super) seats: Seats,
     pub(super) held: HashMap<i64, Held>,
     /// One for each job stream.
     pub(super) outboxes: Vec<Outbox>,
@@ -71,8 +73,10 @@ pub(super) struct Session {
 
 impl Session {
     pub(super) fn new(client: Client, settings: Settings, tasks: Vec<Task>) -> Arc<Self> {
+        let limits = || tasks.iter().map(|task| task.max.unwrap_or(settings.max));
         let state = State {
-            credits: Credits::new(settings.max, tasks.iter().map(|task| task.max.unwrap_or(settings.max))),
+            credits: Credits::new(settings.max, limits()),
+            seats: Seats::new(settings.max, limits()),
             held: HashMap::new(),
             outboxes: tasks.chunks(SUBSCRIPTIONS_MAX).map(|_| Outbox::default()).collect(),
             counts: vec![TypeMetrics::default(); tasks.len()],
@@ -184,7 +188,8 @@ impl Session {
     /// Takes a job over that has a credit. Returns it when its handler shall run.
     pub(super) fn begin(self: &Arc<Self>, state: &mut State, task: usize, job: ActivatedJob, arrived_at: Instant) -> Option<Begun> {
         let Some(earlier) = state.held.get_mut(&job.key) else {
-            let (held, begun) = Held::begin(self, task, job, arrived_at);
+            let (mut held, mut begun) = Held::begin(self, task, job, arrived_at);
+            begun.has_seat = state.seats.try_to_take(task, &mut held.seat);
             state.held.insert(held.claim.key, held);
             state.working += 1;
             return Some(begun);

@@ -11,7 +11,7 @@ use super::checkpoint_watch::CheckpointWatch;
 use super::journal::{Entries, Write};
 use super::replay::{Action, Replay, Run, State};
 use super::turns::{Awaits, PolledHandler, Scope};
-use super::waiting::{AWAITS_NO_STEP, HIDES_BRANCHES, Idle};
+use super::waiting::{AWAITS_NO_STEP, HIDES_BRANCHES, Idle, NEEDS_MESSAGE};
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::worker::attempt::{Contained, is_failure};
 use crate::worker::coded::failure_of;
@@ -150,8 +150,11 @@ impl Driver<'_> {
     /// The handler stands still until the answer. If that is `parked`, the worker drops this future.
     async fn park(&self, mut write: Write, awaits: Awaits) {
         let (code, may_never_wake) = ("worker-parked-early", self.replay.lock().waits_for_message());
+        if awaits == Awaits::OnlyUses && self.replay.lock().explains_wait() {
+            self.session.inform(self.claim, "worker-parked-for-message", NEEDS_MESSAGE);
+        }
         match awaits {
-            Awaits::OnlyUses => write.stay = self.session.stay_for(self.claim, write.known),
+            Awaits::OnlyUses => write.stay = self.session.begin_stay(self.claim, write.known),
             Awaits::SomethingElse => self.session.warn(self.claim, code, &format!("job parked too early: {AWAITS_NO_STEP}")),
             Awaits::Unknown if may_never_wake => self.session.warn(self.claim, code, HIDES_BRANCHES),
             Awaits::Unknown => self.session.warn_once(self.claim, code, HIDES_BRANCHES),
@@ -180,6 +183,13 @@ impl Driver<'_> {
 }
 
 impl Run {
+    /// True once, when only a message can wake the job, at the first wait of a name.
+    fn explains_wait(&mut self) -> bool {
+        let requests = || self.requests.values();
+        let is_due = requests().all(|request| request.needs_message) && requests().any(|request| request.id.2 == 1);
+        is_due && !std::mem::replace(&mut self.has_explained_wait, true)
+    }
+
     /// What becomes of the job when its handler has ended so.
     fn outcome_of(&mut self, journal: &Entries, result: Outcome) -> Outcome {
         if !is_failure(&result) {

@@ -195,16 +195,25 @@ impl Session {
         (is_unsupported || state.claimed(claim).is_some_and(|held| held.token.is_none())).then(|| NO_JOURNAL.to_owned())
     }
 
-    /// Repeats a write until the lease ends. It has a task of its own, so a handler that is dropped leaves no call behind that
-    /// could overtake a later one.
-    pub(super) async fn write_journal(self: Arc<Self>, claim: Arc<Claim>, replay: Arc<Replay>, mut write: Write) {
+    /// A write has a task of its own, so a handler that is dropped leaves no call behind that could overtake a later one.
+    pub(super) async fn write_journal(self: Arc<Self>, claim: Arc<Claim>, replay: Arc<Replay>, write: Write) {
+        let stays = write.stay.is_some();
+        let written = Box::pin(self.write_until_answered(&claim, &replay, write));
+        let goes_on = if stays { self.staying(&claim, written).await && self.return_from_stay(&claim).await } else { written.await };
+        if goes_on {
+            claim.journal().lock().is_writing = false;
+            claim.journal().changed.notify_one();
+        }
+    }
+
+    /// Repeats a write until the lease ends. Returns whether the attempt goes on.
+    async fn write_until_answered(self: &Arc<Self>, claim: &Arc<Claim>, replay: &Replay, mut write: Write) -> bool {
         let (began_at, park) = (Instant::now(), write.parks_after.is_some());
         // The announcement of an undo is never sealed, so it does not show whether the names of this journal are.
         let has_names = claim.has_journal && !matches!(&claim.journal().lock().settled[..], [only] if only.name == UNDO);
         if let Err(error) = claim.encode_entries(&mut write.entries, has_names).await {
-            let mut entries = claim.journal().lock();
-            (entries.codec_failure, entries.is_writing) = (Some(error), false);
-            return claim.journal().changed.notify_one();
+            claim.journal().lock().codec_failure = Some(error);
+            return true;
         }
         let restarts = write.entries.iter().any(|entry| entry.restart.is_some());
         if park || restarts {
@@ -215,7 +224,7 @@ impl Session {
         let entries = take_part(&mut write.entries);
         let mut request = WriteJournalRequest { job_key: claim.key, known: write.known, entries, ..Default::default() };
         let mut failures = 0;
-        while let Some(token) = self.token_of_attempt(&claim) {
+        while let Some(token) = self.token_of_attempt(claim) {
             (request.lease_token, request.park) = (token, park && write.entries.is_empty());
             request.stay_ms = write.stay.filter(|_| request.park && !restarts).map(|stay| stay.as_millis() as u32);
             match self.call_journal(request.clone()).await {
@@ -226,11 +235,11 @@ impl Session {
                 }
                 Ok(answer) => {
                     let has_gone_on = request.park && !restarts && replay.is_woken();
-                    if answer.parked && self.stop_holder(&claim, &request.lease_token, StopReason::Parked) {
+                    if answer.parked && self.stop_holder(claim, &request.lease_token, StopReason::Parked) {
                         if has_gone_on {
-                            self.resume(&claim, request, write.parks_after.unwrap_or_default() + began_at.elapsed()).await;
+                            self.resume(claim, request, write.parks_after.unwrap_or_default() + began_at.elapsed()).await;
                         }
-                        return;
+                        return false;
                     }
                     let mut entries = claim.journal().lock();
                     entries.add(answer.settled);
@@ -239,7 +248,7 @@ impl Session {
                 }
                 Err(error) if error.code() == Code::NotFound => {
                     // If the job has come again meanwhile, the next try has its new token.
-                    self.stop_holder(&claim, &request.lease_token, StopReason::Gone);
+                    self.stop_holder(claim, &request.lease_token, StopReason::Gone);
                     continue;
                 }
                 Err(error) if error.code() == Code::Unimplemented => {
@@ -255,10 +264,9 @@ impl Session {
                     continue;
                 }
             }
-            claim.journal().lock().is_writing = false;
-            claim.journal().changed.notify_one();
-            return;
+            return true;
         }
+        false
     }
 
     /// `None` when the attempt has ended.

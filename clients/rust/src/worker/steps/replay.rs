@@ -136,6 +136,8 @@ pub(super) enum Stage {
 pub(super) struct Request {
     pub(super) id: EntryId,
     pub(super) stage: Stage,
+    /// It is a wait without a timeout.
+    pub(super) needs_message: bool,
     /// Set while the handler awaits it.
     pub(super) awaited: Option<Awaited>,
     /// Of a new use: what is to be checked, and the place at which it was made.
@@ -179,6 +181,7 @@ pub(super) struct Run {
     /// The handler has got a settled entry after a failure that is not written.
     is_overtaken: bool,
     is_opening_wait: bool,
+    pub(super) has_explained_wait: bool,
     wrote_at: Option<Instant>,
     /// The handler has got the last entry of the past, or the code of a step has begun.
     pub(super) is_past_journal: bool,

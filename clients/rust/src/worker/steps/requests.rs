@@ -11,7 +11,8 @@ use super::names::{EntryId, split};
 use super::replay::{Replay, Request, Run, Stage, new_step};
 use super::turns::Awaited;
 use crate::client::millis;
-use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry};
+use crate::contract::millrace::v1::latest::new_entry::Kind;
+use crate::contract::millrace::v1::latest::{EntryKind, JournalEntry, NewEntry};
 
 /// What is checked of a use that the journal does not have.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -42,6 +43,11 @@ impl Run {
     }
 }
 
+fn needs_message(entry: &NewEntry) -> bool {
+    matches!(&entry.kind, Some(Kind::Wait(wait)) if wait.timeout_ms.is_none())
+        || entry.receive.as_ref().is_some_and(|receive| receive.timeout_ms.is_none())
+}
+
 impl Replay {
     /// Asks for the next occurrence.
     pub(super) fn ask(&self, kind: EntryKind, name: &str, stage: Stage, check: Check) -> Asked<'_> {
@@ -56,6 +62,7 @@ impl Replay {
             }
             let has_inputs = is_known && matches!(&stage, Stage::Unsent(entry) if entry.call_all.is_some());
             let request = Request {
+                needs_message: matches!(&stage, Stage::Unsent(entry) if needs_message(entry)),
                 stage: if has_inputs { Stage::Open } else { stage },
                 unchecked: (check != Check::Nothing && !is_known && !is_rerun).then_some((check, run.past.place)),
                 expected_drop: run.expected_drop(journal, &id),

@@ -1,12 +1,15 @@
 //! How long a handler that waits stays in its worker.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::turns::Awaits;
 use crate::worker::held::Claim;
+use crate::worker::seats::STAY_PARTS;
 use crate::worker::session::Session;
+use crate::worker::signal::StopReason;
 
 /// Parking drops the handler with all that it awaits. So one that awaits something besides its uses gets this long to go on.
 const FOREIGN_GRACE: Duration = Duration::from_secs(60);
@@ -16,13 +19,14 @@ const HIDDEN_GRACE: Duration = Duration::from_secs(5);
 const STAY_MAX: Duration = Duration::from_secs(2);
 /// A shorter journal is cheap to replay.
 const STAY_ENTRIES_MIN: u32 = 16;
-/// A delivery stays for at most one in so many parts of the timeout and the lifetime of its task.
-const STAY_PARTS: u32 = 10;
 
 pub(super) const AWAITS_NO_STEP: &str = "it awaited something that is no step while a sleep, wait or call was open. Put that into a step, \
     and limit a wait with Wait::timeout or job.sleep";
 pub(super) const HIDES_BRANCHES: &str = "job parked with branches that hide what they await, as in FuturesUnordered. \
     What is no step was dropped, and runs again only when a sleep, wait or call ends. Put it into a step, or use join! or call_all";
+/// A spawned task that the handler does not await gives no sign, so each job that only a message can wake gets this line.
+pub(super) const NEEDS_MESSAGE: &str = "only a message ends this wait. Parking drops the handler, and with it a JoinSet and its tasks, \
+    so ask for that message in a step, or give the wait a timeout";
 
 /// What the driver knows of an idle handler.
 pub(super) struct Idle {
@@ -45,11 +49,10 @@ impl Idle {
 }
 
 impl Session {
-    /// How much longer a job that waits may keep its slot.
+    /// How much longer a job that waits may be in this worker.
     fn room_for(&self, claim: &Claim) -> Option<Duration> {
         let (task, mut state) = (&self.tasks[claim.task], self.lock());
-        let has_free_slot = state.held.len() < self.settings.max && task.max.is_none_or(|max| state.credits.held(claim.task) < max);
-        let held = state.claimed(claim).filter(|_| has_free_slot && !self.demand.is_cancelled())?;
+        let held = state.claimed(claim).filter(|_| !self.demand.is_cancelled())?;
         (held.lifetime.min(task.timeout.unwrap_or(Duration::MAX)) / STAY_PARTS).checked_sub(held.arrived_at.elapsed())
     }
 
@@ -60,16 +63,29 @@ impl Session {
     }
 
     pub(super) fn has_room(&self, claim: &Claim) -> bool {
-        !self.is_timed(claim) && self.room_for(claim).is_some()
+        !self.is_timed(claim) && self.room_for(claim).is_some() && self.lock().seats.has_free(claim.task)
     }
 
-    /// For a write that parks a job with so many settled entries.
-    pub(super) fn stay_for(&self, claim: &Claim, settled: u32) -> Option<Duration> {
+    /// How long the broker may hold a write that parks a job with so many settled entries.
+    pub(super) fn begin_stay(&self, claim: &Claim, settled: u32) -> Option<Duration> {
         let rules = self.settings.steps;
         let may_stay = rules.is_strict || (claim.has_backoff && !self.is_timed(claim));
         if settled < STAY_ENTRIES_MIN || !may_stay || rules.replays_each_step {
             return None;
         }
-        self.room_for(claim).map(|room| room.min(STAY_MAX))
+        self.room_for(claim).map(|room| room.min(STAY_MAX)).filter(|_| self.lock().begin_stay(claim))
+    }
+
+    /// Returns whether the handler has a seat again. If not, it ends as if parked, and the job is given back.
+    pub(super) async fn return_from_stay(self: &Arc<Self>, claim: &Claim) -> bool {
+        let task = &self.tasks[claim.task];
+        let has_seat = self.take_seat(claim, task.lifetime.min(task.timeout.unwrap_or(Duration::MAX))).await;
+        if !has_seat && let Some(held) = self.lock().claimed(claim) {
+            if let Some(signal) = held.signal.upgrade() {
+                signal.set(StopReason::Parked);
+            }
+            self.stop(held, StopReason::Closing);
+        }
+        has_seat
     }
 }
