@@ -4,8 +4,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import Libsql from 'libsql';
 import { collectGarbage } from '../../platform/collect-garbage.ts';
+import { HAS_RUN_DOCUMENTS } from './meta.ts';
+import { MALFORMED_DOCUMENT } from './run-documents.ts';
 import { sqliteDialect } from './sqlite-dialect.ts';
-import { decodeRow, isSelect, withTextsAsBytes } from './sqlite-texts.ts';
+import { damageError, decodeRow, isSelect, withTextsAsBytes } from './sqlite-texts.ts';
 import { type Database, readable, type SqlRow, type SqlValue, type Statements } from './statements.ts';
 
 /** Most memory for the pages of one transaction or query, in KiB. */
@@ -116,9 +118,15 @@ export class SqlDatabase implements Database {
   }
 
   async read<T>(statements: Statements<T>): Promise<T> {
+    // A later statement may rely on what an earlier one has found.
+    const begins = !this.#connection.inTransaction;
+    if (begins) this.exec('BEGIN');
     try {
       return this.#complete(statements);
+    } catch (error) {
+      throw this.#hasMalformedDocument(error) ? damageError('a variable is no JSON any more') : error;
     } finally {
+      if (begins && this.#connection.inTransaction) this.exec('ROLLBACK');
       this.#releasePages();
     }
   }
@@ -142,6 +150,13 @@ export class SqlDatabase implements Database {
   async close(): Promise<void> {
     this.#statements.clear();
     release(this.#connection);
+  }
+
+  /** SQLite has no code for this error, and a query can fail before it gets to a checksum. */
+  #hasMalformedDocument(error: unknown): boolean {
+    if (!String(error).includes('malformed JSON') || this.get('SELECT 1 FROM meta WHERE name = ?', [HAS_RUN_DOCUMENTS]) === undefined)
+      return false;
+    return this.get(MALFORMED_DOCUMENT) !== undefined;
   }
 
   /** Each partition has a connection, and they take turns. Few pages are needed again, and the system still has those. */

@@ -32,7 +32,7 @@ export interface Dialect {
   readonly locking: string;
   /** Whether a search needs to know how many rows have a value, because the database does not estimate it. */
   readonly needsFrequentValues: boolean;
-  /** Whether it uses `variable-packs.ts`, whose statements are those of SQLite. They save the broker's own CPU only there. */
+  /** Whether it uses `variable-packs.ts` and `run-documents.ts`, whose statements are those of SQLite. They save CPU only there. */
   readonly packsVariables: boolean;
   /** Whether it uses `variable-checksums.ts`. PostgreSQL can check its own pages. */
   readonly needsChecksums: boolean;

@@ -40,11 +40,21 @@ const scratchUnits = new DataView(scratch.buffer);
 
 /** Returns what filters compare in place of a valid JSON text. */
 export function comparedForms(json: string): ComparedForms {
+  const plain = plainForm(json);
+  const text = plain ?? json;
+  if (isContainer(text)) return { plain, digest: digestOf(text) };
+  return plain === null ? NONE : { plain, digest: null };
+}
+
+/** See {@link ComparedForms.plain}. */
+export function plainForm(json: string): string | null {
   const text = json.trim();
-  const isContainer = text.startsWith('{') || text.startsWith('[');
-  const plain = isContainer || text.startsWith('"') ? withPlainStrings(text) : plainNumber(text);
-  if (!isContainer) return plain === json ? NONE : { plain, digest: null };
-  return { plain: plain === json ? null : plain, digest: digestOf(plain) };
+  const plain = isContainer(text) || text.startsWith('"') ? withPlainStrings(text) : plainNumber(text);
+  return plain === json ? null : plain;
+}
+
+function isContainer(text: string): boolean {
+  return text.startsWith('{') || text.startsWith('[');
 }
 
 /** Writes all strings in a JSON text as `JSON.stringify` does. */

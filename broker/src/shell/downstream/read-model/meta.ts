@@ -33,6 +33,8 @@ export const HAS_CHECKSUMS = 'has-checksums';
 export const HAS_REFERENCES = 'has-references';
 /** There from the upgrade that adds the table `run`. */
 export const HAS_RUNS = 'has-runs';
+/** There from the upgrade that adds the table of `run-documents.ts`. */
+export const HAS_RUN_DOCUMENTS = 'has-run-documents';
 /** There from an erasure until the history is in new files. */
 export const NEEDS_REWRITE = 'needs-rewrite';
 

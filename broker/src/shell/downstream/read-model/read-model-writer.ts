@@ -27,6 +27,7 @@ import { project } from './projection/all-projections.ts';
 import { FORMER_VALUES_LEVEL } from './projection/former-values.ts';
 import { Tables } from './projection/tables.ts';
 import { deleteSlice, type Retention } from './retention.ts';
+import { hasDocuments } from './run-documents.ts';
 import { prepareSchema, type SchemaUpgrade, UPGRADES } from './schema.ts';
 import { beginSnapshot, endSnapshot, keepPresent } from './snapshot.ts';
 import type { Database, Statements } from './statements.ts';
@@ -207,6 +208,7 @@ export class ReadModelWriter {
     this.#tables.marks.delete(NEEDS_REWRITE);
     this.#tables.variables.sharesValues = known.has(HAS_LONG_VALUES);
     this.#tables.variables.hasChecksums = hasChecksums(dialect, known);
+    this.#tables.variables.documents.areKept = hasDocuments(dialect, known);
     this.#tables.variables.former.isKept = known.has(HAS_FORMER_VALUES);
     // An earlier build of this level has projected the record that raised it.
     if (known.has(HAS_JOB_PROGRESS) && !known.has(HAS_VARIABLE_PACKS)) this.#tables.level = 3;

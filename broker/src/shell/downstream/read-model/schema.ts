@@ -16,6 +16,7 @@ import {
   HAS_JOURNALS,
   HAS_LONG_VALUES,
   HAS_REFERENCES,
+  HAS_RUN_DOCUMENTS,
   HAS_RUNS,
   HAS_TIME_SUMS,
   HAS_VARIABLE_PACKS,
@@ -277,6 +278,12 @@ ALTER TABLE run ADD COLUMN ended INTEGER;
 CREATE INDEX run_failed ON run (failed, retried_as, definition, error_hash, ended) WHERE failed = 1;
 `;
 
+const RUN_DOCUMENTS_SCRIPT = `
+CREATE TABLE run_document (key INTEGER PRIMARY KEY, instance INTEGER, checksum INTEGER, plains TEXT, document TEXT);
+CREATE INDEX run_document_of_instance ON run_document (instance);
+INSERT INTO meta VALUES ('${HAS_RUN_DOCUMENTS}', '1');
+`;
+
 /** What a version of the tables has changed. */
 export interface SchemaUpgrade {
   /**
@@ -307,6 +314,7 @@ export const UPGRADES: readonly SchemaUpgrade[] = [
   { level: 4, script: 'ALTER TABLE instance ADD COLUMN has_result INTEGER;' },
   { level: 4, script: RUNS_SCRIPT, fill: indexRunTags },
   { level: 4, script: FAILED_RUNS_SCRIPT },
+  { level: 4, script: RUN_DOCUMENTS_SCRIPT },
 ];
 
 /** The version from which these columns have the forms of `json-value.ts` beside them. */
@@ -337,6 +345,7 @@ const LATER_TABLES_OF_INSTANCE = [
   ['job_phase', HAS_JOB_PHASES],
   ['run', HAS_RUNS],
   ['run_tag', HAS_RUNS],
+  ['run_document', HAS_RUN_DOCUMENTS],
 ] as const;
 
 /** The tables whose rows are deleted with their instance, in a database with these marks. */

@@ -54,7 +54,7 @@ function updateOf(table: string, columns: readonly string[], count: number): str
 }
 
 /** Turns a pattern with `*`, `?` and backslashes into one of GLOB. */
-function globOf(pattern: string): string {
+export function globOf(pattern: string): string {
   return pattern.replace(/\\([\s\S])|\[/g, (found, escaped?: string) =>
     escaped === undefined ? '[[]' : /[*?[]/.test(escaped) ? `[${escaped}]` : escaped,
   );

@@ -6,7 +6,7 @@ import type { AnyRecord } from '../../../core/protocol/record.ts';
 import { type ValueTypeName, valueTypes } from '../../../core/protocol/value-types.ts';
 import { SqlDatabase } from './database.ts';
 import { openPool, PostgresDatabase, schemaOf } from './postgres-database.ts';
-import type { Database, SqlRow, Statement, Statements } from './statements.ts';
+import { type Database, query, type SqlRow, type Statement, type Statements } from './statements.ts';
 
 /** One kind of database. */
 interface TestDatabase {
@@ -59,6 +59,14 @@ export function usePostgres(server: string): void {
 export function event(valueType: ValueTypeName, intent: string, key: number, draft: object): AnyRecord {
   const value = valueTypes[valueType].codec.complete(draft);
   return { recordType: 'EVENT', rejectionType: 'NULL_VAL', sourcePosition: -1, timestampMs: 1, valueType, intent, key, value } as AnyRecord;
+}
+
+/** Runs statements, and returns the steps of their plans. */
+export function* planOf(statements: Statements<unknown>): Statements<readonly string[]> {
+  const steps: string[] = [];
+  for (let next = statements.next(); next.done !== true; next = statements.next(yield next.value))
+    for (const { detail } of yield query(`EXPLAIN QUERY PLAN ${next.value.text}`, next.value.parameters)) steps.push(String(detail));
+  return steps;
 }
 
 /** Yields statements, and returns the rows of the last one. */

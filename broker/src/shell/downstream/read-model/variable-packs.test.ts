@@ -19,8 +19,8 @@ import { PartitionQuestions } from './questions/partition-questions.ts';
 import type { Question } from './questions/thread-messages.ts';
 import type { ReadModel } from './questions.ts';
 import { sqliteDialect } from './sqlite-dialect.ts';
-import { put, query, type Statements } from './statements.ts';
-import { inOrder, testDatabase } from './test-database.suite.ts';
+import { put, query } from './statements.ts';
+import { inOrder, planOf, testDatabase } from './test-database.suite.ts';
 import { eventAt, levelRaised, SummedHistory } from './time-sums/summed-history.suite.ts';
 import { deletePacks, INDEXED_START, PACKED_VALUES, PACKED_VARIABLES } from './variable-packs.ts';
 
@@ -191,14 +191,6 @@ test('instances that end together share the rows of their equal values, and take
   await history.age(35, 0);
   expect(await counts()).toEqual([0, 0, 0]);
 });
-
-/** Runs statements, and returns the steps of their plans. */
-function* planOf(statements: Statements<unknown>): Statements<readonly string[]> {
-  const steps: string[] = [];
-  for (let next = statements.next(); next.done !== true; next = statements.next(yield next.value))
-    for (const { detail } of yield query(`EXPLAIN QUERY PLAN ${next.value.text}`, next.value.parameters)) steps.push(String(detail));
-  return steps;
-}
 
 const KEY = String(wireKey(1, 12));
 

@@ -4,6 +4,7 @@ import { SqlDatabase } from './database.ts';
 import { wholeValueSql } from './long-values.ts';
 import { remembered } from './meta.ts';
 import { checkOutcomes } from './outcome-check.ts';
+import { checkDocument, DOCUMENT_VARIABLES, hasDocuments } from './run-documents.ts';
 import { checkRunTags } from './run-tags.ts';
 import { CHECKED_COLUMNS, checkText } from './text-checksums.ts';
 import { checkVariable, hasChecksums } from './variable-checksums.ts';
@@ -23,10 +24,12 @@ export async function verifyHistory(path: string, mayBeEmpty = false): Promise<{
     const isEmpty = database.get(database.dialect.version)?.['version'] === 0;
     if (isEmpty && !mayBeEmpty) return { problem: `the history in ${path} is damaged: the file has no tables` };
     if (isEmpty || !hasChecksums(database.dialect, await database.read(remembered()))) return { checkedVariables: 0 };
-    await database.read(checkOutcomes({ text: 'TRUE', parameters: [] }));
+    const withDocuments = hasDocuments(database.dialect, await database.read(remembered()));
+    await database.read(checkOutcomes({ text: 'TRUE', parameters: [] }, withDocuments));
     await database.read(checkRunTags(database.dialect));
     const single = checkVariables(database, 'variable', 'variable', 'key');
-    return { checkedVariables: single + checkVariables(database, 'variable_pack', CHECKED_PACKED_VARIABLES, 'pack') };
+    const inDocuments = withDocuments ? Number(database.get(`SELECT count(*) AS count FROM ${DOCUMENT_VARIABLES}`)?.['count']) : 0;
+    return { checkedVariables: single + inDocuments + checkVariables(database, 'variable_pack', CHECKED_PACKED_VARIABLES, 'pack') };
   } catch (error) {
     return { problem: `the history in ${path} cannot be read: ${String(error)}` };
   } finally {
@@ -42,6 +45,7 @@ function checkTable(database: SqlDatabase, table: string): void {
   const next = `SELECT * FROM "${table}" WHERE (${keys.join()}) > (${keys.map(() => '?').join()}) ${order}`;
   for (let rows = database.all(`SELECT * FROM "${table}" ${order}`); rows.length > 0; ) {
     for (const row of rows) for (const column of CHECKED_COLUMNS[table] ?? []) checkText(row, column);
+    if (table === 'run_document') for (const row of rows) checkDocument(row);
     const last = keys.map((key) => rows.at(-1)?.[key] ?? null);
     rows = rows.length < ROWS_PER_READ ? [] : database.all(next, last);
   }

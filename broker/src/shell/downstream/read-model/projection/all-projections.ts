@@ -1,9 +1,7 @@
 /** The table of projections, and the function that projects the records of the log. */
 
 import { ReusingBatchReader } from '../../../../core/protocol/batch-codec.ts';
-import { expandRecord } from '../../../../core/protocol/expand-record.ts';
 import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
-import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { eventNumber, eventNumberOf, hasCaller } from '../../../../core/protocol/record-codec.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import { OBJECT_REFERENCE_LEVEL } from '../../../../core/protocol/values/object-reference.ts';
@@ -22,6 +20,7 @@ import { foundEntries, journalEntries } from './journal.ts';
 import { messages, startSubscriptions, subscriptionBegan, subscriptions } from './messages.ts';
 import { instanceMoves } from './moves.ts';
 import { beginReleases, objectReferences, partitionRemovals, timelines } from './object-references.ts';
+import { plainRuns } from './plain-runs.ts';
 import type { Project, Projection } from './projection.ts';
 import { runBegan, runCompleted, runDelayed, runs } from './runs.ts';
 import { heldCommands, suspensions } from './suspensions.ts';
@@ -45,7 +44,6 @@ const projections: { readonly [T in ValueTypeName]?: Projection<T> } = {
     PARKED: both(runEnded('PARKED'), jobs.PARKED),
   },
   RUN: runs,
-  PLAIN_RUN: { STARTED: projectExpanded, COMPLETED: projectExpanded },
   JOB_PROGRESS: jobProgress,
   JOB_BATCH: jobBatches,
   JOURNAL_ENTRY: journalEntries,
@@ -98,10 +96,6 @@ const snapshotProjections: { readonly [T in ValueTypeName]?: Projection<T> } = {
   },
 };
 
-function projectExpanded(tables: Tables, record: RecordOf<'PLAIN_RUN'>): void {
-  for (const event of expandRecord(record)) ofLog.get(eventNumber(event.valueType, event.intent as never))?.(tables, event as never);
-}
-
 function both<T extends ValueTypeName>(first: Project<T> | undefined, second: Project<T> | undefined): Project<T> {
   return (tables, record) => {
     first?.(tables, record);
@@ -120,9 +114,13 @@ function byNumber(all: { readonly [T in ValueTypeName]?: Projection<T> }): ByNum
 }
 
 const ofRows = byNumber(projections);
-const ofLog: ByNumber = new Map([
+const ofOrdinary: ByNumber = new Map([
   ...ofRows,
   ...Array.from(byNumber(timeEvents), ([event, count]) => [event, both(ofRows.get(event), count)] as const),
+]);
+const ofLog: ByNumber = new Map([
+  ...ofOrdinary,
+  ...byNumber({ PLAIN_RUN: plainRuns((valueType, intent) => ofOrdinary.get(eventNumber(valueType, intent)) as never) }),
 ]);
 const ofSnapshot: ByNumber = new Map([...ofRows, ...byNumber(snapshotProjections)]);
 

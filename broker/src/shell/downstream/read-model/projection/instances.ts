@@ -38,6 +38,7 @@ export const processInstances: Projection<'PROCESS_INSTANCE'> = {
     const { processDefinitionKey: definition, bpmnProcessId: process, elementId: element, flowScopeKey } = value;
     if (flowScopeKey < 0) {
       tables.tagged(key);
+      tables.variables.documents.open(key);
       return tables.instances.change(key, { definition, process });
     }
     if (value.bpmnElementType !== 'MULTI_INSTANCE_BODY') tables.migrated(key, { definition, element });
@@ -117,17 +118,25 @@ export const processInstanceCreations: Projection<'PROCESS_INSTANCE_CREATION'> =
 export const variables: Projection<'VARIABLE'> = {
   CREATED(tables, { key, value }) {
     tables.variables.create(key, value.processInstanceKey, value.scopeKey, value.name, value.value);
-    noteResult(tables, value, 1);
+    if (value.name === RESULT_VARIABLE) noteResult(tables, value.scopeKey, 1);
   },
-  UPDATED: (tables, { key, value }) => tables.variables.change(key, value.name, value.value),
+  UPDATED(tables, { key, value }) {
+    openInput(tables, value);
+    tables.variables.change(key, value.name, value.value);
+  },
   DELETED(tables, { key, value }) {
+    openInput(tables, value);
     tables.variables.delete(key);
-    noteResult(tables, value, null);
+    if (value.name === RESULT_VARIABLE) noteResult(tables, value.scopeKey, null);
   },
 };
 
-function noteResult({ instances, variables }: Tables, { name, scopeKey }: RecordOf<'VARIABLE'>['value'], hasResult: 1 | null): void {
-  if (name !== RESULT_VARIABLE || !variables.hasChecksums) return;
+function openInput({ variables }: Tables, { scopeKey, processInstanceKey }: RecordOf<'VARIABLE'>['value']): void {
+  if (scopeKey === processInstanceKey) variables.documents.open(scopeKey);
+}
+
+export function noteResult({ instances, variables }: Tables, scopeKey: number, hasResult: 1 | null): void {
+  if (!variables.hasChecksums) return;
   const created = instances.created(scopeKey);
   if (created === undefined) instances.change(scopeKey, { has_result: hasResult });
   else created.has_result = hasResult;

@@ -209,7 +209,8 @@ export class Tables {
   /** Writes all changes into the current transaction of the database. */
   *write(dialect: Dialect, isSnapshot = false): Statements<void> {
     yield* this.#lookups.resolve(this, dialect);
-    this.#keepStarts();
+    // A row that was there before a snapshot keeps its own start.
+    if (!isSnapshot) this.#keepStarts();
     if (this.#ended.size > 0 && hasPacks(dialect, this.marks)) yield* this.variables.writeFinal(dialect, this.#ended, true);
     this.#ended = new Set();
     yield* this.#addedFirst.splice(0);
@@ -230,6 +231,7 @@ export class Tables {
    * the processor's caches and reach the old generation.
    */
   *writeEnded(dialect: Dialect): Statements<void> {
+    yield* this.variables.documents.writeMany(dialect);
     const ended = this.#ended;
     if (ended.size < ENDED_INSTANCES_MAX) return;
     this.#ended = new Set();

@@ -1,11 +1,13 @@
 /** The variables of one transaction. Only the last value of each is read, and a copy of a recent long value not at all. */
 
 import { hash } from 'node:crypto';
+import { variablesOfRun } from '../../../../core/protocol/expand-record.ts';
 import { type Columns, type Dialect, isAmong } from '../dialect.ts';
 import { comparedForms } from '../json-value.ts';
 import { indexedPart, LONG_VALUE_MIN, releaseLongValues } from '../long-values.ts';
 import { change, query, type SqlRow, type Statement, type Statements } from '../statements.ts';
 import { checksumOf } from '../variable-checksums.ts';
+import { DocumentRows } from './document-rows.ts';
 import { FormerValues } from './former-values.ts';
 import { KnownForms } from './known-forms.ts';
 import { type PackedVariable, packInsertions } from './pack-rows.ts';
@@ -30,12 +32,22 @@ interface RecentValue {
   readonly isPlain: boolean;
 }
 
+function newRow(key: number, instance: number, scope: number, name: string, value: string): NewRow {
+  return { key, instance, scope, name, value, plain: null, digest: null, long_value: null, checksum: null };
+}
+
+function rowsOfInput({ instance, document }: SqlRow): readonly NewRow[] {
+  const variables = variablesOfRun({ processInstanceKey: Number(instance) }, String(document));
+  return variables.map(({ key, scopeKey, name, value }) => newRow(key, scopeKey, scopeKey, name, value));
+}
+
 export class VariableRows {
   /** Whether the database has the table of `long-values.ts`. */
   sharesValues = false;
   /** See `hasChecksums`. */
   hasChecksums = false;
   readonly former = new FormerValues();
+  readonly documents = new DocumentRows();
   #created = new Map<number, NewRow>();
   #changed = new Map<number, Row>();
   #changedNames = new Map<number, string>();
@@ -46,7 +58,7 @@ export class VariableRows {
   #lastKey: number | undefined;
 
   get size(): number {
-    return this.#created.size + this.#changed.size + this.#deleted.length;
+    return this.#created.size + this.#changed.size + this.#deleted.length + this.documents.size;
   }
 
   createdKeys(): Iterable<number> {
@@ -54,7 +66,7 @@ export class VariableRows {
   }
 
   create(key: number, instance: number, scope: number, name: string, value: string): void {
-    this.#created.set(key, { key, instance, scope, name, value, plain: null, digest: null, long_value: null, checksum: null });
+    this.#created.set(key, newRow(key, instance, scope, name, value));
   }
 
   change(key: number, name: string, value: string): void {
@@ -72,15 +84,14 @@ export class VariableRows {
 
   /** `isSnapshot`: the created rows may replace others. */
   *write(dialect: Dialect, isSnapshot: boolean): Statements<void> {
+    if (isSnapshot) for (const { instance } of this.#created.values()) this.documents.open(instance);
+    yield* this.documents.write(dialect, (inputs) => this.#writeNew(dialect, inputs.flatMap(rowsOfInput)));
     yield* this.former.read(dialect);
     const replaced = [...this.#changed.keys(), ...this.#deleted, ...(isSnapshot ? this.#created.keys() : [])];
     if (this.sharesValues && replaced.length > 0)
       yield releaseLongValues({ text: isAmong(dialect, 'key'), parameters: [JSON.stringify(replaced)] });
     if (this.#deleted.length > 0) yield change(`DELETE FROM variable WHERE ${isAmong(dialect, 'key')}`, [JSON.stringify(this.#deleted)]);
-    const created = [...this.#created.values()];
-    this.#addChecksums(created);
-    yield* this.#complete(dialect, created);
-    yield* this.#insert(dialect, created);
+    yield* this.#writeNew(dialect, [...this.#created.values()]);
     if (this.hasChecksums)
       for (const [key, row] of this.#changed) row['checksum'] = checksumOf(this.#changedNames.get(key) ?? '', row.value);
     yield* this.#complete(dialect, [...this.#changed.values()]);
@@ -108,6 +119,13 @@ export class VariableRows {
     this.#changedNames = new Map();
     this.#deleted = [];
     this.former.clear();
+    this.documents.clear();
+  }
+
+  *#writeNew(dialect: Dialect, rows: readonly NewRow[]): Statements<void> {
+    this.#addChecksums(rows);
+    yield* this.#complete(dialect, rows);
+    yield* this.#insert(dialect, rows);
   }
 
   /** A pack lacks the columns for all else. */

@@ -16,6 +16,16 @@ export interface FilterContext {
   readonly frequent: ReadonlySet<string>;
   /** See `variable-packs.ts`. */
   readonly hasPacks: boolean;
+  /** Absent: the documents of runs are not searched. */
+  readonly documents?: DocumentMatches | undefined;
+}
+
+/** What `document-matches.ts` has found for a filter. */
+export interface DocumentMatches {
+  /** JSON lists of keys, by the JSON of a name and a scalar. That of a frequent value is incomplete. */
+  readonly instances: ReadonlyMap<string, string>;
+  /** The plain texts that equal an object or a list, by its digest. */
+  readonly spellings: ReadonlyMap<string | null, ReadonlySet<string>>;
 }
 
 /** The condition of a filter. */

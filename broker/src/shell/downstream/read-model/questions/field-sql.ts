@@ -41,7 +41,7 @@ export function conditionSql(context: FilterContext, field: NamedField, sql: str
 /** Returns the SQL of one operator. A missing value equals only null, and is in no range. */
 export function testSql(context: FilterContext, field: NamedField, sql: string, test: Test): Result {
   if (test.operator === '$exists') return { text: `(${sql}) IS ${test.exists ? 'NOT ' : ''}NULL`, parameters: [] };
-  if (JSON_FORMS.has(field.name)) return jsonSql(context.dialect, field.name, sql, test);
+  if (JSON_FORMS.has(field.name)) return jsonSql(context, field.name, sql, test);
   if ('values' in test) {
     const values = test.values.filter((value) => value !== null);
     const isNull = values.length < test.values.length ? { text: `(${sql}) IS NULL`, parameters: [] } : NOTHING;

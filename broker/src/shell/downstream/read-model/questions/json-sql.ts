@@ -2,7 +2,19 @@
 import type { Dialect } from '../dialect.ts';
 import { comparedForms, DECIMAL_PLACES_MAX } from '../json-value.ts';
 import type { Sql } from '../statements.ts';
-import { among, joined, NOTHING, not, type Operand, RANGES, type RangeOperator, type Result, type Test, wrapped } from './conditions.ts';
+import {
+  among,
+  type FilterContext,
+  joined,
+  NOTHING,
+  not,
+  type Operand,
+  RANGES,
+  type RangeOperator,
+  type Result,
+  type Test,
+  wrapped,
+} from './conditions.ts';
 import { invalid } from './values.ts';
 
 /** Returns the forms of an operand. A text that is no JSON means the string with these characters. */
@@ -22,14 +34,19 @@ function isJson(text: string): boolean {
 }
 
 /** Returns the SQL of an operator on the column `sql`, which has the form `table.column`. */
-export function jsonSql(dialect: Dialect, name: string, sql: string, test: Exclude<Test, { operator: '$exists' }>): Result {
+export function jsonSql(
+  { dialect, documents }: FilterContext,
+  name: string,
+  sql: string,
+  test: Exclude<Test, { operator: '$exists' }>,
+): Result {
   const [table] = sql.split('.');
   const plain = `coalesce(${table}.plain, ${sql})`;
   if ('values' in test) {
     const forms = test.values.map(operandForms);
-    const scalars = forms.flatMap((one) => (one.digest === null ? [one.plain] : []));
+    const texts = forms.flatMap((one) => (one.digest === null ? [one.plain] : [...(documents?.spellings.get(one.digest) ?? [])]));
     const digests = forms.flatMap(({ digest }) => digest ?? []);
-    const isAmong = joined('OR', [among(dialect, plain, scalars), among(dialect, `${table}.digest`, digests)]);
+    const isAmong = joined('OR', [among(dialect, plain, texts), among(dialect, `${table}.digest`, digests)]);
     return test.operator === '$in' ? isAmong : not(isAmong);
   }
   if (test.operator === '$like') return joined('OR', [dialect.like(sql, test.text), dialect.like(`${table}.plain`, test.text)]);

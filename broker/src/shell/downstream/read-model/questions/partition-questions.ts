@@ -6,17 +6,20 @@ import type { Dialect } from '../dialect.ts';
 import { COMPLETE_SINCE, readNumber, remembered } from '../meta.ts';
 import { checkOutcomes } from '../outcome-check.ts';
 import type { QuestionOptions, QuestionProblem, Search } from '../questions.ts';
+import { DOCUMENTS_PER_READ, hasDocuments, readDocuments } from '../run-documents.ts';
 import { query, type Sql, type SqlRow, type SqlValue, type Statement, type Statements } from '../statements.ts';
 import { CHECKED_FIELDS, checksumColumn, checkText } from '../text-checksums.ts';
 import { checkVariable, hasChecksums } from '../variable-checksums.ts';
-import { CHECKED_PACKED_VARIABLES, hasPacks, PACKED_VARIABLES } from '../variable-packs.ts';
+import { hasPacks } from '../variable-packs.ts';
 import { sources, VALUE_CHARACTERS_MAX } from './columns.ts';
 import { ALL, among, type FilterSql, joined, type LooseFilter } from './conditions.ts';
+import { documentMatches } from './document-matches.ts';
+import { documentRows } from './document-sql.ts';
 import { filterSql } from './filter-sql.ts';
 import type { Condition } from './grouped-counts.ts';
 import { withLaterColumns } from './later-columns.ts';
 import { beyondSql, type Order, orderOf, orderSql, type Place, readCursor, selectedOrderSql } from './order.ts';
-import { packsFrom, packsOfFilter, packsWithKeys } from './pack-sql.ts';
+import { packRows, rowsOfFilter, type SharedRows } from './pack-sql.ts';
 import { withRunCandidates } from './run-candidates.ts';
 import { statistics } from './statistics.ts';
 import { withSuspensions } from './suspension-sql.ts';
@@ -58,15 +61,20 @@ export interface PartialPage {
 interface Scope {
   readonly visible: QuestionOptions['visible'];
   readonly hasPacks: boolean;
+  readonly hasDocuments: boolean;
   readonly hasChecksums: boolean;
+}
+
+/** Rows that are read beside the table of variables. */
+interface Shared {
+  readonly rows: SharedRows;
+  readonly lead: Sql;
 }
 
 /** How rows are read. */
 interface Selection {
-  /** Whether the database has checksums. */
-  readonly isChecked: boolean;
-  /** Which packs are read beside the table of variables. Default: none. */
-  readonly packs?: Sql | undefined;
+  readonly scope: Scope;
+  readonly shared: readonly Shared[];
   readonly isBackward?: boolean;
   /** Whether long values of variables are cut. */
   readonly isCut?: boolean;
@@ -90,7 +98,12 @@ export class PartitionQuestions {
     visible: QuestionOptions['visible'],
   ): Statements<{ readonly answer: Answers[keyof Answers] | QuestionProblem; readonly completeSinceMs: number | undefined }> {
     const known = yield* remembered();
-    const scope = { visible, hasPacks: hasPacks(this.#dialect, known), hasChecksums: hasChecksums(this.#dialect, known) };
+    const scope = {
+      visible,
+      hasPacks: hasPacks(this.#dialect, known),
+      hasDocuments: hasDocuments(this.#dialect, known),
+      hasChecksums: hasChecksums(this.#dialect, known),
+    };
     const statements = withLaterColumns(this.#answer(question, scope), known);
     const answer = yield* withSuspensions(statements, known, this.#numbers);
     return { answer, completeSinceMs: yield* readNumber(COMPLETE_SINCE) };
@@ -125,38 +138,40 @@ export class PartitionQuestions {
     // A power of two, because it is part of the statement, and statements are kept.
     const itemBytesMax =
       defersLarge === true ? Math.max(SMALL_ITEM_BYTES, 2 ** Math.floor(Math.log2(INLINE_BYTES_MAX / (limit + 1)))) : undefined;
-    const packs = readsPacks(collection, scope) ? yield* packsOfFilter(this.#numbers, search.filter) : undefined;
+    const shared = yield* this.#sharedOf(collection, search.filter, scope);
     const isByKey = order.columns.length === 0 && place?.partition === this.#numbers.number;
-    const bound = isByKey ? packsFrom(place.key, order.isDescending !== isBackward) : ALL;
-    const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax, packs: packs && joined('AND', [packs, bound]) };
-    const items = yield* this.#select(collection, order, joined('AND', parts), limit, {
-      ...selection,
-      isChecked: scope.hasChecksums,
-    });
-    return { items, ...(yield* this.#count(collection, filter, packs)) };
+    const beyond = shared.map(({ rows, lead }) => ({
+      rows,
+      lead: joined('AND', [lead, isByKey ? rows.from(place.key, order.isDescending !== isBackward) : ALL]),
+    }));
+    const selection = { isBackward, isCut: search.fullValues !== true, itemBytesMax, scope, shared: beyond };
+    const items = yield* this.#select(collection, order, joined('AND', parts), limit, selection);
+    return { items, ...(yield* this.#count(collection, filter, shared)) };
   }
 
   *#items({ collection, keys, fullValues }: Extract<Question, { kind: 'items' }>, scope: Scope): Statements<Answers['items']> {
     const { visible } = scope;
-    const packs = readsPacks(collection, scope) ? packsWithKeys(keys) : undefined;
+    const shared = sharedRowsOf(collection, scope).map((rows) => ({ rows, lead: rows.withKeys(keys) }));
     const parts = [
       among(this.#dialect, sources[collection].key, keys),
       ...(visible === undefined ? [] : [visibleSql(collection, visible)]),
     ];
-    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, {
-      isCut: !fullValues,
-      packs,
-      isChecked: scope.hasChecksums,
-    });
+    return yield* this.#select(collection, BY_KEY, joined('AND', parts), keys.length, { isCut: !fullValues, scope, shared });
   }
 
   *#get(collection: CollectionName, key: string, scope: Scope): Statements<PlacedItem['item'] | QuestionProblem> {
     const [keyField = ''] = Object.keys(collections[collection]);
     const filter = yield* this.#condition(collection, { [keyField]: key }, scope);
     if (isProblem<QuestionProblem>(filter)) return filter;
-    const packs = readsPacks(collection, scope) ? yield* packsOfFilter(this.#numbers, { [keyField]: key }) : undefined;
-    const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { packs, isChecked: scope.hasChecksums });
+    const shared = yield* this.#sharedOf(collection, { [keyField]: key }, scope);
+    const [found] = yield* this.#select(collection, BY_KEY, filter, 1, { scope, shared });
     return found?.item;
+  }
+
+  *#sharedOf(collection: CollectionName, filter: LooseFilter | undefined, scope: Scope): Statements<readonly Shared[]> {
+    const shared: Shared[] = [];
+    for (const rows of sharedRowsOf(collection, scope)) shared.push({ rows, lead: yield* rowsOfFilter(rows, this.#numbers, filter) });
+    return shared;
   }
 
   *#deployedFile(key: string, scope: Scope): Statements<Answers['file']> {
@@ -172,11 +187,15 @@ export class PartitionQuestions {
   *#condition(
     collection: CollectionName,
     filter: LooseFilter | undefined,
-    { visible, hasPacks }: Scope,
+    { visible, hasPacks, hasDocuments }: Scope,
   ): Statements<FilterSql | QuestionProblem> {
-    const { needsFrequentValues } = this.#dialect;
-    const frequent = needsFrequentValues ? yield* frequentValues(hasPacks, filter) : new Set<string>();
-    const own = filterSql({ collection, numbers: this.#numbers, dialect: this.#dialect, frequent, hasPacks }, filter);
+    const context = { collection, numbers: this.#numbers, dialect: this.#dialect, frequent: new Set<string>(), hasPacks };
+    const checked = filterSql(context, filter);
+    if (isProblem<QuestionProblem>(checked)) return checked;
+    const documents = hasDocuments ? yield* documentMatches(context, filter) : undefined;
+    if (isProblem<QuestionProblem>(documents)) return documents;
+    const frequent = this.#dialect.needsFrequentValues ? yield* frequentValues({ ...context, documents }, filter) : context.frequent;
+    const own = documents === undefined && frequent.size === 0 ? checked : filterSql({ ...context, documents, frequent }, filter);
     if (isProblem<QuestionProblem>(own)) return own;
     const narrowed = collection === 'runs' ? yield* withRunCandidates(this.#dialect, own, filter) : own;
     return visible === undefined ? narrowed : joined('AND', [narrowed, visibleSql(collection, visible)]);
@@ -184,29 +203,36 @@ export class PartitionQuestions {
 
   *#select(collection: CollectionName, order: Order, condition: Sql, limit: number, selection: Selection): Statements<PlacedItem[]> {
     const { from, key } = sources[collection];
-    const { packs, isChecked, isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
+    const { scope, shared, isBackward = false, itemBytesMax = Number.POSITIVE_INFINITY } = selection;
+    const isChecked = scope.hasChecksums;
     const selected = [
       ...selectedColumns(collection, selection),
       ...order.columns.map(({ sql }, index) => `${sql} AS order${index}`),
       `${key} AS place`,
     ];
     const hasKeys = condition.text.includes(`${key} IN (`);
-    const first = (tables: string, { text, parameters }: Sql, keys?: readonly string[]): Sql => ({
-      text: `SELECT ${selected.join(', ')} FROM ${tables} WHERE ${text}
+    const first = (tables: string, { text, parameters }: Sql, keys?: readonly string[], document = 'NULL'): Sql => ({
+      text: `SELECT ${selected.join(', ')}, ${document} AS in_document FROM ${tables} WHERE ${text}
         ORDER BY ${orderSql(this.#dialect, collection, order, isBackward, hasKeys, keys)} LIMIT ?`,
       parameters: [...parameters, limit],
     });
     const own = first(from, condition);
-    const packed = packs && first(inPacks(from, isChecked), joined('AND', [packs, condition]), ['x.pack', 'x.slot']);
-    const rows = yield packed === undefined
+    const others = shared.map(({ rows, lead }) =>
+      first(
+        inShared(from, rows, isChecked),
+        joined('AND', [lead, condition]),
+        ['x.pack', 'x.slot'],
+        rows === documentRows ? 'x.pack' : 'NULL',
+      ),
+    );
+    const all = unionOf([own, ...others].map(({ text, parameters }) => ({ text: `SELECT * FROM (${text})`, parameters })));
+    const rows = yield others.length === 0
       ? this.#query(own.text, own.parameters)
-      : this.#query(
-          `SELECT * FROM (${own.text}) UNION ALL SELECT * FROM (${packed.text}) ORDER BY ${selectedOrderSql(order, isBackward)} LIMIT ?`,
-          [...own.parameters, ...packed.parameters, limit],
-        );
+      : this.#query(`${all.text} ORDER BY ${selectedOrderSql(order, isBackward)} LIMIT ?`, [...all.parameters, limit]);
+    yield* checkDocuments(rows.filter(({ in_document, bytes }) => in_document !== null && Number(bytes) <= itemBytesMax));
     // Results are read by key. A list would pay for each of its rows.
     if (isChecked && (collection === 'processInstances' || collection === 'runs') && rows.length === 1)
-      yield* checkOutcomes({ text: 'x.key = ?', parameters: [Number(rows[0]?.['place'])] });
+      yield* checkOutcomes({ text: 'x.key = ?', parameters: [Number(rows[0]?.['place'])] }, scope.hasDocuments);
     const fields = Object.keys(sources[collection].columns).flatMap((name) => {
       const field = namedField(collection, name);
       return field === undefined ? [] : [[name, field] as const];
@@ -225,14 +251,18 @@ export class PartitionQuestions {
   *#count(
     collection: CollectionName,
     { text, parameters, keys }: FilterSql,
-    packs: Sql | undefined,
+    shared: readonly Shared[],
   ): Statements<Pick<PartialPage, 'count' | 'hasMore'>> {
     const max = text.includes('EXISTS (') ? COSTLY_TOTAL_MAX : TOTAL_MAX;
     const tables = neededTables(collection, text);
-    const matches = keys ?? `SELECT 1 FROM ${tables} WHERE ${text}`;
-    const packed = packs === undefined ? '' : `UNION ALL SELECT 1 FROM ${inPacks(tables)} WHERE ${packs.text} AND ${text}`;
-    const sql = `SELECT count(*) AS count FROM (${matches} ${packed} LIMIT ${max + 1}) found`;
-    const [found] = yield this.#query(sql, packs === undefined ? parameters : [...parameters, ...packs.parameters, ...parameters]);
+    const matches = unionOf([
+      { text: keys ?? `SELECT 1 FROM ${tables} WHERE ${text}`, parameters },
+      ...shared.map(({ rows, lead }) => ({
+        text: `SELECT 1 FROM ${inShared(tables, rows)} WHERE ${lead.text} AND ${text}`,
+        parameters: [...lead.parameters, ...parameters],
+      })),
+    ]);
+    const [found] = yield this.#query(`SELECT count(*) AS count FROM (${matches.text} LIMIT ${max + 1}) found`, matches.parameters);
     const count = Number(found?.['count']);
     return { count: Math.min(count, max), hasMore: count > max };
   }
@@ -248,8 +278,18 @@ export class PartitionQuestions {
   }
 }
 
-function readsPacks(collection: CollectionName, { hasPacks }: Scope): boolean {
-  return hasPacks && collection === 'variables';
+function sharedRowsOf(collection: CollectionName, { hasPacks, hasDocuments }: Scope): readonly SharedRows[] {
+  return collection === 'variables' ? [...(hasPacks ? [packRows] : []), ...(hasDocuments ? [documentRows] : [])] : [];
+}
+
+function unionOf(selects: readonly Sql[]): Sql {
+  return { text: selects.map(({ text }) => text).join(' UNION ALL '), parameters: selects.flatMap(({ parameters }) => parameters) };
+}
+
+/** The variables of a document share its checksum. */
+function* checkDocuments(variables: readonly SqlRow[]): Statements<void> {
+  const keys = [...new Set(variables.map(({ in_document }) => Number(in_document)))];
+  while (keys.length > 0) yield* readDocuments(keys.splice(0, DOCUMENTS_PER_READ));
 }
 
 function checksumColumns(collection: CollectionName): readonly string[] {
@@ -261,13 +301,13 @@ function checkRow(collection: CollectionName, row: SqlRow): void {
   for (const [field, column] of Object.entries(CHECKED_FIELDS[collection] ?? {})) checkText(row, column, field);
 }
 
-/** Returns the tables of a question about variables, with the packed ones in place of the others. */
-function inPacks(tables: string, isChecked = false): string {
-  return tables.replace('variable x', `${isChecked ? CHECKED_PACKED_VARIABLES : PACKED_VARIABLES} x`);
+/** Returns the tables of a question about variables, with those of shared rows in place of the others. */
+function inShared(tables: string, rows: SharedRows, isChecked = false): string {
+  return tables.replace('variable x', `${rows.variables(isChecked)} x`);
 }
 
 /** Returns the SQL of all fields of an item, and of its size as `bytes`. */
-function selectedColumns(collection: CollectionName, { isChecked, isCut = false, itemBytesMax }: Selection): readonly string[] {
+function selectedColumns(collection: CollectionName, { scope, isCut = false, itemBytesMax }: Selection): readonly string[] {
   const ofVariables = isCut ? { value: `substr(x.:value, 1, ${VALUE_CHARACTERS_MAX})` } : { isTruncated: 'FALSE' };
   const columns: Readonly<Record<string, string>> = { ...sources[collection].columns, ...(collection === 'variables' && ofVariables) };
   const sizes: string[] = [];
@@ -278,7 +318,7 @@ function selectedColumns(collection: CollectionName, { isChecked, isCut = false,
     sizes.push(`coalesce(${size}, 0)`);
     return `${itemBytesMax === undefined ? sql : `CASE WHEN ${size} <= ${itemBytesMax} THEN ${sql} END`} AS "${name}"`;
   });
-  const checksums = isChecked ? checksumColumns(collection).map((column) => `x.${column} AS ${column}`) : [];
+  const checksums = scope.hasChecksums ? checksumColumns(collection).map((column) => `x.${column} AS ${column}`) : [];
   return [...selected, ...checksums, `${['0', ...sizes].join(' + ')} AS bytes`];
 }
 

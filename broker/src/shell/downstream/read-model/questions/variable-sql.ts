@@ -2,14 +2,26 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { INDEXED_CHARACTERS, indexedPart } from '../long-values.ts';
 import type { QuestionProblem, VariableFilter } from '../questions.ts';
+import { DOCUMENT_VARIABLES } from '../run-documents.ts';
 import { query, type Sql, type Statements } from '../statements.ts';
 import { PACKED_VALUES, PACKED_VARIABLES } from '../variable-packs.ts';
-import { type FilterContext, isObject, joined, type LooseFilter, not, type Result, type Test, testsOf, within } from './conditions.ts';
+import {
+  type DocumentMatches,
+  type FilterContext,
+  isObject,
+  joined,
+  type LooseFilter,
+  not,
+  type Result,
+  type Test,
+  testsOf,
+  within,
+} from './conditions.ts';
 import { jsonSql, operandForms } from './json-sql.ts';
 import { invalid } from './values.ts';
 
 /** A variable value with so many matches is looked for instance by instance. */
-const FREQUENT_MATCHES = 100_000;
+export const FREQUENT_MATCHES = 100_000;
 /** Fields of filters that have conditions on variables. */
 export const VARIABLE_FIELDS: readonly string[] = ['variables', 'processInstanceVariables', 'localVariables'];
 const NAME = 'variables.value';
@@ -21,14 +33,14 @@ export function variablesSql(context: FilterContext, owner: string, column: 'ins
     return [invalid('the variables of a filter are not a list of names and values: use [{"name": "total", "value": "12"}]')];
   // The scope of a packed variable is its instance, never a task.
   const withPacks = context.hasPacks && column === 'instance';
-  const tables = withPacks ? ['variable', PACKED_VARIABLES] : ['variable'];
+  const tables = ['variable', ...(withPacks ? [PACKED_VARIABLES] : []), ...(context.documents ? [DOCUMENT_VARIABLES] : [])];
   return filters.map(({ name, value }) => {
     const tests = testsOf(NAME, value);
     if (isProblem<QuestionProblem>(tests)) return tests;
     const equal = equalScalar(tests);
     // Begins with the variables if few have the value, and with the instances if many have it.
     if (equal !== undefined && !context.frequent.has(JSON.stringify([name, equal]))) {
-      const { text, parameters } = withValue(column, name, equal, withPacks);
+      const { text, parameters } = withValue(column, name, equal, withPacks, context.documents);
       const keys = `SELECT DISTINCT ${column} FROM (${text}) w`;
       return { text: `${owner} IN (${keys})`, parameters, ...(owner === 'x.key' && { keys }) };
     }
@@ -38,7 +50,7 @@ export function variablesSql(context: FilterContext, owner: string, column: 'ins
         'OR',
         tables.map((table) => within(`SELECT 1 FROM ${table} v`, joined('AND', [isNamed, ...conditions]))),
       );
-    const onValue = tests.flatMap((test) => (test.operator === '$exists' ? [] : [jsonSql(context.dialect, NAME, 'v.:value', test)]));
+    const onValue = tests.flatMap((test) => (test.operator === '$exists' ? [] : [jsonSql(context, NAME, 'v.:value', test)]));
     if (!tests.some((test) => test.operator === '$exists' && !test.exists)) return has(onValue);
     return joined('AND', [not(has([])), ...(onValue.length === 0 ? [] : [has(onValue)])]);
   });
@@ -56,7 +68,7 @@ export function equalScalar([test, ...others]: readonly Test[]): string | undefi
 }
 
 /** Selects a column of the variables with a value: those that are spelled plainly, the others, and packed ones. Each has an index. */
-function withValue(column: string, name: string, plain: string, withPacks: boolean): Sql {
+function withValue(column: string, name: string, plain: string, withPacks: boolean, documents: DocumentMatches | undefined): Sql {
   const start = indexedPart(plain);
   // The index has short values whole, so the rows are not read.
   const isWhole = start.length < INDEXED_CHARACTERS;
@@ -68,17 +80,20 @@ function withValue(column: string, name: string, plain: string, withPacks: boole
     : `SELECT m.value FROM ${PACKED_VALUES} CROSS JOIN ${PACKED_VARIABLES} v
       WHERE w.name = ? AND w.start = ? AND v.instance = m.value AND v.name = w.name AND v.value = ?`;
   const selects = [select('value', ':value'), `${select('plain')} AND v.plain IS NOT NULL`, ...(withPacks ? [packed] : [])];
-  return { text: selects.join(' UNION ALL '), parameters: selects.flatMap(() => parameters) };
+  const indexed = { text: selects.join(' UNION ALL '), parameters: selects.flatMap(() => parameters) };
+  const found = documents?.instances.get(JSON.stringify([name, plain]));
+  if (found === undefined) return indexed;
+  return { text: `${indexed.text} UNION ALL SELECT value FROM json_each(?)`, parameters: [...indexed.parameters, found] };
 }
 
 /** Returns the variables of a filter, each with its value, that very many instances have. */
-export function* frequentValues(withPacks: boolean, filter: LooseFilter = {}): Statements<ReadonlySet<string>> {
+export function* frequentValues({ hasPacks, documents }: FilterContext, filter: LooseFilter = {}): Statements<ReadonlySet<string>> {
   const frequent = new Set<string>();
   for (const { name, value } of variableFilters(filter)) {
     const tests = testsOf(NAME, value);
     const equal = isProblem(tests) ? undefined : equalScalar(tests);
     if (equal === undefined) continue;
-    if (yield* isFrequent(withValue('instance', name, equal, withPacks))) frequent.add(JSON.stringify([name, equal]));
+    if (yield* isFrequent(withValue('instance', name, equal, hasPacks, documents))) frequent.add(JSON.stringify([name, equal]));
   }
   return frequent;
 }
@@ -89,7 +104,7 @@ export function* isFrequent({ text, parameters }: Sql): Statements<boolean> {
   return Number(found?.['count']) >= FREQUENT_MATCHES;
 }
 
-function variableFilters(filter: unknown): readonly VariableFilter[] {
+export function variableFilters(filter: unknown): readonly VariableFilter[] {
   if (!isObject(filter)) return [];
   return Object.entries(filter).flatMap(([name, list]) => {
     if (!Array.isArray(list)) return [];

@@ -2,6 +2,7 @@
 import { expect, onTestFinished } from 'vitest';
 import { answered, directReadModel } from '../../../../../../test/history/direct-read-model.ts';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
+import { positionCountOf } from '../../../../core/protocol/expand-record.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
 import type { ValueTypeName } from '../../../../core/protocol/value-types.ts';
 import type { QuestionOptions, ReadModel } from '../questions.ts';
@@ -46,8 +47,9 @@ export class SummedHistory {
 
   async write(records: readonly AnyRecord[], snapshot: Batch['snapshot'] = 'no'): Promise<void> {
     if (records.length === 0) return;
-    await this.#writer.write(this.#batchOf(records, snapshot));
-    this.#position += records.length;
+    const batch = this.#batchOf(records, snapshot);
+    await this.#writer.write(batch);
+    this.#position = batch.lastPosition;
   }
 
   /** Lets a transaction with these records fail at its end. */
@@ -77,8 +79,12 @@ export class SummedHistory {
 
   #batchOf(records: readonly AnyRecord[], snapshot: Batch['snapshot']): Batch {
     const out = new BatchWriter();
-    const range = { term: 1, firstPosition: this.#position + 1, lastPosition: this.#position + records.length };
-    for (const [index, record] of records.entries()) out.add({ ...record, position: range.firstPosition + index }, '');
+    let lastPosition = this.#position;
+    for (const record of records) {
+      out.add({ ...record, position: lastPosition + 1 }, '');
+      lastPosition += positionCountOf(record);
+    }
+    const range = { term: 1, firstPosition: this.#position + 1, lastPosition };
     return { ...range, snapshot, packed: [{ ...range, bytes: new Uint8Array(out.take()), start: 0 }] };
   }
 }
