@@ -1,7 +1,6 @@
 /** Settings of V8's garbage collector and optimizing compiler for a server. docs/decisions.md has their measured effects. */
 
 import { availableParallelism } from 'node:os';
-import { PerformanceObserver, performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import { DIRECT_GROWTH, GRADUAL_GROWTH, LITTLE_GROWTH, sizeHeapsByCost } from './heap-sizing.ts';
 import { memoryLimits, processBytes } from './memory-limits.ts';
@@ -16,15 +15,12 @@ const NO_PRETENURING = '--no-allocation-site-pretenuring';
 const FEW_PROCESSORS_MAX = 2;
 
 /**
- * A broker's time is spread over a thousand functions, and Node 20 has no mid-tier compiler. So they are optimized sooner, once
- * the server is busy: a quiet one would spend most of its CPU in the compiler. Later versions lack this flag, and would print an error.
+ * A broker's time is spread over a thousand functions, and Node 20 has no mid-tier compiler. So they are optimized sooner. Later
+ * versions lack this flag, and would print an error.
  */
 const EARLY_OPTIMIZATION = '--interrupt-budget=10000';
 /** It shortens the warm-up of a cluster. A single broker has less code to compile, and gains more from inlining. */
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=250';
-
-/** A server is busy when its main thread has worked for this share of such a time. */
-const BUSY = { share: 0.4, windowMs: 500 };
 
 /** Below this limit of a process, memory is scarcer than time. */
 export const SMALL_PROCESS_BYTES = 768 * 1024 * 1024;
@@ -42,25 +38,8 @@ type ServerRole = 'single-broker' | 'cluster-broker' | 'other';
 export function applyServerSettings(role: ServerRole = 'other', limitBytes = processBytes(memoryLimits(), 1)): void {
   const flags = [NO_PRETENURING];
   if (availableParallelism() <= FEW_PROCESSORS_MAX) flags.push('--no-parallel-scavenge');
-  if (process.versions.node.startsWith('20.')) {
-    if (role !== 'single-broker') flags.push(LESS_INLINING);
-    onceBusy(() => setFlagsFromString(EARLY_OPTIMIZATION));
-  }
+  if (process.versions.node.startsWith('20.')) flags.push(EARLY_OPTIMIZATION, ...(role === 'single-broker' ? [] : [LESS_INLINING]));
   for (const flag of flags) setFlagsFromString(flag);
   if (limitBytes < SMALL_PROCESS_BYTES) sizeHeapsByCost(LITTLE_GROWTH);
   else sizeHeapsByCost(role === 'cluster-broker' ? GRADUAL_GROWTH : DIRECT_GROWTH);
-}
-
-/** It looks after each garbage collection, so an idle server is not woken. */
-function onceBusy(act: () => void): void {
-  let since = performance.eventLoopUtilization();
-  const observer = new PerformanceObserver(() => {
-    const { idle, active, utilization } = performance.eventLoopUtilization(since);
-    if (idle + active < BUSY.windowMs) return;
-    since = performance.eventLoopUtilization();
-    if (utilization < BUSY.share) return;
-    observer.disconnect();
-    act();
-  });
-  observer.observe({ type: 'gc' });
 }
