@@ -6,7 +6,6 @@ import { ControlledCluster } from '../../broker/src/core/engine/testing/suspensi
 import { ENVELOPE_MEMBER } from '../../broker/src/core/feel/envelope.ts';
 import { jobResource, SEQUENCE_PREFIX } from '../../broker/src/core/protocol/job-definition.ts';
 import { LEVELS } from '../../broker/src/core/protocol/levels.ts';
-import type { AnyRecord } from '../../broker/src/core/protocol/record.ts';
 import type { Value } from '../../broker/src/core/protocol/value-types.ts';
 import { jobOptions } from '../../broker/src/core/protocol/values/job-options.ts';
 import { newEntry } from '../../broker/src/core/protocol/values/journal.ts';
@@ -68,7 +67,7 @@ class Story extends ControlledCluster {
   }
 
   #enqueue(): void {
-    const name = this.#pick([...'abcdef']);
+    const name = this.#pick(['a', 'b', 'c', 'd', 'e', 'f']);
     const [businessId, options] = this.#pick([
       ['', {}],
       ['', {}],
@@ -160,9 +159,7 @@ test.each([
   ['COMPLETED', { resultKey: -1 }],
 ])('a planted bug in %s is found', (intent, wrong) => {
   const tamper: Tamper = (record) =>
-    record.valueType === 'PLAIN_RUN' && record.intent === intent
-      ? ({ ...record, value: { ...record.value, ...wrong } } as AnyRecord)
-      : record;
+    record.valueType === 'PLAIN_RUN' && record.intent === intent ? { ...record, value: { ...record.value, ...wrong } } : record;
   expect(() => new Story(1, tamper).play(false)).toThrow(/deep-equal/);
 });
 

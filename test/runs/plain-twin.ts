@@ -20,7 +20,7 @@ function isBeside({ valueType, intent }: AnyRecord): boolean {
 /** The encoded size of moved rows depends on whether they share their defaults, which a replay and paging change, too. */
 function unsized<T extends object>(holder: T): T {
   const { value } = holder as { readonly value?: unknown };
-  return value instanceof Object && 'instanceKeys' in value ? { ...holder, value: { ...value, bytes: 0 } } : holder;
+  return typeof value === 'object' && value !== null && 'instanceKeys' in value ? { ...holder, value: { ...value, bytes: 0 } } : holder;
 }
 
 function comparable({ records, followUps, answers, effects: all }: Step): object {

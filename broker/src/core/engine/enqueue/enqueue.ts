@@ -5,6 +5,7 @@ import { JOB_TASK_ID } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
+import type { Value } from '../../protocol/value-types.ts';
 import { journalEntry } from '../../protocol/values/journal.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
 import { refuseCreate } from '../fleet/membership.ts';
@@ -65,7 +66,19 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
       'INVALID_STATE',
       `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
     );
-  const { bpmnProcessId, version, processDefinitionKey, tenantId } = row.value;
+  return writeRun(p, value, row.value, { first, holdsId, isBlocked });
+}
+
+interface Place {
+  /** The first run of its sequence. */
+  readonly first: Creation | undefined;
+  readonly holdsId: boolean;
+  readonly isBlocked: boolean;
+}
+
+function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, { first, holdsId, isBlocked }: Place): Command {
+  const { businessId: id, enqueued: options } = value;
+  const { bpmnProcessId, version, processDefinitionKey, tenantId } = definition;
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
   const plain = plainInput(p, value);
   if (plain === undefined) setLocal(p, instance, instance.processInstanceKey, value.variables);

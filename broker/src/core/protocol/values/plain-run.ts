@@ -7,6 +7,8 @@ import { processInstanceCreation } from './process-instance.ts';
 
 export interface PlainJob extends FieldValue<typeof job.codec> {}
 export interface PlainCreation extends FieldValue<typeof processInstanceCreation.codec> {}
+const jobField: Field<PlainJob> = job.codec;
+const creationField: Field<PlainCreation> = processInstanceCreation.codec;
 
 /**
  * PLAIN_RUN: the start or the completion of a run as one event, whose key is that of the job. It stands for the events that
@@ -18,9 +20,9 @@ export const plainRun = valueType({
   intents: { STARTED: 0, COMPLETED: 1 },
   fields: {
     /** As in JOB CREATED or JOB COMPLETED. */
-    job: job.codec as Field<PlainJob>,
+    job: jobField,
     /** The following are of STARTED. */
-    creation: processInstanceCreation.codec as Field<PlainCreation>,
+    creation: creationField,
     /** Without white space or repeated names. Its members have the keys behind that of the instance; the creation has the next. */
     input: documentText(),
     inputCount: int(),
