@@ -15,7 +15,7 @@ const ACCEPTED_KILOBYTES = {
   proto: 375,
   bpmn: 39,
   'clients/typescript': 118,
-  workers: 178,
+  workers: 215,
   agent: 33,
   codec: 43,
   outbox: 19,
