@@ -122,7 +122,7 @@ export class ClusterConnection {
       clusterId,
       refusalOf: (command) => featureLevel.refusalOf(command),
       knowsLevel: () => featureLevel.isKnown,
-      level: () => featureLevel.level,
+      levelMaxOf: (member) => this.builds.of(member)?.levelMax ?? featureLevel.level,
     });
     replicas.observe({
       opened: (replica) => this.proxies.attach(replica),

@@ -55,8 +55,8 @@ export interface ProxyParts {
   readonly refusalOf?: ((command: AnyCommand) => AnyRecord | undefined) | undefined;
   /** Whether that rejection is final. Default: it is. */
   readonly knowsLevel?: (() => boolean) | undefined;
-  /** The feature level in force, as far as this member knows. Default: 0. */
-  readonly level?: (() => number) | undefined;
+  /** The highest feature level that the build of another member supports. Default: 0. */
+  readonly levelMaxOf?: ((member: string) => number) | undefined;
 }
 
 interface OpenRequest {

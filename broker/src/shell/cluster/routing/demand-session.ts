@@ -16,8 +16,8 @@ export interface DemandSessionParts {
   readonly leader: string;
   readonly peers: Peers;
   heldJobs(): readonly number[];
-  /** Whether the feature level allows rules for attempts. */
-  hasAttempts(): boolean;
+  /** Whether the leader's build can read rules for attempts. It applies them as soon as its feature level allows. */
+  readonly readsAttemptRules: boolean;
   /** Called once when the leader does not know the session, or cannot be reached. */
   failed(): void;
 }
@@ -35,7 +35,6 @@ export class DemandSession {
   readonly #known = new Set<ProxyDemand>();
   #isRegistered = false;
   #isOpen = true;
-  #hasOmittedRules = false;
   /** The message that is on its way, or will be in a moment. */
   #sending: Promise<void> | undefined;
 
@@ -61,11 +60,6 @@ export class DemandSession {
     const message = encodeJobsMessage({ kind: 'probe', partitionId, session: number, id: demand.id });
     const result = await peers.request(leader, 'jobs', message, { timeoutMs: CHANGE_TIMEOUT_MS });
     return !isProblem(result) && result[0] === 1;
-  }
-
-  /** Whether the leader lacks rules for attempts that it could get by now. A new session brings them. */
-  get isOutdated(): boolean {
-    return this.#hasOmittedRules && this.#parts.hasAttempts();
   }
 
   /** Asks the leader whether it still knows this session. */
@@ -112,8 +106,6 @@ export class DemandSession {
   }
 
   #selectionOf(subscription: JobSelection): JobSelection {
-    if (subscription.lostLeasesMax === undefined || this.#parts.hasAttempts()) return subscription;
-    this.#hasOmittedRules = true;
-    return { ...subscription, lostLeasesMax: undefined };
+    return this.#parts.readsAttemptRules ? subscription : { ...subscription, lostLeasesMax: undefined };
   }
 }

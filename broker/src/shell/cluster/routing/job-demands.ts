@@ -140,14 +140,14 @@ export class JobDemands {
     if (this.#demands.size === 0 && !this.#canceled.hasListeners && heldJobs().length === 0) return;
     const { peers } = this.#parts;
     const failed = (): void => this.#after(REGISTER_PAUSE_MS, () => this.#register());
-    const hasAttempts = (): boolean => (this.#parts.level?.() ?? 0) >= ATTEMPTS_LEVEL;
-    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, heldJobs, hasAttempts, failed };
+    // Not by the level in force: this member learns of that late, and jobs would come without their journals meanwhile.
+    const readsAttemptRules = (this.#parts.levelMaxOf?.(leader) ?? 0) >= ATTEMPTS_LEVEL;
+    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, heldJobs, readsAttemptRules, failed };
     this.#session = new DemandSession(parts, this.#demands.values());
     this.#after(CHECK_MS, () => this.#check());
   }
 
   #check(): void {
-    if (this.#session?.isOutdated === true) return this.#register();
     this.#session?.check();
     this.#after(CHECK_MS, () => this.#check());
   }
