@@ -32,6 +32,8 @@
     <!-- Archives are the same for the same sources. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <grpc.version>1.85.1</grpc.version>
+    <!-- Generated code runs on its own version and on newer ones, so the contract is built with the oldest that we support. -->
+    <protobuf.oldest.version>3.25.5</protobuf.oldest.version>
     <protobuf.version>4.36.2</protobuf.version>
     <jackson.version>2.21.9</jackson.version>
     <opentelemetry.version>1.55.0</opentelemetry.version>

@@ -19,6 +19,11 @@
       <artifactId>millrace-contract</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- Maven may choose this version for the whole project. The newest also runs the generated code of other libraries. -->
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
