@@ -4,6 +4,8 @@ clean: true
 plugins:
   - local: protoc-gen-ts_proto
     out: src/gen
+    # Only the generator of typed calls reads the options.
+    exclude_types: [millrace.v1.sdk, millrace.v1.sdk_call, millrace.v1.sdk_skip, millrace.v1.SdkField, millrace.v1.SdkCall]
     opt:
       - env=node
       - esModuleInterop=true

@@ -12,11 +12,13 @@ import { ClientChecks } from './client-checks.mjs';
 import { withLock } from './file-lock.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
+import { outdatedCalls, typedCalls, writeCalls } from './typed-calls.mjs';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     full: { type: 'boolean' },
+    'calls-only': { type: 'boolean' },
     check: { type: 'boolean' },
     strict: { type: 'boolean' },
     accept: { type: 'boolean' },
@@ -49,6 +51,8 @@ process.exitCode = failed.length === 0 ? 0 : 1;
 
 /** Writes the generated code of each language, and notes from which contract it comes. */
 async function generate() {
+  writeCalls(await typedCalls());
+  if (values['calls-only']) return [];
   const contract = await contractHash();
   const faults = [];
   for (const language of languages) {
@@ -66,7 +70,9 @@ async function findOutdated() {
     (language) => !existsSync(stampOf(language)) || readFileSync(stampOf(language), 'utf8').trim() !== contract,
   );
   for (const language of outdated) console.error(`clients/${language} comes from an older contract: run npm run generate:clients`);
-  return outdated;
+  const files = outdatedCalls(await typedCalls());
+  for (const path of files) console.error(`clients/${path} is not what the generator writes: run npm run generate:clients`);
+  return [...new Set([...outdated, ...files.map((path) => path.split('/')[0])])];
 }
 
 /**

@@ -12,7 +12,10 @@ managed:
 plugins:
   - local: protoc-gen-go
     out: .
+    # Only the generator of typed calls reads the options.
+    exclude_types: &options [millrace.v1.sdk, millrace.v1.sdk_call, millrace.v1.sdk_skip, millrace.v1.SdkField, millrace.v1.SdkCall]
     opt: module=millrace.dev/clients/go
   - local: protoc-gen-go-grpc
     out: .
+    exclude_types: *options
     opt: module=millrace.dev/clients/go

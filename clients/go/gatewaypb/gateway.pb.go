@@ -6246,31 +6246,31 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x17MODIFY_PROCESS_INSTANCE\x10\x06\x12\x14\n" +
 	"\x10RESOLVE_INCIDENT\x10\a\x12\x13\n" +
 	"\x0fUPDATE_VARIABLE\x10\b\x12\x1c\n" +
-	"\x18DELETE_DECISION_INSTANCE\x10\t2\xd1\x12\n" +
-	"\aGateway\x12a\n" +
-	"\fActivateJobs\x12%.gateway_protocol.ActivateJobsRequest\x1a&.gateway_protocol.ActivateJobsResponse\"\x000\x01\x12g\n" +
-	"\x13StreamActivatedJobs\x12,.gateway_protocol.StreamActivatedJobsRequest\x1a\x1e.gateway_protocol.ActivatedJob\"\x000\x01\x12z\n" +
-	"\x15CancelProcessInstance\x12..gateway_protocol.CancelProcessInstanceRequest\x1a/.gateway_protocol.CancelProcessInstanceResponse\"\x00\x12\\\n" +
-	"\vCompleteJob\x12$.gateway_protocol.CompleteJobRequest\x1a%.gateway_protocol.CompleteJobResponse\"\x00\x12z\n" +
-	"\x15CreateProcessInstance\x12..gateway_protocol.CreateProcessInstanceRequest\x1a/.gateway_protocol.CreateProcessInstanceResponse\"\x00\x12\x98\x01\n" +
-	"\x1fCreateProcessInstanceWithResult\x128.gateway_protocol.CreateProcessInstanceWithResultRequest\x1a9.gateway_protocol.CreateProcessInstanceWithResultResponse\"\x00\x12k\n" +
-	"\x10EvaluateDecision\x12).gateway_protocol.EvaluateDecisionRequest\x1a*.gateway_protocol.EvaluateDecisionResponse\"\x00\x12t\n" +
-	"\x13EvaluateConditional\x12,.gateway_protocol.EvaluateConditionalRequest\x1a-.gateway_protocol.EvaluateConditionalResponse\"\x00\x12e\n" +
-	"\rDeployProcess\x12&.gateway_protocol.DeployProcessRequest\x1a'.gateway_protocol.DeployProcessResponse\"\x03\x88\x02\x01\x12e\n" +
-	"\x0eDeployResource\x12'.gateway_protocol.DeployResourceRequest\x1a(.gateway_protocol.DeployResourceResponse\"\x00\x12P\n" +
-	"\aFailJob\x12 .gateway_protocol.FailJobRequest\x1a!.gateway_protocol.FailJobResponse\"\x00\x12Y\n" +
+	"\x18DELETE_DECISION_INSTANCE\x10\t2\xa7\x12\n" +
+	"\aGateway\x12_\n" +
+	"\fActivateJobs\x12%.gateway_protocol.ActivateJobsRequest\x1a&.gateway_protocol.ActivateJobsResponse0\x01\x12e\n" +
+	"\x13StreamActivatedJobs\x12,.gateway_protocol.StreamActivatedJobsRequest\x1a\x1e.gateway_protocol.ActivatedJob0\x01\x12x\n" +
+	"\x15CancelProcessInstance\x12..gateway_protocol.CancelProcessInstanceRequest\x1a/.gateway_protocol.CancelProcessInstanceResponse\x12Z\n" +
+	"\vCompleteJob\x12$.gateway_protocol.CompleteJobRequest\x1a%.gateway_protocol.CompleteJobResponse\x12x\n" +
+	"\x15CreateProcessInstance\x12..gateway_protocol.CreateProcessInstanceRequest\x1a/.gateway_protocol.CreateProcessInstanceResponse\x12\x96\x01\n" +
+	"\x1fCreateProcessInstanceWithResult\x128.gateway_protocol.CreateProcessInstanceWithResultRequest\x1a9.gateway_protocol.CreateProcessInstanceWithResultResponse\x12i\n" +
+	"\x10EvaluateDecision\x12).gateway_protocol.EvaluateDecisionRequest\x1a*.gateway_protocol.EvaluateDecisionResponse\x12r\n" +
+	"\x13EvaluateConditional\x12,.gateway_protocol.EvaluateConditionalRequest\x1a-.gateway_protocol.EvaluateConditionalResponse\x12e\n" +
+	"\rDeployProcess\x12&.gateway_protocol.DeployProcessRequest\x1a'.gateway_protocol.DeployProcessResponse\"\x03\x88\x02\x01\x12c\n" +
+	"\x0eDeployResource\x12'.gateway_protocol.DeployResourceRequest\x1a(.gateway_protocol.DeployResourceResponse\x12N\n" +
+	"\aFailJob\x12 .gateway_protocol.FailJobRequest\x1a!.gateway_protocol.FailJobResponse\x12W\n" +
 	"\n" +
-	"ThrowError\x12#.gateway_protocol.ThrowErrorRequest\x1a$.gateway_protocol.ThrowErrorResponse\"\x00\x12e\n" +
-	"\x0ePublishMessage\x12'.gateway_protocol.PublishMessageRequest\x1a(.gateway_protocol.PublishMessageResponse\"\x00\x12h\n" +
-	"\x0fResolveIncident\x12(.gateway_protocol.ResolveIncidentRequest\x1a).gateway_protocol.ResolveIncidentResponse\"\x00\x12_\n" +
-	"\fSetVariables\x12%.gateway_protocol.SetVariablesRequest\x1a&.gateway_protocol.SetVariablesResponse\"\x00\x12S\n" +
-	"\bTopology\x12!.gateway_protocol.TopologyRequest\x1a\".gateway_protocol.TopologyResponse\"\x00\x12k\n" +
-	"\x10UpdateJobRetries\x12).gateway_protocol.UpdateJobRetriesRequest\x1a*.gateway_protocol.UpdateJobRetriesResponse\"\x00\x12z\n" +
-	"\x15ModifyProcessInstance\x12..gateway_protocol.ModifyProcessInstanceRequest\x1a/.gateway_protocol.ModifyProcessInstanceResponse\"\x00\x12}\n" +
-	"\x16MigrateProcessInstance\x12/.gateway_protocol.MigrateProcessInstanceRequest\x1a0.gateway_protocol.MigrateProcessInstanceResponse\"\x00\x12k\n" +
-	"\x10UpdateJobTimeout\x12).gateway_protocol.UpdateJobTimeoutRequest\x1a*.gateway_protocol.UpdateJobTimeoutResponse\"\x00\x12e\n" +
-	"\x0eDeleteResource\x12'.gateway_protocol.DeleteResourceRequest\x1a(.gateway_protocol.DeleteResourceResponse\"\x00\x12h\n" +
-	"\x0fBroadcastSignal\x12(.gateway_protocol.BroadcastSignalRequest\x1a).gateway_protocol.BroadcastSignalResponse\"\x00B\xa3\x01\n" +
+	"ThrowError\x12#.gateway_protocol.ThrowErrorRequest\x1a$.gateway_protocol.ThrowErrorResponse\x12c\n" +
+	"\x0ePublishMessage\x12'.gateway_protocol.PublishMessageRequest\x1a(.gateway_protocol.PublishMessageResponse\x12f\n" +
+	"\x0fResolveIncident\x12(.gateway_protocol.ResolveIncidentRequest\x1a).gateway_protocol.ResolveIncidentResponse\x12]\n" +
+	"\fSetVariables\x12%.gateway_protocol.SetVariablesRequest\x1a&.gateway_protocol.SetVariablesResponse\x12Q\n" +
+	"\bTopology\x12!.gateway_protocol.TopologyRequest\x1a\".gateway_protocol.TopologyResponse\x12i\n" +
+	"\x10UpdateJobRetries\x12).gateway_protocol.UpdateJobRetriesRequest\x1a*.gateway_protocol.UpdateJobRetriesResponse\x12x\n" +
+	"\x15ModifyProcessInstance\x12..gateway_protocol.ModifyProcessInstanceRequest\x1a/.gateway_protocol.ModifyProcessInstanceResponse\x12{\n" +
+	"\x16MigrateProcessInstance\x12/.gateway_protocol.MigrateProcessInstanceRequest\x1a0.gateway_protocol.MigrateProcessInstanceResponse\x12i\n" +
+	"\x10UpdateJobTimeout\x12).gateway_protocol.UpdateJobTimeoutRequest\x1a*.gateway_protocol.UpdateJobTimeoutResponse\x12c\n" +
+	"\x0eDeleteResource\x12'.gateway_protocol.DeleteResourceRequest\x1a(.gateway_protocol.DeleteResourceResponse\x12f\n" +
+	"\x0fBroadcastSignal\x12(.gateway_protocol.BroadcastSignalRequest\x1a).gateway_protocol.BroadcastSignalResponseB\xa3\x01\n" +
 	"\x14com.gateway_protocolB\fGatewayProtoP\x01Z!millrace.dev/clients/go/gatewaypb\xa2\x02\x03GXX\xaa\x02\x0fGatewayProtocol\xca\x02\x0fGatewayProtocol\xe2\x02\x1bGatewayProtocol\\GPBMetadata\xea\x02\x0fGatewayProtocolb\x06proto3"
 
 var (
