@@ -88,6 +88,8 @@ export interface Field {
   readonly zeroIsAbsent: boolean;
   /** If it is sent empty, it gets the tenant of the client. */
   readonly isTenant: boolean;
+  /** A message with a tenant, such as a filter. If it is left out, an empty one is sent, so that the client's tenant applies. */
+  readonly isSentEmpty: boolean;
   /** The name of its oneof in the contract. Clients show the members as optional fields. */
   readonly oneof: string | undefined;
 }

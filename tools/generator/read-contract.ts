@@ -138,6 +138,7 @@ class Types {
       isRequired: required,
       zeroIsAbsent,
       isTenant,
+      isSentEmpty: !required && this.#sent.has(field.parent) && holdsTenant(field),
       oneof: field.oneof?.name,
     };
   }
@@ -164,6 +165,7 @@ class Types {
 
 function scalarTypeOf(field: DescField, { case: kind, value }: FieldOptions['meaning']): FieldType {
   const scalar = field.scalar === undefined ? undefined : SCALARS[field.scalar];
+  if (kind === 'variables' && field.fieldKind === 'list') throw faultOf(field, 'put the variables into a repeated message');
   if ((kind === 'json' || kind === 'variables') && scalar === 'string') return { kind };
   if (kind === 'duration' && (scalar === 'int32' || scalar === 'int64')) return { kind, scalar };
   if (kind === 'time' && scalar === 'int64') return { kind };
@@ -176,6 +178,11 @@ function scalarTypeOf(field: DescField, { case: kind, value }: FieldOptions['mea
   if (scalar === 'int64' && /(^|_)keys?$/.test(name)) throw faultOf(field, 'mark it with (sdk).key');
   if (scalar === 'string' && name === 'variables') throw faultOf(field, 'mark it with (sdk).variables, or (sdk).json to bypass the codec');
   return { kind: 'scalar', scalar };
+}
+
+/** The absence of an `optional` message has a meaning of its own. */
+function holdsTenant(field: DescField): boolean {
+  return field.fieldKind === 'message' && !field.proto.proto3Optional && field.oneof === undefined && 'tenantId' in field.message.field;
 }
 
 function shownFields(message: DescMessage): readonly DescField[] {
