@@ -214,6 +214,7 @@ test('a gateway that is not there ends a command with 1; help and version with 0
   expect([gone.code, gone.errors]).toEqual([1, expect.stringContaining('127.0.0.1:1')]);
   const { output } = await millrace('--help');
   expect(output).toContain('deploy-resource|deploy');
+  expect(output).toMatch(/\nGetting started:\n {2}init .*\nJobs:\n {2}enqueue .*\nOther commands:\n/s);
   expect(output).toMatch(/complete-job .* complete a job\n/);
   expect((await millrace('--version')).code).toBe(0);
 }, 60_000);

@@ -11,6 +11,7 @@ import { addMcp, addWorker } from './add-on-commands.ts';
 import { addBackupCommands } from './backup/backup-commands.ts';
 import type { ClientCommand } from './client-command.ts';
 import { EXIT, UsageError } from './exit.ts';
+import { groupHelp } from './help-groups.ts';
 import { pathArgument } from './path-argument.ts';
 import { addProjectCommands } from './project/project-commands.ts';
 import type { RestoreOptions } from './restore-command.ts';
@@ -43,6 +44,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   addHashPassword(program);
   addBench(program);
   addClients(program, outcome, await loadClientCommands(argv));
+  groupHelp(program);
   for (const command of [program, ...program.commands, ...program.commands.flatMap(({ commands }) => commands)]) command.exitOverride();
   try {
     await program.parseAsync(argv[0] === 'help' && argv.length > 1 ? [...argv.slice(1), '--help'] : [...argv], { from: 'user' });

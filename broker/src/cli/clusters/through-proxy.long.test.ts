@@ -225,7 +225,7 @@ const ENDLESS = ['worker', 'mcp', 'stream-activated-jobs'];
 
 test('no command is left out', async () => {
   const namesIn = async (...group: string[]): Promise<readonly string[]> => {
-    const [, commands = ''] = (await millraceAt(undefined, ...group, '--help')).split('Commands:');
+    const commands = await millraceAt(undefined, ...group, '--help');
     return [...commands.matchAll(/^ {2}([a-z][\w-]*)/gm)].flatMap(([, name = '']) => (name === 'help' ? [] : [[...group, name].join(' ')]));
   };
   const names = [...(await namesIn()), ...(await namesIn('admin')), ...(await namesIn('clusters'))];
