@@ -10,26 +10,27 @@ import type { TlsOptions } from './tls.ts';
  * How the client repeats a failed command. It repeats a command only when that can do no harm.
  *
  * @example
- * createClient({ retry: { attemptsMax: 3, backoffMax: '1s' } });
+ * createClient({ retry: { attempts: 3, backoff: { to: '1s' } } });
  */
 export interface RetryOptions {
   /**
    * Attempts at most, the first one included. 1 switches retries off. Default: 7, which takes about
    * 3 s. Refusals that name a time to wait do not count: only `budget` ends them.
    */
+  readonly attempts?: number | undefined;
+  /** Each wait is a random part of a bound that begins at `from` and doubles up to `to`. Default: from 100 ms to 5 s. */
+  readonly backoff?: { readonly from?: Duration | undefined; readonly to?: Duration | undefined } | undefined;
+  /** Stands for `attempts`, unless that is set. */
   readonly attemptsMax?: number | undefined;
-  /**
-   * Longest possible first wait. It doubles with each attempt; the wait is a random part of it.
-   * Default: 100 ms.
-   */
+  /** Stands for `backoff.from`, unless that is set. */
   readonly backoffMin?: Duration | undefined;
-  /** Longest possible wait. Default: 5 s. */
+  /** Stands for `backoff.to`, unless that is set. */
   readonly backoffMax?: Duration | undefined;
   /** No attempt begins later than this after the first one. Default: 60 s. */
   readonly budget?: Duration | undefined;
   /**
    * The same for a command that was not sent because no gateway was reached. Such attempts do not
-   * count for `attemptsMax`. Default: the deadline of the command.
+   * count for `attempts`. Default: the deadline of the command.
    */
   readonly unsentBudget?: Duration | undefined;
 }

@@ -6,6 +6,12 @@ import { type ErrorCode, MillraceError } from './errors.ts';
 import { backoffMs, callWithRetries, mayRetry, retryPolicy } from './retry.ts';
 
 describe('retry', () => {
+  it('takes attempts and backoff as a job does', () => {
+    const policy = retryPolicy({ attempts: 3, backoff: { from: '1s', to: '1m' } });
+    expect(policy).toMatchObject({ attemptsMax: 3, backoffMinMs: 1_000, backoffMaxMs: 60_000 });
+    expect(() => retryPolicy({ backoff: '1s' as never })).toThrow('backoff of retry');
+  });
+
   it.each<[ErrorCode, boolean, boolean, boolean]>([
     // code, idempotent command, other command, other command that never left
     ['RESOURCE_EXHAUSTED', true, true, true],

@@ -44,7 +44,15 @@ const UNSENT_BACKOFF_MAX_MS = 1_000;
 /** The policy of `retry: false`. */
 const NO_RETRY: RetryPolicy = { attemptsMax: 1, backoffMinMs: 0, backoffMaxMs: 0, budgetMs: 0, unsentBudgetMs: 0 };
 
-const OPTION_NAMES: NamesOf<RetryOptions> = { attemptsMax: true, backoffMin: true, backoffMax: true, budget: true, unsentBudget: true };
+const OPTION_NAMES: NamesOf<RetryOptions> = {
+  attempts: true,
+  backoff: true,
+  attemptsMax: true,
+  backoffMin: true,
+  backoffMax: true,
+  budget: true,
+  unsentBudget: true,
+};
 
 /**
  * Fills in the defaults of RetryOptions. Throws MillraceError INVALID_ARGUMENT for a bad duration or
@@ -53,10 +61,11 @@ const OPTION_NAMES: NamesOf<RetryOptions> = { attemptsMax: true, backoffMin: tru
 export function retryPolicy(options: RetryOptions | false | undefined): RetryPolicy {
   if (options === false) return NO_RETRY;
   checkNames('options of retry', options ?? {}, OPTION_NAMES);
+  checkNames('backoff of retry', options?.backoff ?? {}, { from: true, to: true });
   return {
-    attemptsMax: Math.max(1, Math.trunc(options?.attemptsMax ?? 7)),
-    backoffMinMs: Math.max(1, parseDuration(options?.backoffMin ?? '100ms')),
-    backoffMaxMs: Math.max(1, parseDuration(options?.backoffMax ?? '5s')),
+    attemptsMax: Math.max(1, Math.trunc(options?.attempts ?? options?.attemptsMax ?? 7)),
+    backoffMinMs: Math.max(1, parseDuration(options?.backoff?.from ?? options?.backoffMin ?? '100ms')),
+    backoffMaxMs: Math.max(1, parseDuration(options?.backoff?.to ?? options?.backoffMax ?? '5s')),
     budgetMs: parseDuration(options?.budget ?? '60s'),
     unsentBudgetMs: options?.unsentBudget === undefined ? undefined : parseDuration(options.unsentBudget),
   };

@@ -24,6 +24,28 @@ test('a failure is repeated until it passes or the attempts are used up', async 
   expect(await run({ retries: 4 }, throws(new Retryable('no')))).toEqual(['fail', 5]);
 });
 
+test('takes attempts and backoff as a job does, before the older names', async () => {
+  const older = { retries: 9, delay: '1h', maxDelay: '1h' } as const;
+  expect(await run({ ...older, attempts: 4, backoff: { from: 1 } }, throws(new Error('no')))).toEqual(['fail', 4]);
+  expect(await run({ ...older, attempts: 2, backoff: { to: 1 } }, throws(new Error('no')))).toEqual(['fail', 2]);
+  expect(() => retry({ attempts: 0 })).toThrow('attempts of retry');
+  expect(() => retry({ backoff: '1s' as never })).toThrow('backoff of retry');
+});
+
+test('the next attempt starts from ctx.checkpoint', async () => {
+  const pages: number[] = [];
+  await runHandler<{ page: number }>(
+    ({ variables: { page } }, ctx) => {
+      pages.push(page);
+      ctx.checkpoint({ page: page + 1 });
+      throw new Error('no');
+    },
+    { variables: { page: 0 } },
+    { use: [retry({ backoff: { from: 1 } })] },
+  );
+  expect(pages).toEqual([0, 1, 2]);
+});
+
 test('the time-out applies to each attempt', async () => {
   expect(await run({}, (attempt) => (attempt === 1 ? new Promise(() => {}) : {}))).toEqual(['complete', 2]);
 });

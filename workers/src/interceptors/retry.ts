@@ -11,11 +11,18 @@ import { pause, realTiming } from '../timing.ts';
 
 /** How often and how soon a handler runs again. */
 export interface RetryOptions {
-  /** Further attempts after the first one. Default: 2. */
+  /** Attempts at most, the first one included. Default: 3. */
+  readonly attempts?: number;
+  /**
+   * The wait begins at `from`, stretched by a random factor of 1 to 2, and doubles with each attempt up to `to`. Default: from '100ms'
+   * to '2s'.
+   */
+  readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
+  /** Further attempts after the first one, unless `attempts` is set. */
   readonly retries?: number;
-  /** Wait before the second attempt. It doubles with each further one, and is stretched by a random factor of 1 to 2. Default: '100ms'. */
+  /** Stands for `backoff.from`, unless that is set. */
   readonly delay?: Duration;
-  /** Longest wait between two attempts. Default: '2s'. */
+  /** Stands for `backoff.to`, unless that is set. */
   readonly maxDelay?: Duration;
   /** Whether this failure is worth another attempt; `failure.cause` is what was thrown. Default: each is. */
   readonly shouldRetry?: (failure: FailOutcome, job: Job) => boolean;
@@ -24,7 +31,7 @@ export interface RetryOptions {
 /** The end of a lease that is kept for reporting the last failure, in milliseconds; a quarter of a short lease. */
 const REPORT_MS_MAX = 500;
 
-const optionNames: NamesOf<RetryOptions> = { retries: true, delay: true, maxDelay: true, shouldRetry: true };
+const optionNames: NamesOf<RetryOptions> = { attempts: true, backoff: true, retries: true, delay: true, maxDelay: true, shouldRetry: true };
 
 /**
  * Makes quick attempts while the worker has the job. They use none of the job's retries: only the last failure
@@ -34,13 +41,16 @@ const optionNames: NamesOf<RetryOptions> = { retries: true, delay: true, maxDela
  * renewed, the last failure is reported. Throws for invalid options.
  *
  * @example
- * worker({ use: [retry({ retries: 3, delay: '50ms' })] });
+ * worker({ use: [retry({ attempts: 4, backoff: { from: '50ms' } })] });
  */
 export function retry(options: RetryOptions = {}): Interceptor {
   checkNames('options of retry', options, optionNames);
   const { retries = 2, delay = '100ms', maxDelay = '2s', shouldRetry = () => true } = options;
   checkNumber('retries of retry', retries, 0);
-  const [delayMs, delayMsMax] = [durationMs(delay), durationMs(maxDelay)];
+  const { attempts = retries + 1, backoff = {} } = options;
+  checkNumber('attempts of retry', attempts, 1);
+  checkNames('backoff of retry', backoff, { from: true, to: true });
+  const [delayMs, delayMsMax] = [durationMs(backoff.from ?? delay), durationMs(backoff.to ?? maxDelay)];
   return builtIn('retry', async (job, ctx, next, scope) => {
     const timing = scope?.timing ?? realTiming;
     const signal = peekSignal(ctx);
@@ -52,7 +62,7 @@ export function retry(options: RetryOptions = {}): Interceptor {
       const attempt = openAttempt(ctx, { [repetitionKey]: repetition });
       const last = await next(attempt.ctx);
       if (last.kind !== 'fail' || last.retries !== undefined || last.backoff !== undefined) return last;
-      if (number > retries || !shouldRetry(last, job)) return last;
+      if (number + 1 > attempts || !shouldRetry(last, job)) return last;
       attempt.close();
       repetition.onPlanned?.();
       // The lease may be renewed meanwhile, so each step waits only as long as it is known to last.

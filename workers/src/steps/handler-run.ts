@@ -14,9 +14,11 @@ import { RESTART_NAME } from './names.ts';
 import { Replay } from './replay.ts';
 import type { DurableCalls } from './steps.ts';
 
-type StepMembers = { readonly [Name in keyof DurableCalls]: (...given: Parameters<DurableCalls[Name]>) => Promise<unknown> };
+type StepMembers = {
+  readonly [Name in Exclude<keyof DurableCalls, 'checkpoint'>]: (...given: Parameters<DurableCalls[Name]>) => Promise<unknown>;
+};
 
-const NAMES = ['step', 'sleep', 'waitFor', 'call', 'patched', 'enqueue', 'receive', 'restart', 'callAll', 'report'] as const;
+const NAMES = ['step', 'sleep', 'waitFor', 'call', 'patched', 'enqueue', 'receive', 'restart', 'callAll', 'report', 'checkpoint'] as const;
 
 function refuse(): never {
   throw new NonRetryable('Durable steps do not work in a batch handler. Use worker().task(type, handler) for this job type');
@@ -58,7 +60,7 @@ export class HandlerRun {
   readonly #ctx: JobContext;
   readonly #scope: AttemptScope;
   readonly #earlier: HandlerRun | undefined;
-  readonly #members: StepMembers & Reports;
+  readonly #members: StepMembers & Reports & Pick<DurableCalls, 'checkpoint'>;
   readonly #watch: CheckpointWatch | undefined;
   #replay: Replay | undefined;
   #steps: DurableSteps | undefined;
@@ -73,6 +75,7 @@ export class HandlerRun {
     this.#ctx = ctx;
     this.#scope = scope;
     this.#members = {
+      checkpoint: (variables) => ctx.progress(variables),
       report: (progress) => (scope.latestRun === this ? scope.report?.(progress) : undefined),
       step: (name, code, options) => this.#use()?.step(name, code, options) ?? never(),
       sleep: (name, time, options) => this.#use()?.open('sleep', name, options, () => sleepOf(this.#checked(time), options)) ?? never(),
@@ -139,6 +142,7 @@ export class HandlerRun {
       if (!('restart' in given)) given.restart = members.restart;
       if (!('callAll' in given)) given.callAll = members.callAll;
       if (!('report' in given)) given.report = members.report;
+      if (!('checkpoint' in given)) given.checkpoint = members.checkpoint;
       return given;
     }
     const own: PropertyDescriptorMap = {};

@@ -133,6 +133,14 @@ export interface StepContext extends JobContext, Steps, Reports {}
 /** All that a handler can do with its journal. */
 export interface DurableCalls extends Steps {
   /**
+   * Saves variables that the next attempt of the job starts with. This is the recommended name of {@link JobContext.progress}, whose
+   * order and errors apply.
+   *
+   * @example
+   * ctx.checkpoint({ nextPage: page + 1 });
+   */
+  readonly checkpoint: (variables: object) => void;
+  /**
    * Guards a change of the code: resolves with false where the run had passed this place before, and otherwise with true. Each
    * call gets the same answer in every replay. In a loop it is asked for each round, so the loop needs a fixed order.
    *
