@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	statuspb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/internal/group"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -191,19 +191,19 @@ func (c *Client) enqueueOne(ctx context.Context, wire *millracepb.EnqueueJobRequ
 	return Run{Key: answer.ProcessInstanceKey, Repeated: answer.Repeated}, nil
 }
 
-func (c *Client) enqueueGroup(ctx context.Context, group []*millracepb.EnqueueJobRequest) []EnqueueResult {
+func (c *Client) enqueueGroup(ctx context.Context, items []*millracepb.EnqueueJobRequest) []EnqueueResult {
 	requestID, isUnwritten := rand.Text(), true
-	for index, item := range group {
+	for index, item := range items {
 		item.RequestId, item.RequestPart = requestID, firstPart(item)+int32(index)
 	}
-	answer, err := millracepb.NewJobsClient(c.connection).EnqueueJobs(ctx, &millracepb.EnqueueJobsRequest{Items: group},
+	answer, err := millracepb.NewJobsClient(c.connection).EnqueueJobs(ctx, &millracepb.EnqueueJobsRequest{Items: items},
 		onFailure(func(failure *Error) { isUnwritten = isUnwritten && failure.isUnwritten() }))
-	if err == nil && len(answer.Results) != len(group) {
+	if err == nil && len(answer.Results) != len(items) {
 		err = &Error{Code: MalformedAnswer, Method: "EnqueueJobs", Reason: "expected one result for each job, but got another number"}
 	}
-	results := make([]EnqueueResult, len(group))
-	var repeats sync.WaitGroup
-	for index, item := range group {
+	results := make([]EnqueueResult, len(items))
+	var repeats group.Group
+	for index, item := range items {
 		result := &results[index]
 		if err != nil {
 			result.Err = enqueueError(err, item, isUnwritten)

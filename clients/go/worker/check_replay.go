@@ -10,11 +10,11 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/group"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -62,7 +62,7 @@ func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, h
 		}
 		open := slices.DeleteFunc(page.Runs, func(run *millracepb.Run) bool { return run.EndedAtMs != nil })
 		problems, errs := make([]error, len(open)), make([]error, len(open))
-		var checks sync.WaitGroup
+		var checks group.Group
 		for index, run := range open {
 			checks.Go(func() { problems[index], errs[index] = checkRun(ctx, client, run, handler) })
 		}

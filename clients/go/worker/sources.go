@@ -3,8 +3,9 @@ package worker
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
+
+	"millrace.dev/clients/go/internal/group"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 
 // runSources asks for jobs until the worker stops.
 func (s *session) runSources() {
-	var running sync.WaitGroup
+	var running group.Group
 	defer running.Wait()
 	source := s.worker.options.Source
 	switch source {
@@ -64,7 +65,7 @@ func (s *session) runJobStream(tasks []*task, mayReplace bool) {
 // startOthers begins with the sources that Zeebe has. It returns a function that ends them.
 func (s *session) startOthers(tasks []*task) (stop func()) {
 	ctx, cancel := context.WithCancel(s.demand)
-	var running sync.WaitGroup
+	var running group.Group
 	for _, t := range tasks {
 		running.Go(func() {
 			if s.push(ctx, t) != nil {

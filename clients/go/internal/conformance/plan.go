@@ -11,9 +11,9 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"sync"
 	"time"
 
+	"millrace.dev/clients/go/internal/group"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/worker"
 )
@@ -239,11 +239,11 @@ func (a action) runStep(ctx context.Context, job *worker.Job) error {
 
 func (a action) all(ctx context.Context, job *worker.Job) (any, error) {
 	values, errs := make([][]any, len(a.Branches)), make([]error, len(a.Branches))
-	var group sync.WaitGroup
+	var branches group.Group
 	for index, branch := range a.Branches {
-		group.Go(func() { values[index], errs[index] = follow(ctx, job, branch) })
+		branches.Go(func() { values[index], errs[index] = follow(ctx, job, branch) })
 	}
-	group.Wait()
+	branches.Wait()
 	return values, errors.Join(errs...)
 }
 

@@ -145,7 +145,7 @@ func nameOf(key reflect.Value) string {
 	if key.Kind() == reflect.String {
 		return key.String()
 	}
-	if own, hasText := reflect.TypeAssert[encoding.TextMarshaler](key); hasText {
+	if own, hasText := key.Interface().(encoding.TextMarshaler); hasText {
 		if key.Kind() == reflect.Pointer && key.IsNil() {
 			return ""
 		}

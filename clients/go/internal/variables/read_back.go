@@ -158,7 +158,7 @@ func (c *comparison) compareWritten(given, read reflect.Value) {
 	if !read.IsValid() || !given.CanInterface() {
 		return
 	}
-	if at, isTime := reflect.TypeAssert[time.Time](given); isTime {
+	if at, isTime := given.Interface().(time.Time); isTime {
 		if from, until := at.ZoneBounds(); at.Location() != time.Local && !cmp.Or(from, until).IsZero() {
 			c.note(&c.change, fmt.Sprintf("comes back without its region %s. Return it in UTC, and call In after the step", at.Location()))
 		}
