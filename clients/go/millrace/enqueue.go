@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	statuspb "google.golang.org/genproto/googleapis/rpc/status"
@@ -37,7 +38,9 @@ const (
 const newerPart = 1000
 
 func firstPart(wire *millracepb.EnqueueJobRequest) int32 {
-	if wire.Options.GetFailWhenExhausted() {
+	options := cmp.Or(wire.Options, &millracepb.JobOptions{})
+	if options.GetFailWhenExhausted() || wire.IfExists != nil || wire.Tags != nil || cmp.Or(wire.Sequence, wire.Queue) != nil ||
+		cmp.Or(wire.AtMs, wire.DebounceMaxMs, options.KeepCompletedMs, options.KeepFailedMs) != nil {
 		return newerPart
 	}
 	return 0
@@ -53,6 +56,34 @@ type JobOptions struct {
 	Priority int32
 	// OnExhausted has the default ExhaustedIncident, except in worker.CallAll.
 	OnExhausted Exhausted
+	// KeepCompleted and KeepFailed are how long the history keeps the run. They need feature level 4. Default, and at most: as
+	// the broker does. Negative: not at all.
+	KeepCompleted, KeepFailed time.Duration
+}
+
+// IfExists says what an enqueue does when a run has its id.
+type IfExists string
+
+const (
+	// IfExistsKeep returns that run, and starts nothing.
+	IfExistsKeep IfExists = "keep"
+	// IfExistsReplace cancels that run unless it has ended, and starts a new one.
+	IfExistsReplace IfExists = "replace"
+	// IfExistsFail fails with AlreadyExists.
+	IfExistsFail IfExists = "fail"
+	// IfExistsAfter starts a run when that one has ended. If one already waits for that, it gets the new input.
+	IfExistsAfter IfExists = "after"
+)
+
+// Tags are up to 10 texts by which a run can be found. Each has 1 to 100 letters, digits and "_-:.", and begins with a letter.
+type Tags []string
+
+// Values returns a copy of the tags, which may be nil.
+func (t *Tags) Values() []string {
+	if t == nil {
+		return nil
+	}
+	return slices.Clone(*t)
 }
 
 // An EnqueueRequest is a job that needs no deployment.
@@ -74,6 +105,19 @@ type EnqueueRequest struct {
 	// meanwhile.
 	Debounce time.Duration
 	TenantID string
+
+	// IfExists needs an ID, and no Debounce. Default: IfExistsKeep. It needs feature level 4, as do the following fields.
+	IfExists IfExists
+	// At is when workers get the job. With a Delay, the later time counts. Default: now.
+	At time.Time
+	// DebounceMax needs a Debounce. Further calls delay the job until at most so long after the first. Default: no limit.
+	DebounceMax time.Duration
+	// Tags is a pointer so that requests can be compared: &millrace.Tags{"eu"}.
+	Tags *Tags
+	// Sequence: the runs of a tenant with the same one run one at a time, in order. At most 200 characters. It excludes an ID.
+	Sequence string
+	// Queue names the runs with which it shares a limit and a suspension. At most 100 characters.
+	Queue string
 }
 
 // A Run is the process instance of an enqueued job.
@@ -124,12 +168,14 @@ func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]E
 }
 
 // firstGroup returns the items of the next call. They are retried in any order, but the last input of
-// a debounce must win. So the group ends before an item that replaces another.
+// a debounce must win. So the group ends before an item that replaces or follows another.
 func firstGroup(items []*millracepb.EnqueueJobRequest) []*millracepb.EnqueueJobRequest {
 	group := items[:min(len(items), jobsPerCall)]
 	for index, item := range group {
 		isSame := func(other *millracepb.EnqueueJobRequest) bool { return other.Id == item.Id && other.Type == item.Type }
-		if item.DebounceMs > 0 && slices.ContainsFunc(group[:index], isSame) {
+		isBefore := func(other *millracepb.EnqueueJobRequest) bool { return other.GetSequence() == item.GetSequence() }
+		if ((item.DebounceMs > 0 || item.IfExists != nil) && slices.ContainsFunc(group[:index], isSame)) ||
+			(item.Sequence != nil && slices.ContainsFunc(group[:index], isBefore)) {
 			return group[:index]
 		}
 	}
@@ -137,18 +183,51 @@ func firstGroup(items []*millracepb.EnqueueJobRequest) []*millracepb.EnqueueJobR
 }
 
 func (c *Client) enqueueRequest(ctx context.Context, request *EnqueueRequest) (*millracepb.EnqueueJobRequest, error) {
-	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, request.ID)
+	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, append(request.Tags.Values(), request.ID, request.Sequence, request.Queue)...)
 	if err != nil {
 		return nil, err
 	}
 	wire := &millracepb.EnqueueJobRequest{
 		Type: request.Type, Variables: text, TenantId: c.tenant(request.TenantID), Id: request.ID,
 		DelayMs: request.Delay.Milliseconds(), DebounceMs: request.Debounce.Milliseconds(), Options: request.Options.wire(),
+		KeepIdMs: keptMs(request.KeepID), DebounceMaxMs: unlessZero(request.DebounceMax.Milliseconds()),
+		Sequence: unlessZero(request.Sequence), Queue: unlessZero(request.Queue),
 	}
-	if request.KeepID != 0 {
-		wire.KeepIdMs = proto.Int64(max(0, request.KeepID.Milliseconds()))
+	if !request.At.IsZero() {
+		wire.AtMs = proto.Int64(max(0, request.At.UnixMilli()))
+	}
+	if tags := request.Tags.Values(); len(tags) > 0 {
+		wire.Tags = &millracepb.RunTags{Values: tags}
+	}
+	if rule := request.IfExists; rule != "" && rule != IfExistsKeep {
+		if wire.IfExists = unlessZero(millracepb.IfExists(millracepb.IfExists_value["IF_EXISTS_"+strings.ToUpper(string(rule))])); wire.IfExists == nil {
+			return nil, invalid("expected IfExists to be keep, replace, fail or after, but got %q", rule)
+		}
 	}
 	return wire, nil
+}
+
+func unlessZero[T comparable](value T) *T {
+	var zero T
+	if value == zero {
+		return nil
+	}
+	return &value
+}
+
+// keptMs returns nil for 0, and 0 for a negative duration. keptFor is its opposite.
+func keptMs(duration time.Duration) *int64 {
+	if duration == 0 {
+		return nil
+	}
+	return proto.Int64(max(0, duration.Milliseconds()))
+}
+
+func keptFor(ms *int64) time.Duration {
+	if ms == nil {
+		return 0
+	}
+	return cmp.Or(time.Duration(*ms)*time.Millisecond, -1)
 }
 
 // wire returns nil if all options have their defaults.
@@ -156,7 +235,7 @@ func (o JobOptions) wire() *millracepb.JobOptions {
 	if o == (JobOptions{}) {
 		return nil
 	}
-	wire := &millracepb.JobOptions{Priority: o.Priority}
+	wire := &millracepb.JobOptions{Priority: o.Priority, KeepCompletedMs: keptMs(o.KeepCompleted), KeepFailedMs: keptMs(o.KeepFailed)}
 	if o.OnExhausted == ExhaustedFail {
 		wire.FailWhenExhausted = proto.Bool(true)
 	}
@@ -234,7 +313,7 @@ func (e *Error) isUnwritten() bool {
 // makes it harmless.
 func enqueueError(err error, wire *millracepb.EnqueueJobRequest, isUnwritten bool) error {
 	var failure *Error
-	if isUnwritten || wire.Id != "" || !errors.As(err, &failure) || !failure.Retryable {
+	if isUnwritten || (wire.Id != "" && wire.IfExists == nil) || !errors.As(err, &failure) || !failure.Retryable {
 		return err
 	}
 	unknown := *failure

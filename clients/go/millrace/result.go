@@ -78,7 +78,7 @@ func (c *Client) decodeResult(ctx context.Context, text string, result any) erro
 	if err != nil {
 		return err
 	}
-	if err := variables.Decode(text, result); err != nil {
+	if err := variables.DecodeRunResult(text, result); err != nil {
 		return &Error{Code: MalformedAnswer, Method: "GetResult", Reason: fmt.Sprintf("expected a result that fits %T, but %v", result, err), cause: err}
 	}
 	return nil

@@ -136,6 +136,9 @@ func settingsFrom(wire *millracepb.ScheduleSettings) ScheduleSettings {
 			Backoff: Backoff{From: duration(options.GetBackoffFromMs()), To: duration(options.GetBackoffToMs())},
 		},
 	}
+	if options != nil {
+		settings.JobOptions.KeepCompleted, settings.JobOptions.KeepFailed = keptFor(options.KeepCompletedMs), keptFor(options.KeepFailedMs)
+	}
 	if options.GetFailWhenExhausted() {
 		settings.JobOptions.OnExhausted = ExhaustedFail
 	}

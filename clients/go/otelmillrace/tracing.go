@@ -1,4 +1,4 @@
-// Package otelmillrace traces commands and jobs with OpenTelemetry. One trace follows a process instance
+// Package otelmillrace traces commands and jobs with OpenTelemetry, and has [Metrics] of handlers. One trace follows a process instance
 // from the command that starts it to the handlers of its jobs, in any language.
 //
 //	tracing := otelmillrace.Tracing{}
@@ -26,6 +26,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
@@ -151,17 +152,25 @@ func (t Tracing) Jobs() worker.Interceptor {
 				span.End()
 			}()
 			result, err := next(ctx, job)
-			switch {
-			case err == nil:
-				outcome = "complete"
-			case worker.Interrupted(err):
-				outcome = "giveBack"
-			case errors.As(err, new(*worker.BPMNError)):
-				outcome = "error"
-			default:
+			if outcome = outcomeOf(result, err); outcome == "fail" {
 				errorType, problem = fmt.Sprintf("%T", err), fmt.Sprint(err)
 			}
 			return result, err
 		}
 	}
+}
+
+// outcomeOf returns the attribute millrace.job.outcome.
+func outcomeOf(result any, err error) string {
+	switch {
+	case result == hooks.Later{}:
+		return "later"
+	case err == nil:
+		return "complete"
+	case worker.Interrupted(err):
+		return "giveBack"
+	case errors.As(err, new(*worker.BPMNError)):
+		return "error"
+	}
+	return "fail"
 }

@@ -28,14 +28,14 @@ type CallOptions struct {
 	Queue string
 	// Tags are added to those of the caller.
 	Tags []string
-	// KeepCompleted and KeepFailed are how long the history keeps the run. Default: as the broker does. Negative: not at all.
+	// KeepCompleted and KeepFailed are how long the history keeps the run. Default: as in the definition. Negative: not at all.
 	KeepCompleted, KeepFailed time.Duration
 }
 
 func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.CallEntry {
 	entry := &millracepb.CallEntry{
 		TimeoutMs: optionalMs(o.Timeout), DelayMs: optionalMs(o.Delay),
-		KeepCompletedMs: optionalMs(o.KeepCompleted), KeepFailedMs: optionalMs(o.KeepFailed),
+		KeepCompletedMs: optionalMs(cmp.Or(o.KeepCompleted, job.KeepCompleted)), KeepFailedMs: optionalMs(cmp.Or(o.KeepFailed, job.KeepFailed)),
 	}
 	if !o.At.IsZero() {
 		entry.AtMs = proto.Int64(max(0, o.At.UnixMilli()))
@@ -93,7 +93,7 @@ func callEntry[Out any](ctx context.Context, name string, input any, entry *mill
 
 // Enqueue starts a job that outlives its caller, and returns the key of its run. It is a [Step] around [millrace.Client.Enqueue],
 // by default in the tenant of the caller. A request without an ID gets one that is made of the step's, so a repeat within 24 hours
-// starts no second run.
+// starts no second run. One with a Sequence can have no id, and so starts at least once.
 func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) (key int64, err error) {
 	r, err := runOf(ctx)
 	if err != nil {
@@ -106,12 +106,12 @@ func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) 
 	result, err := Step(ctx, name, func(ctx context.Context, id string) (enqueued, error) {
 		text, err := h.encode(ctx, request.Variables)
 		if err == nil && h.codec != nil {
-			err = h.codec.CheckKeys(request.Variables, request.ID)
+			err = h.codec.CheckKeys(request.Variables, append(request.Tags.Values(), request.ID, request.Sequence, request.Queue)...)
 		}
 		if err != nil {
 			return enqueued{}, valueFailure(err)
 		}
-		if request.ID == "" && request.Debounce == 0 {
+		if request.ID == "" && request.Debounce == 0 && request.Sequence == "" {
 			// A hash has a fixed length, and does not show the key of the step.
 			hash := sha256.Sum256([]byte(id))
 			request.ID, request.KeepID = "step:"+base64.RawURLEncoding.EncodeToString(hash[:]), 0

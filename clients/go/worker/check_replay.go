@@ -103,7 +103,7 @@ func checkRun(ctx context.Context, client *millrace.Client, run *millracepb.Run,
 	}
 	wire := &gatewaypb.ActivatedJob{
 		Key: stored.JobKey, Type: run.Type, ProcessInstanceKey: run.Key, BpmnProcessId: "job." + run.Type, TenantId: run.TenantId,
-		Retries: 1, Variables: stored.Variables,
+		Retries: 1, Variables: stored.Variables, RunId: &run.Id, RunEnqueuedAt: run.EnqueuedAtMs, Tags: run.Tags,
 		CustomHeaders: fmt.Sprintf(`{%q:%q,%q:"%d"}`, journalHeader, base64.StdEncoding.EncodeToString(header), attemptHeader, run.Attempt),
 	}
 	limited, cancel := context.WithTimeout(ctx, checkTimeout)

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"millrace.dev/clients/go/internal/cluster"
+	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 )
@@ -44,9 +45,9 @@ func withCodec(client *millrace.Client, declared []string, next Handler) Handler
 }
 
 func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
-	encoded := func(values any) (any, error) {
-		// A result may still count when the context of its handler has ended.
-		text, err := h.encode(h.session.commands, values)
+	// A result may still count when the context of its handler has ended.
+	encode := func(values any) (string, error) { return h.encode(h.session.commands, values) }
+	encoded := func(text string, err error) (any, error) {
 		if err != nil {
 			return nil, valueFailure(err)
 		}
@@ -58,19 +59,21 @@ func (h *heldJob) encodeOutcome(result any, err error) (any, error) {
 	var bpmn *BPMNError
 	var failure *Failure
 	switch {
+	case err == nil && result == hooks.Later{}:
+		return result, nil
 	case err == nil:
-		return encoded(result)
+		return encoded(encodeResultOf(h.wire, result, encode))
 	case errors.As(err, &bpmn):
 		if refusal := h.codec.CheckKeys(bpmn.Variables, bpmn.Code); refusal != nil {
 			return nil, valueFailure(refusal)
 		}
-		values, refusal := encoded(bpmn.Variables)
+		values, refusal := encoded(encode(bpmn.Variables))
 		if refusal != nil {
 			return nil, refusal
 		}
 		return nil, &BPMNError{Code: bpmn.Code, Message: bpmn.Message, Variables: values}
 	case errors.As(err, &failure) && failure.Variables != nil:
-		values, refusal := encoded(failure.Variables)
+		values, refusal := encoded(encode(failure.Variables))
 		if refusal != nil {
 			err = fmt.Errorf("%s. This failure has none of its variables: %w", refusal.Error(), err)
 		}

@@ -41,3 +41,10 @@ func explainNil(err error) error {
 	}
 	return err
 }
+
+// logPanic is deferred around a callback of the user, so that its panic does not end the process.
+func (s *session) logPanic(message string, fields ...any) {
+	if reason := recover(); reason != nil {
+		s.log.Error(message, append(fields, "error", fmt.Errorf("panic: %v\n%s", reason, debug.Stack()))...)
+	}
+}

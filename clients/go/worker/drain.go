@@ -24,7 +24,7 @@ func (s *session) drain(endDemand, endCommands func(), sources <-chan struct{}) 
 	endDemand()
 	s.await(earliest(deadline, beganAt.Add(arrivals)), func() bool { return s.arriving+len(s.calls) == 0 })
 	isSettled := func() bool { return len(s.held)+s.givingBack+len(s.calls) == 0 }
-	s.await(deadline, isSettled)
+	s.await(deadline, func() bool { return isSettled() && s.hooks == 0 })
 	s.mu.Lock()
 	for _, held := range s.held {
 		held.abort(ErrClosing)

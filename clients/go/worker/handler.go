@@ -11,7 +11,9 @@ import (
 
 // A Handler does the work of a job. What it returns decides how the job ends:
 //
-//   - A value completes the job. It is anything that encoding/json writes as an object, or nil.
+//   - A value completes the job. It is anything that encoding/json writes as an object, or nil. A job that is no
+//     task of a process may return any other JSON value, which travels as {"value": result}.
+//   - [ErrCompleteLater] leaves the job to another program.
 //   - A [*BPMNError] continues the process at an error event.
 //   - Any other error fails the job, which then has one retry less. [Permanent] and [RetryAfter] say
 //     more.

@@ -19,6 +19,8 @@ type health struct {
 	isProbing bool
 	failures  int
 	probeAt   time.Time
+	// cause is the latest failure of an outage.
+	cause error
 	// isUnreached: it is down because there was no connection.
 	isUnreached bool
 	// changed is closed at the next change.
@@ -64,10 +66,16 @@ func (h *health) acquire(ctx context.Context) bool {
 	}
 }
 
-func (h *health) down() bool {
+func (h *health) down() bool { return h.outage() != nil }
+
+// outage returns why the cluster is down, or nil.
+func (h *health) outage() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.isDown
+	if !h.isDown {
+		return nil
+	}
+	return h.cause
 }
 
 // succeeded: the cluster has answered a source of jobs.
@@ -143,6 +151,7 @@ func (h *health) failed(err *millrace.Error) bool {
 		return true
 	}
 	h.failures++
+	h.cause = err
 	h.probeAt = time.Now().Add(backoffAfter(h.failures, err.Unsent))
 	h.isProbing, h.isUnreached = false, err.Unsent
 	if !h.isDown {

@@ -64,6 +64,8 @@ type heldJob struct {
 	codec *jobCodec
 	// panicStack is that of a handler in a goroutine of its own. It needs no lock.
 	panicStack atomic.Pointer[[]byte]
+	// failure is the one that is being reported. It needs no lock.
+	failure *FailedAttempt
 	// cancel aborts the handler; nil before it has begun.
 	cancel context.CancelCauseFunc
 	// progress is locked while a checkpoint is written, and before the session.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -35,6 +36,7 @@ type Job struct {
 	// id is empty unless the job has moved.
 	id   string
 	held *heldJob
+	wire *gatewaypb.ActivatedJob
 	// attempt is nil in the job of an interceptor.
 	attempt *attempt
 	// checkpoints are those that Variables has.
@@ -80,6 +82,28 @@ func (j *Job) ID() string {
 		return j.id
 	}
 	return strconv.FormatInt(j.Key, 10)
+}
+
+// RunInfo describes the run of an enqueued, scheduled or called job. Its key is [Job.ProcessInstanceKey].
+type RunInfo struct {
+	// ID is the one that it was enqueued with, if any. A scheduled run has "schedule:" and the id of its schedule.
+	ID string
+	// EnqueuedAt is by the clock of the broker.
+	EnqueuedAt time.Time
+	// Attempts are those that it was given. [Job.Attempt] is the number of this one.
+	Attempts int
+	Tags     []string
+}
+
+// Run returns the run of the job. ok is false for a task of a process, and below feature level 4.
+func (j *Job) Run() (run RunInfo, ok bool) {
+	wire := j.wire
+	if wire == nil || wire.RunEnqueuedAt == nil {
+		return RunInfo{}, false
+	}
+	return RunInfo{
+		ID: wire.GetRunId(), EnqueuedAt: time.UnixMilli(*wire.RunEnqueuedAt), Attempts: int(wire.GetRunAttempts()), Tags: slices.Clone(wire.Tags),
+	}, true
 }
 
 // Decode stores the variables in target, a pointer for encoding/json. Numbers without a Go type keep
@@ -143,6 +167,7 @@ func read(wire *gatewaypb.ActivatedJob, held *heldJob) (*Job, error) {
 		ElementInstanceKey:   wire.ElementInstanceKey,
 		TenantID:             wire.TenantId,
 		held:                 held,
+		wire:                 wire,
 	}
 	if wire.CustomHeaders == "" || wire.CustomHeaders == "{}" {
 		return job, nil

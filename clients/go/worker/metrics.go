@@ -18,11 +18,12 @@ const (
 	endGone
 	endUnknown
 	endRefused
+	endLater
 	endings
 )
 
 func (e ending) String() string {
-	return [endings]string{"completed", "failed", "error-thrown", "given-back", "gone", "unknown", "refused"}[e]
+	return [endings]string{"completed", "failed", "error-thrown", "given-back", "gone", "unknown", "refused", "later"}[e]
 }
 
 func endingOf(end *outcome) ending {
@@ -54,8 +55,8 @@ type TypeMetrics struct {
 	Held, Requested int
 	// Received are jobs that arrived.
 	Received int64
-	// Settled counts jobs by their end: completed, failed, error-thrown, given-back, gone, unknown and
-	// refused.
+	// Settled counts jobs by their end: completed, failed, error-thrown, given-back, gone, unknown,
+	// refused and later.
 	Settled map[string]int64
 	// Unreadable are jobs whose JSON could not be read.
 	Unreadable int64

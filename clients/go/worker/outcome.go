@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
@@ -17,12 +18,23 @@ import (
 // stream is open.
 type outcome = millracepb.Outcome
 
-func completed(key int64, result any) (*outcome, error) {
-	text, err := variables.Encode(result)
+// encodeResultOf takes any value from a run, whose result is not merged with the variables of a process.
+func encodeResultOf(job *gatewaypb.ActivatedJob, result any, encode func(any) (string, error)) (string, error) {
+	if job.ElementId == "job" && strings.HasPrefix(job.BpmnProcessId, "job.") {
+		return variables.EncodeRunResult(result, encode)
+	}
+	return encode(result)
+}
+
+func completed(job *gatewaypb.ActivatedJob, result any) (*outcome, error) {
+	if result == (hooks.Later{}) {
+		return leftForLater(job.Key), nil
+	}
+	text, err := encodeResultOf(job, result, variables.Encode)
 	if err != nil {
 		return nil, err
 	}
-	return &outcome{JobKey: key, Kind: &millracepb.Outcome_Complete{Complete: &millracepb.CompleteOutcome{Variables: text}}}, nil
+	return &outcome{JobKey: job.Key, Kind: &millracepb.Outcome_Complete{Complete: &millracepb.CompleteOutcome{Variables: text}}}, nil
 }
 
 func failed(key int64, fail *millracepb.FailOutcome) *outcome {
@@ -81,7 +93,7 @@ func withoutVariables(end *outcome, err error) *millracepb.FailOutcome {
 // outcomeOf converts what a handler returned.
 func (t *task) outcomeOf(job *gatewaypb.ActivatedJob, result any, err error) *outcome {
 	if err == nil {
-		end, err := completed(job.Key, result)
+		end, err := completed(job, result)
 		if err == nil {
 			return end
 		}

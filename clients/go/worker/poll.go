@@ -99,6 +99,7 @@ func (s *session) pollOnce(ctx context.Context, source *credits, jobs int, wait 
 		if received == 0 {
 			t.metrics.emptyPolls.Add(1)
 		}
+		t.source.Store(sourceOpen)
 		s.health.succeeded()
 		return received, false, nil
 	}
@@ -111,6 +112,7 @@ func (s *session) pollOnce(ctx context.Context, source *credits, jobs int, wait 
 	if s.health.failed(failure) {
 		return received, true, err
 	}
+	t.source.Store(sourceRefused)
 	s.log.Warn("poll failed", "code", "worker-poll-failed", "type", t.jobType, "status", failure.Code, "error", failure.Reason)
 	return received, false, err
 }
@@ -129,6 +131,8 @@ func (s *session) activate(ctx context.Context, source *credits, jobs int, wait 
 	if err != nil {
 		return 0, err
 	}
+	// The first answer to a long poll may be far off.
+	t.source.CompareAndSwap(sourceOpening, sourceOpen)
 	for {
 		answer, err := answers.Recv()
 		if errors.Is(err, io.EOF) {

@@ -72,6 +72,8 @@ type session struct {
 	abandoned int
 	// givingBack are jobs on their way back that nobody requested.
 	givingBack int
+	// hooks are the calls of OnFailure that have not returned.
+	hooks int
 	// unconfirmed are jobs whose outcome the broker has not confirmed since the drain began.
 	unconfirmed []JobRef
 }
@@ -245,6 +247,7 @@ func (s *session) report(held *heldJob, end *outcome, cause error) {
 		held.cancel(context.Canceled)
 	}
 	s.mu.Unlock()
+	held.task.circuit.record(held, end)
 	if lost == ErrParked {
 		s.finish(held, endGivenBack, nil)
 		return
@@ -253,9 +256,13 @@ func (s *session) report(held *heldJob, end *outcome, cause error) {
 		s.finish(held, endGone, lost)
 		return
 	}
+	if end.Kind == nil {
+		s.handOver(held)
+		return
+	}
 	end = withToken(end, held.delivery())
 	if fail := end.GetFail(); fail != nil {
-		s.failures.write(held, fail, cause)
+		held.noteFailure(fail, cause)
 	}
 	deadline := latest(endsAt, now.Add(lastReport))
 	stream := s.streamFor(end)
@@ -277,7 +284,7 @@ func (s *session) report(held *heldJob, end *outcome, cause error) {
 func (s *session) settle(held *heldJob, end *outcome, deadline time.Time, err error) {
 	how, err := s.repeat(held, end, deadline, err)
 	if fail := withoutVariables(end, err); how == endRefused && fail != nil {
-		s.failures.write(held, fail, err)
+		held.noteFailure(fail, err)
 		end = withToken(failed(held.wire.Key, fail), held.delivery())
 		how, _ = s.repeat(held, end, deadline, s.send(held, end, deadline))
 	}
@@ -299,7 +306,7 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 	switch {
 	case lost != nil:
 		return nil, lost
-	case s.demand.Err() != nil, !hasSlot:
+	case s.demand.Err() != nil, !hasSlot, held.task.gate.isClosed(), !held.task.circuit.admits(held):
 		return givenBack(held.wire.Key), nil
 	}
 	t := held.task
@@ -308,7 +315,7 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 		t.metrics.unreadable.Add(1)
 		return t.failureOf(held.delivery(), Permanent(err)), err
 	}
-	result, err := t.handler(ctx, job)
+	result, err := withLater(t.handler(ctx, job))
 	t.metrics.handlerTime.Add(int64(time.Since(beganAt)))
 	return t.outcomeOf(held.delivery(), result, err), err
 }
@@ -405,6 +412,9 @@ func (s *session) finish(held *heldJob, how ending, err error) {
 	held.freeSlot()
 	if how == endUnknown && s.demand.Err() != nil {
 		s.unconfirmed = append(s.unconfirmed, JobRef{Type: t.jobType, Key: key})
+	}
+	if how == endFailed && s.worker.options.OnFailure != nil {
+		held.beginHook()
 	}
 	if !held.keepsCredit {
 		s.pool.release(t, 1)

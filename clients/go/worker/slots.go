@@ -95,7 +95,7 @@ func (h *heldJob) freeSlot() {
 // beginStay reports whether the handler may stay.
 func (h *heldJob) beginStay() bool {
 	s, t := h.session, h.task
-	if !h.slot.isTaken || h.slot.stay != nil || t.staying >= max(t.max, stayersMin) || s.demand.Err() != nil {
+	if !h.slot.isTaken || h.slot.stay != nil || t.staying >= max(t.max, stayersMin) || s.demand.Err() != nil || t.gate.isClosed() {
 		return false
 	}
 	own, kept := &stay{beganAt: time.Now()}, lendAfter-h.slot.stayed

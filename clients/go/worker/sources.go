@@ -68,9 +68,11 @@ func (s *session) startOthers(tasks []*task) (stop func()) {
 	var running group.Group
 	for _, t := range tasks {
 		running.Go(func() {
-			if s.push(ctx, t) != nil {
-				s.poll(ctx, t)
-			}
+			t.gate.whileOpen(ctx, func(ctx context.Context) {
+				if s.push(ctx, t) != nil {
+					s.poll(ctx, t)
+				}
+			})
 		})
 	}
 	return func() {
@@ -81,19 +83,18 @@ func (s *session) startOthers(tasks []*task) (stop func()) {
 
 // runAlone uses one source and never another.
 func (s *session) runAlone(t *task, source Source) {
-	if source == Poll {
-		s.poll(s.demand, t)
-		return
-	}
-	for s.demand.Err() == nil {
-		if err := s.push(s.demand, t); err != nil {
+	t.gate.whileOpen(s.demand, func(ctx context.Context) {
+		if source == Poll {
+			s.poll(ctx, t)
+		} else if err := s.push(ctx, t); err != nil {
 			s.unsupported([]*task{t}, source, err)
 		}
-	}
+	})
 }
 
 func (s *session) unsupported(tasks []*task, source Source, err error) {
 	for _, t := range tasks {
+		t.source.Store(sourceUnsupported)
 		s.log.Error("the broker does not offer this source", "code", "worker-source-unsupported", "type", t.jobType, "source", source, "error", err)
 	}
 	pause(s.demand, unsupportedWait)

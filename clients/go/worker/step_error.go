@@ -156,8 +156,12 @@ func (r *stepRun) decodeValue(key entryKey, text string, target any) error {
 	if err != nil {
 		return r.refuse(fmt.Errorf("the result of %s cannot be read: %w", key, err))
 	}
+	decode := variables.Decode
+	if key.kind == callKind {
+		decode = variables.DecodeRunResult
+	}
 	if text != "" {
-		if err := variables.Decode(text, target); err != nil {
+		if err := decode(text, target); err != nil {
 			return r.refuse(fmt.Errorf("expected a result of %s that fits %T, but %w", key, target, err))
 		}
 	}

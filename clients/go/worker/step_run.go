@@ -352,7 +352,7 @@ func (a *attempt) runHandler(handler Handler, job *Job) (result any, err error) 
 			panic(reason)
 		}
 	}()
-	result, err = handler(a, job)
+	result, err = withLater(handler(a, job))
 	hasReturned = true
 	return result, err
 }

@@ -42,9 +42,12 @@ type subscription struct {
 	task    *task
 	credits *credits
 	backoff backoff
-	// stream and the credits to send belong to the mutex of the jobStream.
+	// stream and the following fields belong to the mutex of the jobStream.
 	stream  *openStream
 	changes creditChanges
+	// isLeaving: it has unsubscribed for a pause. left is the stream that has confirmed that.
+	isLeaving bool
+	left      *openStream
 }
 
 // jobStream keeps a stream open for up to 256 job types.
@@ -90,6 +93,9 @@ func (j *jobStream) close() {
 // does not offer job streams. onOpen is called for each stream that the broker has answered on.
 func (j *jobStream) run(onOpen func()) error {
 	s := j.session
+	for _, one := range j.subscriptions {
+		defer one.task.gate.watch(func() { j.followGate(one) })()
+	}
 	var waits backoff
 	for s.health.acquire(s.demand) {
 		openedAt := time.Now()
@@ -249,8 +255,12 @@ func (o *openStream) unsubscribeAll() {
 	}
 	o.source.mu.Unlock()
 	for _, one := range o.source.subscriptions {
-		o.control(&millracepb.WorkRequest{Frame: &millracepb.WorkRequest_Unsubscribe{Unsubscribe: &millracepb.Unsubscribe{Subscription: one.number}}})
+		o.unsubscribe(one)
 	}
+}
+
+func (o *openStream) unsubscribe(one *subscription) {
+	o.control(&millracepb.WorkRequest{Frame: &millracepb.WorkRequest_Unsubscribe{Unsubscribe: &millracepb.Unsubscribe{Subscription: one.number}}})
 }
 
 func (o *openStream) read() error {
@@ -327,6 +337,7 @@ func (o *openStream) onSubscribed(answer *millracepb.Subscribed) {
 	o.answered()
 	if answer.Code != 0 {
 		code := millrace.CodeOf(codes.Code(answer.Code))
+		one.task.source.Store(sourceRefused)
 		s.log.Warn("subscription refused", "code", "worker-subscription-refused", "type", one.task.jobType, "status", code, "error", answer.Message)
 		go func() {
 			one.backoff.wait(s.demand)
@@ -338,18 +349,27 @@ func (o *openStream) onSubscribed(answer *millracepb.Subscribed) {
 	}
 	o.source.mu.Lock()
 	wasActive := one.stream == o
-	one.stream, one.changes = nil, creditChanges{}
+	one.stream, one.left, one.changes = nil, nil, creditChanges{}
 	if answer.Active {
 		one.stream = o
+	} else if one.isLeaving {
+		one.left = o
 	}
+	one.isLeaving = false
 	o.source.mu.Unlock()
+	o.source.followGate(one)
 	if !answer.Active {
 		if wasActive {
 			s.count(&s.arriving, -1)
 		}
 		o.endCredits(one)
+		// During a pause the broker keeps the credits of the pool.
+		if len(o.members) == 0 && s.demand.Err() != nil {
+			o.endPool()
+		}
 		return
 	}
+	one.task.source.Store(sourceOpen)
 	s.count(&s.arriving, 1)
 	one.backoff.reset()
 	if s.demand.Err() == nil {
@@ -559,6 +579,9 @@ func (o *openStream) end() {
 	o.leaveSession()
 	o.source.mu.Lock()
 	for _, one := range o.source.subscriptions {
+		if one.stream == o || one.left == o {
+			one.task.source.Store(sourceOpening)
+		}
 		if one.stream == o {
 			one.stream = nil
 			o.source.session.count(&o.source.session.arriving, -1)
@@ -568,6 +591,7 @@ func (o *openStream) end() {
 	for _, one := range o.source.subscriptions {
 		o.endCredits(one)
 	}
+	o.endPool()
 	o.mu.Lock()
 	o.isEnded = true
 	unsent := o.queue

@@ -48,7 +48,7 @@ func (o *openStream) creditMessages() (messages []*millracepb.WorkRequest) {
 	o.source.mu.Lock()
 	defer o.source.mu.Unlock()
 	for _, one := range o.source.accounts {
-		if one.stream != o {
+		if one.stream != o || one.isLeaving {
 			continue
 		}
 		for _, count := range [...]int32{one.changes.granted, -one.changes.reclaimed} {
@@ -87,8 +87,7 @@ func (o *openStream) startCredits(one *subscription, answer *millracepb.Subscrib
 	j.pooled.credits.want(creditsMax)
 }
 
-// endCredits frees the credits of a subscription through which no job can arrive any more. With the
-// last member, those of the stream's pool are free, too.
+// endCredits frees the credits of a subscription through which no job can arrive any more.
 func (o *openStream) endCredits(one *subscription) {
 	j := o.source
 	one.credits.cancelAll()
@@ -97,7 +96,11 @@ func (o *openStream) endCredits(one *subscription) {
 	}
 	delete(o.members, one)
 	j.session.pool.setWindow(one.task, nil)
-	if len(o.members) == 0 {
+}
+
+// endPool frees the credits of the stream's pool.
+func (o *openStream) endPool() {
+	if j := o.source; j.pooled != nil {
 		j.mu.Lock()
 		j.pooled.stream, j.pooled.changes = nil, creditChanges{}
 		j.mu.Unlock()

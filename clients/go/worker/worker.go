@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -65,6 +66,10 @@ type Options struct {
 	// repeats without a [Key], or it is new where the run has passed without [Patched]. Default: it is made,
 	// and the worker warns once.
 	StrictSteps bool
+	// OnFailure is called in a goroutine of its own when the broker has confirmed a failed attempt. A lost lease and a [BPMNError]
+	// are none. A drain waits for it, and then ends its context. A panic is logged. Beyond Max calls at a time, each takes
+	// the place of a job.
+	OnFailure func(ctx context.Context, job *Job, failure FailedAttempt)
 }
 
 // A TaskOption is a setting of one job type.
@@ -146,7 +151,11 @@ type task struct {
 	// running handlers have a slot, and staying ones may have lent it. They belong to the session.
 	running, staying int
 	// window is set while the job type is a limited member of a stream's pool. It belongs to the pool.
-	window *window
+	window  *window
+	gate    gate
+	circuit *circuit
+	// source is the state of its source, such as sourceOpen.
+	source atomic.Int32
 }
 
 // A Worker runs the handlers of its job types.
@@ -269,6 +278,9 @@ func (w *Worker) open(ctx context.Context, conn grpc.ClientConnInterface, log *s
 		calls:     map[*openCall]bool{},
 	}
 	s.replaysEachStep = ctx.Value(hooks.ReplayEachStep{}) != nil
+	for _, t := range w.tasks {
+		t.source.Store(sourceOpening)
+	}
 	s.hasJob = sync.NewCond(&s.mu)
 	s.health = newHealth(func(err *millrace.Error) {
 		log.Warn("cluster down", "code", "worker-cluster-down", "problem", err)
@@ -288,6 +300,9 @@ func (w *Worker) check() error {
 		return fmt.Errorf("expected the source to be auto, job-stream, push or poll, but got %q", w.options.Source)
 	}
 	for _, t := range w.tasks {
+		if err := t.circuit.check(); err != nil {
+			return err
+		}
 		if t.max < 1 || t.lease < time.Millisecond {
 			return fmt.Errorf("expected a max of at least 1 and a lease of at least 1 ms for %s, but got %d and %s", t.jobType, t.max, t.lease)
 		}

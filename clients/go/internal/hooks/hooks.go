@@ -18,3 +18,6 @@ type Held struct {
 
 // Encoded are variables that the codec of a job has written, so the client sends them as they are.
 type Encoded string
+
+// Later is the result of a handler whose job another program completes.
+type Later struct{}

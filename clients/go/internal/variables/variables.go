@@ -15,7 +15,7 @@ import (
 func Encode(value any) (string, error) {
 	text, err := EncodeValue(value)
 	if text != "" && text[0] != '{' {
-		return "", fmt.Errorf("expected variables that are a JSON object, such as a struct or a map, but got %T", value)
+		return "", fmt.Errorf("%w, but got %T", errNoObject, value)
 	}
 	return text, err
 }

@@ -1,0 +1,134 @@
+// Leaves jobs in the broker while their handler keeps failing.
+
+package worker
+
+import (
+	"cmp"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// A CircuitState says whether a circuit lets jobs through.
+type CircuitState string
+
+// All jobs run; none runs; one runs as a trial.
+const (
+	CircuitClosed   CircuitState = "closed"
+	CircuitOpen     CircuitState = "open"
+	CircuitHalfOpen CircuitState = "half-open"
+)
+
+// A CircuitBreaker says when a circuit opens and closes. The zero value has the defaults.
+type CircuitBreaker struct {
+	// FailureRatio is the share of failures that opens it, up to 1. Default: 0.5.
+	FailureRatio float64
+	// Window is the number of recent attempts that count. Default: 20, or Volume if that is more.
+	Window int
+	// Volume is the number of attempts before it may open, at most Window. Default: 10.
+	Volume int
+	// OpenFor is the time until a trial. Default: 30 s.
+	OpenFor time.Duration
+	// OnChange learns of each change, in order. The jobs of the type wait for it.
+	OnChange func(jobType string, state CircuitState)
+}
+
+// WithCircuitBreaker pauses the job type when too many of its attempts fail, so that its jobs keep their retries. After a while
+// one job runs as a trial, whose success closes the circuit. A [BPMNError] is a success. Each job type has a circuit of its own.
+func WithCircuitBreaker(settings CircuitBreaker) TaskOption {
+	settings.FailureRatio = cmp.Or(settings.FailureRatio, 0.5)
+	settings.Window = cmp.Or(settings.Window, max(20, settings.Volume))
+	settings.Volume = min(cmp.Or(settings.Volume, 10), settings.Window)
+	settings.OpenFor = cmp.Or(settings.OpenFor, 30*time.Second)
+	return func(t *task) { t.circuit = &circuit{CircuitBreaker: settings, task: t, state: CircuitClosed} }
+}
+
+// A circuit is nil for a job type without a breaker.
+type circuit struct {
+	CircuitBreaker
+	task *task
+
+	mu    sync.Mutex
+	state CircuitState
+	// recent says of each attempt in the window whether it has failed.
+	recent   []bool
+	failures int
+	trial    *heldJob
+}
+
+func (c *circuit) check() error {
+	if c == nil || (c.FailureRatio > 0 && c.FailureRatio <= 1 && c.Volume > 0 && c.OpenFor > 0) {
+		return nil
+	}
+	return fmt.Errorf("expected a circuit breaker for %s with a FailureRatio of at most 1 and no negative setting, but got %+v",
+		c.task.jobType, c.CircuitBreaker)
+}
+
+// admits reports whether the handler of a job may begin.
+func (c *circuit) admits(held *heldJob) bool {
+	if c == nil {
+		return true
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.state == CircuitHalfOpen && c.trial == nil {
+		c.trial = held
+		c.task.gate.set(byBreaker, true)
+	}
+	return c.state == CircuitClosed || c.trial == held
+}
+
+// record takes what is sent for a job, or nil.
+func (c *circuit) record(held *heldJob, end *outcome) {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	counts, hasFailed := end != nil && end.GetGiveBack() == nil, end.GetFail() != nil
+	switch {
+	case c.trial != held:
+		if counts && c.state == CircuitClosed && c.isTrippedBy(hasFailed) {
+			c.open(held.session)
+		}
+	case !counts:
+		c.enter(held.session, CircuitHalfOpen)
+	case hasFailed:
+		c.open(held.session)
+	default:
+		c.enter(held.session, CircuitClosed)
+	}
+}
+
+func (c *circuit) isTrippedBy(hasFailed bool) bool {
+	if c.recent = append(c.recent, hasFailed); hasFailed {
+		c.failures++
+	}
+	if len(c.recent) > c.Window {
+		if c.recent[0] {
+			c.failures--
+		}
+		c.recent = c.recent[1:]
+	}
+	return len(c.recent) >= c.Volume && float64(c.failures)/float64(len(c.recent)) >= c.FailureRatio
+}
+
+func (c *circuit) open(s *session) {
+	s.log.Warn("circuit open: too many jobs have failed", "code", "worker-circuit-open", "type", c.task.jobType, "openForMs", c.OpenFor.Milliseconds())
+	c.enter(s, CircuitOpen)
+	time.AfterFunc(c.OpenFor, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.enter(s, CircuitHalfOpen)
+	})
+}
+
+func (c *circuit) enter(s *session, state CircuitState) {
+	isChange := c.state != state
+	c.state, c.trial, c.recent, c.failures = state, nil, nil, 0
+	c.task.gate.set(byBreaker, state == CircuitOpen)
+	if isChange && c.OnChange != nil && s.commands.Err() == nil {
+		defer s.logPanic("OnChange has panicked", "code", "worker-on-change", "type", c.task.jobType)
+		c.OnChange(c.task.jobType, state)
+	}
+}

@@ -1,0 +1,59 @@
+// Calls Options.OnFailure.
+
+package worker
+
+import (
+	"errors"
+
+	"millrace.dev/clients/go/millracepb"
+)
+
+// A FailedAttempt is what [Options.OnFailure] learns.
+type FailedAttempt struct {
+	// Err is the error of the handler, or says why its result was refused.
+	Err error
+	// Final: no attempt is left, so the job has an incident or has failed for good.
+	Final bool
+}
+
+// noteFailure precedes the report of a failure.
+func (h *heldJob) noteFailure(fail *millracepb.FailOutcome, cause error) {
+	if cause == nil {
+		cause = errors.New(fail.Message)
+	}
+	h.failure = &FailedAttempt{Err: cause, Final: fail.Retries <= 0}
+	h.session.failures.write(h, fail, cause)
+}
+
+// beginHook follows the confirmation of a failure. As many calls as the worker has credits need none. Each further one takes
+// one, or calls that hang would fill the memory. The session is locked.
+func (h *heldJob) beginHook() {
+	s := h.session
+	s.hooks++
+	takesCredit := s.hooks > s.pool.max
+	if takesCredit {
+		s.pool.overdraw(h.task)
+	}
+	go func() {
+		defer s.count(&s.hooks, -1)
+		if takesCredit {
+			defer s.pool.release(h.task, 1)
+		}
+		defer s.logPanic("OnFailure has panicked", "code", "worker-on-failure", "type", h.task.jobType, "jobKey", h.wire.Key)
+		s.worker.options.OnFailure(s.commands, h.detachedJob(), *h.failure)
+	}()
+}
+
+// detachedJob returns as much of the job as can be read, since that may be why it has failed.
+func (h *heldJob) detachedJob() *Job {
+	job, err := read(h.delivery(), nil)
+	if err != nil {
+		return &Job{Key: h.wire.Key, Type: h.wire.Type, ProcessInstanceKey: h.wire.ProcessInstanceKey, wire: h.wire}
+	}
+	if h.codec != nil {
+		if opened, err := h.codec.Decode(h.session.commands, job.Variables); err == nil {
+			job.Variables = opened
+		}
+	}
+	return job
+}

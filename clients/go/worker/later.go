@@ -1,0 +1,42 @@
+// Jobs that another program completes.
+
+package worker
+
+import (
+	"context"
+	"errors"
+
+	"millrace.dev/clients/go/internal/hooks"
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
+)
+
+// ErrCompleteLater is returned by a handler that has passed [Job.Key] on to a program which will call CompleteJob, FailJob or
+// ThrowError of a client. The slot is free at once, and interceptors see a success. Nobody renews the lease, at whose end the job
+// comes again: call [Job.ExtendLease] last, or set [WithLease].
+var ErrCompleteLater = errors.New("another program completes this job")
+
+// withLater turns ErrCompleteLater into a result. In the code of a step it is a failure like any other.
+func withLater(result any, err error) (any, error) {
+	if err != nil && errors.Is(explainNil(err), ErrCompleteLater) && !errors.As(err, new(*StepError)) {
+		return hooks.Later{}, nil
+	}
+	return result, err
+}
+
+// leftForLater has no kind, because it is never sent.
+func leftForLater(key int64) *outcome { return &outcome{JobKey: key} }
+
+// handOver needs only one try: without it, the end of the lease counts as one lost lease.
+func (s *session) handOver(held *heldJob) {
+	defer s.finish(held, endLater, nil)
+	request := &millracepb.HandOverJobRequest{JobKey: held.wire.Key, LeaseToken: held.delivery().GetJobLeaseToken()}
+	if request.LeaseToken == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(s.commands, lastReport)
+	defer cancel()
+	if _, err := s.attempts.HandOverJob(ctx, request, millrace.WithoutRetry()); err != nil {
+		s.log.Debug("job not handed over", "type", held.task.jobType, "jobKey", request.JobKey, "error", err)
+	}
+}
