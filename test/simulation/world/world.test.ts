@@ -6,7 +6,9 @@ import * as exemptions from './exemptions.ts';
 import type { World } from './world.ts';
 
 test.each(Object.values(exemptions).flat())('the exemption $name quotes the docs', ({ sentence }) => {
-  expect(readFileSync(new URL('../../../docs/guide/failures.md', import.meta.url), 'utf8').replaceAll(/\s+/g, ' ')).toContain(sentence);
+  expect(readFileSync(new URL('../../../docs/reference/failure-modes.md', import.meta.url), 'utf8').replaceAll(/\s+/g, ' ')).toContain(
+    sentence,
+  );
 });
 
 test('an exemption covers the calls of its span, and is counted', async () => {

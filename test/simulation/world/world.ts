@@ -52,7 +52,7 @@ export type Attempt = () => Promise<string | undefined> | string | undefined;
 /** A call or an event may break a promise within a span of time, because the docs say so. */
 export interface Exemption {
   readonly name: string;
-  /** From `docs/guide/failures.md`. */
+  /** From `docs/reference/failure-modes.md`. */
   readonly sentence: string;
 }
 
