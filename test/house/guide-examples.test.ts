@@ -46,9 +46,11 @@ test('the user task starts with its form', () => {
   expect(partition.last('USER_TASK')?.value).toMatchObject({ candidateGroupsList: ['sales'], formKey: partition.last('FORM')?.key });
 });
 
-const [job = '', handlerWithSteps = '', order = ''] = blocksOf(page('README.md'), 'ts');
+const [job = '', handlerWithSteps = '', pipeline = '', order = ''] = blocksOf(page('README.md'), 'ts');
 const programs = [
   { name: 'the job of the README', program: job },
+  { name: 'the RxJS worker of the README', program: pipeline },
+  ...['jobs', 'retries'].map((name) => ({ name: `the first program of the guide to ${name}`, program: blocks(name, 'ts')[0] ?? '' })),
   { name: 'the process of the README', program: order.replace(/^import \{ chargeCard \} .*$/m, () => handlerWithSteps) },
   ...blocks('coming-from-temporal-or-bullmq', 'ts').map((program, index) => ({ name: `program ${index} for BullMQ or Temporal`, program })),
 ];

@@ -1,6 +1,6 @@
 /**
  * The retry table: every command of the client against a gateway that says UNAVAILABLE, then
- * RESOURCE_EXHAUSTED. docs/guide/client.md has it in words.
+ * RESOURCE_EXHAUSTED. docs/reference/client.md has it in words.
  */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -80,10 +80,10 @@ it.each(table)('%s', async (_name, rpc, call, idempotent) => {
   expect(await triesAfter('RESOURCE_EXHAUSTED')).toBe(3);
 });
 
-it('stands in the guide as it is', () => {
-  const guide = readFileSync(new URL('../../../docs/guide/client.md', import.meta.url), 'utf8');
+it('stands in the docs as it is', () => {
+  const page = readFileSync(new URL('../../../docs/reference/client.md', import.meta.url), 'utf8');
   const rows = new Map(
-    [...guide.matchAll(/^\| `(\w+)`([^|]*) \| (yes|no) \|/gm)].map(([, name, rest, said]) => [`${String(name)}${String(rest)}`, said]),
+    [...page.matchAll(/^\| `(\w+)`([^|]*) \| (yes|no) \|/gm)].map(([, name, rest, said]) => [`${String(name)}${String(rest)}`, said]),
   );
   for (const [name, , , idempotent] of table) expect([name, rows.get(name)]).toEqual([name, idempotent ? 'yes' : 'no']);
 });
