@@ -142,6 +142,13 @@ test('the offset moves every port but 0; variables of clients are left alone', (
   expect([portOf(config, 'port'), portOf(config, 'internalPort'), portOf(config, 'managementPort')]).toEqual([26_520, 26_522, 0]);
 });
 
+test.each(['BROKER', 'CACHE', 'REST_ADDRESS', 'WORKER_TENANT_IDS', 'PUBLIC_SECRETS'])(
+  'MILLRACE_%s of another program is ignored',
+  (name) => {
+    expect(resolve({}, { [`MILLRACE_${name}`]: 'x' })).toEqual(resolve({}, {}));
+  },
+);
+
 test('several processes in a cluster of several machines are refused before contact points are asked for', () => {
   const flags = { processes: '2', clusterSize: '3' };
   expect(() => resolveConfig({ flags, environment: {} })).toThrow('--processes 2 is for a machine that works alone');

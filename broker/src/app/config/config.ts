@@ -103,7 +103,8 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 const REPLICATION_FACTOR_DEFAULT = 3;
 const ENVIRONMENT_PREFIX = 'MILLRACE_';
 /** Environment variables with the same prefix that belong to clients and tools. */
-const CLIENT_VARIABLES = /^MILLRACE_(ADDRESS|TENANT_ID|DEADLINE|AUTH|TOKEN|KEEPALIVE|CONFIG|(BASIC|OAUTH|CLIENT|BENCH|TEST)_.+|TLS(_.+)?)$/;
+const CLIENT_VARIABLES =
+  /^MILLRACE_((REST_)?ADDRESS|TENANT_ID|DEADLINE|AUTH|TOKEN|KEEPALIVE|CONFIG|BROKER|CACHE|PUBLIC_SECRETS|(BASIC|OAUTH|CLIENT|WORKER|CONFORMANCE|BENCH|TEST)_.+|TLS(_.+)?)$/;
 
 /** The configuration is not valid. The program ends with exit code 2. */
 export class ConfigError extends Error {
