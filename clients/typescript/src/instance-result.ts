@@ -26,9 +26,17 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
   const sliceMs = Math.min(WAIT_MS_MAX, parseDuration(ofCall.deadline ?? transport.deadline ?? 2 * WAIT_MS_MAX) / 2);
   const waitMs = (): number => Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), sliceMs)));
   const renew = (): void => void (request.waitMs = BigInt(waitMs()));
+  let outage: MillraceError | undefined;
   do {
     renew();
-    const answer = await transport.unary(GET_RESULT, request, { idempotent: true, waitMs: waitMs(), failed: renew }, ofCall);
+    outage = undefined;
+    const answer = await transport
+      .unary(GET_RESULT, request, { idempotent: true, waitMs: waitMs(), failed: renew }, ofCall)
+      .catch((error: unknown) => {
+        if (!isOutage(error)) throw error;
+        outage = error;
+      });
+    if (answer === undefined) continue;
     if (answer.state === ResultState.RESULT_STATE_COMPLETED) return decodeVariables(answer.result) as Out;
     if (answer.incident !== undefined) throw incidentError(key, answer.incident);
     const { failure } = answer;
@@ -41,7 +49,12 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
     request.processInstanceKey = answer.processInstanceKey;
   } while (waitMs() > 0);
   const reason = `Expected a result of instance ${key} within ${timeoutMs} ms, but it still runs: ask again, or set a longer timeout`;
-  throw new MillraceError('DEADLINE_EXCEEDED', reason, { retryable: true, details: { method, reason } });
+  throw outage ?? new MillraceError('DEADLINE_EXCEEDED', reason, { retryable: true, details: { method, reason } });
+}
+
+/** The retries of one call have run out. With only one attempt, the caller has turned them off, and nothing has paused between calls. */
+function isOutage(error: unknown): error is MillraceError {
+  return error instanceof MillraceError && error.retryable && (error.details.attempts ?? 1) > 1;
 }
 
 function incidentError(key: KeyInput, { elementId, errorType, errorMessage, ...keys }: ResultIncident): MillraceError {
