@@ -17,6 +17,7 @@ import { type DynamicModule, type INestApplicationContext, Inject, type LoggerSe
 import { NestFactory, REQUEST } from '@nestjs/core';
 import { type Observable, of } from 'rxjs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { all } from '../runs/calls.ts';
 
 const WAIT = { timeout: 50_000 };
 
@@ -101,6 +102,33 @@ test('closing drains before any provider is destroyed, and closes the client las
   await Promise.all([closed, result]);
   expect(events).toEqual(['written', 'destroyed', 'enqueued']);
   await expect(client.enqueue('farewell', {})).rejects.toThrow(/closed/);
+});
+
+test('an application enqueues a job that fails for good, finds it, retries it behind its steps, gets the result and drains', async () => {
+  const invoice = defineJob<{ cents: number }, { sent: number }>('invoice', { attempts: 1, onExhausted: 'fail' });
+  class Invoices {
+    booked = 0;
+    isMailDown = true;
+    async send({ variables }: Job<{ cents: number }>, ctx: StepContext): Promise<{ sent: number }> {
+      const sent = await ctx.step('book', () => (this.booked += variables.cents));
+      if (this.isMailDown) throw new Error('the mail server is down');
+      return { sent };
+    }
+  }
+  OnJob(invoice)(...methodOf(Invoices, 'send'));
+  const app = await start([Invoices]);
+  const client = app.get<Client>(MILLRACE_CLIENT).with({ deadline: '1m' });
+  const { key } = await client.enqueue(invoice, { cents: 1999 }, { id: 'order-7' });
+  await expect(client.result(key)).rejects.toThrow('the mail server is down');
+  await broker.untilIdle();
+  expect(await all(client.runs.list({ job: invoice, state: 'failed' }))).toMatchObject([{ key, id: 'order-7' }]);
+  app.get(Invoices).isMailDown = false;
+  const retried = await client.runs.retry(key);
+  expect(await client.result(retried.key)).toEqual({ sent: 1999 });
+  await app.close();
+  const late = await broker.client.enqueue(invoice, { cents: 1 });
+  await broker.untilIdle();
+  expect(await broker.client.runs.get(late.key)).toMatchObject({ state: 'waiting' });
 });
 
 test('a request-scoped provider is made for each job', async () => {
