@@ -6,7 +6,7 @@ import type { Value } from '../../protocol/value-types.ts';
 import { leasedJob, leaseTokenOf } from '../../protocol/values/job.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
-import { fencedHeaders, headersLength } from '../lifecycle/job-headers.ts';
+import { fencedHeaders, headersLength, withJournal } from '../lifecycle/job-headers.ts';
 import { leasePrefix } from '../lifecycle/lease-tokens.ts';
 import { Suspects } from '../lifecycle/lost-leases.ts';
 import { visibleVariables } from '../lifecycle/variables.ts';
@@ -84,7 +84,7 @@ function collect(p: Processing, command: Command): Collected {
       continue;
     }
     const variables = variablesOf(p, row, fetchVariables);
-    const headers = command.value.lostLeasesMax >= 0 ? fencedHeaders(row.value, p.state.journals.of(key)) : row.value.customHeaders;
+    const headers = headersOf(p, command, key, row.value);
     const size = Math.ceil((variables.length + headersLength(headers)) * 1.02) + JOB_OVERHEAD_BYTES;
     if (size > room) {
       if (collected.jobs.length === 0 && size > p.config.messageBytesMax - RESERVE_BYTES) tooLarge(p, key, row.value, size);
@@ -100,6 +100,11 @@ function collect(p: Processing, command: Command): Collected {
     collected.jobs.push(offered);
   }
   return collected;
+}
+
+function headersOf(p: Processing, { value: batch }: Command, key: number, job: JobRow['value']): JobRow['value']['customHeaders'] {
+  if (batch.lostLeasesMax >= 0) return fencedHeaders(job, p.state.journals.of(key));
+  return batch.withLease ? withJournal(job.customHeaders, job, p.state.journals.of(key)) : job.customHeaders;
 }
 
 /** Each tenant once, but for those whose jobs of the type are suspended. */

@@ -23,6 +23,11 @@ export function fencedHeaders(job: Job, journal: ReturnType<Journals['of']>): He
   let headers = job.customHeaders;
   if (job.attempt > 1) headers = { ...headers, [ATTEMPT_HEADER]: String(job.attempt) };
   if (job.backoffFromMs > 0) headers = withBackoff(headers, job);
+  return withJournal(headers, job, journal);
+}
+
+/** Each lease token can write the journal, so its holder must get it. Otherwise finished steps would run again. */
+export function withJournal(headers: Headers, job: Job, journal: ReturnType<Journals['of']>): Headers {
   // Open entries count, too: a codec must not begin to seal the names of a journal that has plain ones.
   if (journal.size === 0 && job.parkDelayMs <= 0) return headers;
   const calls = openEntriesOf(journal).filter(({ kind }) => kind === 'CALL');

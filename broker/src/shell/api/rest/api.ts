@@ -3,6 +3,7 @@
 import { invalidRequest, RequestError } from '../http/problem-document.ts';
 import { OWN_API, openApiOperation } from './openapi.ts';
 import type { Operation } from './operation.ts';
+import { attemptOperations } from './operations/attempts.ts';
 import { batchOperations, ownBatchOperations } from './operations/batch-operations.ts';
 import { clusterOperations } from './operations/cluster.ts';
 import { deploymentOperations } from './operations/deployments.ts';
@@ -50,6 +51,7 @@ export const apis: Readonly<Record<string, readonly Operation[]>> = {
     ...ownQuestions,
     ...enqueueOperations,
     ...runOperations,
+    ...attemptOperations,
     ...ownSuspensions,
     ...jobLimitOperations,
     ...scheduleOperations,

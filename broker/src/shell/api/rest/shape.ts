@@ -53,6 +53,19 @@ function shortened(text: string): string {
 export const text: Shape<string> = scalar({ type: 'string' }, 'a string', (value) => typeof value === 'string');
 export const flag: Shape<boolean> = scalar({ type: 'boolean' }, 'true or false', (value) => typeof value === 'boolean');
 export const integer: Shape<number> = scalar({ type: 'integer', format: 'int64' }, 'a whole number', Number.isSafeInteger);
+/** For the fields of the contract that have 32 bits. */
+export const int32: Shape<number> = scalar({ type: 'integer', format: 'int32' }, 'a whole number of 32 bits', isInt32);
+export const count: Shape<number> = scalar(
+  { ...int32.schema, minimum: 0 },
+  `a whole number from 0 to ${2 ** 31 - 1}`,
+  (value) => isInt32(value) && value >= 0,
+);
+/** For those that have 64. */
+export const int64: Shape<bigint> = { schema: integer.schema, read: (json, at) => BigInt(integer.read(json, at)) };
+
+function isInt32(value: unknown): value is number {
+  return typeof value === 'number' && (value | 0) === value;
+}
 
 const DATE = /^(\d{4}-\d\d-(\d\d))(?:T.+(?:Z|[+-]\d\d:?\d\d))?$/i;
 /** `Date.parse` alone takes "1", reads a time without an offset in the zone of the machine, and puts the 30th of February into March. */

@@ -9,7 +9,11 @@ const LOST_LEASES_MAX = 2 ** 32 - 1;
 
 /** Undefined: the call has no such header. */
 export function attemptRulesOf(call: object): AttemptRules | Refusal | undefined {
-  const text = (call as { readonly credentials?: Credentials }).credentials?.lostLeasesMax;
+  return attemptRulesFrom((call as { readonly credentials?: Credentials }).credentials?.lostLeasesMax);
+}
+
+/** The same for the value of the header. */
+export function attemptRulesFrom(text: string | undefined): AttemptRules | Refusal | undefined {
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) <= LOST_LEASES_MAX) return { lostLeasesMax: Number(text) };
   return refuse(status.INVALID_ARGUMENT, `the header ${LOST_LEASES_HEADER} is not valid: send a whole number from 0 to ${LOST_LEASES_MAX}`);

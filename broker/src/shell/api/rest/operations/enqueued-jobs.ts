@@ -20,25 +20,29 @@ const STATES = ['RUNNING', 'COMPLETED', 'CANCELED', 'INCIDENT', 'FAILED'] as con
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'] as const;
 
 const number = optional(integer);
-const job = object({
-  type: text,
+/** What a run starts with, however it is started. */
+export const startMembers = {
   variables: optional(document),
-  tenantId,
-  id: optional(text),
   keepIdMs: number,
   delayMs: number,
-  debounceMs: number,
   priority: number,
   attempts: number,
   backoffFromMs: number,
   backoffToMs: number,
-  requestId: optional(text),
   ...endMembers,
-  ifExists: optional(word(IF_EXISTS)),
   at: optional(date),
   tags: optional(list(text)),
   sequence: optional(text),
   queue: optional(text),
+};
+const job = object({
+  type: text,
+  tenantId,
+  id: optional(text),
+  ...startMembers,
+  requestId: optional(text),
+  ifExists: optional(word(IF_EXISTS)),
+  debounceMs: number,
   debounceMaxMs: number,
 });
 const jobs = object({ items: list(job) });
@@ -111,7 +115,9 @@ export const enqueueOperations: readonly Operation[] = [
   },
 ];
 
-function requestOf(body: ReturnType<typeof job.read>): EnqueueJobRequest {
+type Job = ReturnType<typeof job.read>;
+
+export function requestOf(body: Partial<Job> & Pick<Job, 'type' | keyof typeof startMembers>): EnqueueJobRequest {
   const { type, variables = '', id = '', requestId = '', attempts, priority = 0 } = body;
   const outside = [attempts ?? 0, priority].find((value) => (value | 0) !== value);
   if (outside !== undefined) throw invalidRequest(`'attempts' and 'priority' have 32 bits, which ${outside} does not fit`);

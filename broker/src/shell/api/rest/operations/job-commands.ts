@@ -10,7 +10,9 @@ import type { ServiceContext } from '../../../gateway/service/gateway-context.ts
 import { jobSubscription } from '../../../gateway/service/jobs/job-request.ts';
 import type { JobDetails } from '../../../gateway/service/jobs/job-source.ts';
 import { LongPoll } from '../../../gateway/service/jobs/long-poll.ts';
-import { invalidRequest, refusedRequest } from '../../http/problem-document.ts';
+import { accepted, invalidRequest, refusedRequest } from '../../http/problem-document.ts';
+import { LOST_LEASES_HEADER } from '../../wire/calls.ts';
+import { attemptRulesFrom } from '../../zeebe/attempt-rules.ts';
 import { command, JsonText, type Operation, type RestReply, type RestRequest, readBody, writeJson } from '../operation.ts';
 import { document, flag, integer, key, list, nullable, object, optional, text, word } from '../shape.ts';
 import { operationReference, referenceOf } from './common-members.ts';
@@ -92,6 +94,7 @@ function activateJobs(request: RestRequest, body: ReturnType<typeof activationBo
       fetchVariables: body.fetchVariable ?? [],
       tenantIds: body.tenantIds ?? [],
       withLease: body.withLease,
+      attempts: accepted(attemptRulesFrom(request.header(LOST_LEASES_HEADER))),
       tenantFilter: body.tenantFilter === 'ASSIGNED' ? TenantFilter.ASSIGNED : TenantFilter.PROVIDED,
     },
     { method: 'ActivateJobs', blank: 'refused' },

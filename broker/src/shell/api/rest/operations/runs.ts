@@ -5,10 +5,12 @@ import type { ServiceContext } from '../../../gateway/service/gateway-context.ts
 import type { OperationName } from '../../../gateway/service/operations.ts';
 import { cancelRuns, countRuns, listRuns, type Narrowed, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
 import { cancelRun, getRun, retryRun } from '../../../gateway/service/runs/one-run.ts';
+import { sendToRun } from '../../../gateway/service/runs/send-to-run.ts';
 import type { Requester } from '../../../gateway/service/submit.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
 import { date, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
+import { requestOf, startMembers } from './enqueued-jobs.ts';
 
 const STATES = RUN_STATES.map((state) => state.toLowerCase());
 
@@ -155,6 +157,19 @@ export const runOperations: readonly Operation[] = [
     async (body, ...call) => ({
       run: runToJson(accepted(await retryRun({ ref: refOf(body), fromStep: body.fromStep ?? '' }, ...call)).run),
     }),
+  ),
+  post(
+    {
+      id: 'sendToRun',
+      path: '/runs/messages',
+      summary: 'Adds a message to the mailbox of a run. With orEnqueue, starts the run unless one with its id is open.',
+      answer: object({ key, enqueued: flag }).schema,
+    },
+    object({ ...named, name: text, data: optional(document), requestId: someText, orEnqueue: optional(object(startMembers)) }),
+    async ({ name, data = '', requestId = '', orEnqueue: start, ...body }, ...call) => {
+      const orEnqueue = start && requestOf({ ...start, type: body.type ?? '' });
+      return accepted(await sendToRun({ ref: refOf(body), name, data, requestId, orEnqueue }, ...call));
+    },
   ),
   post(
     {
