@@ -307,3 +307,18 @@ test('options and filters that cannot work are refused', async () => {
   ];
   expect(await Promise.all(calls.map(codeOf))).toEqual(calls.map(() => 'INVALID_ARGUMENT'));
 });
+
+test('a retry of an ended run has the same input, or is refused', async () => {
+  const canceled = async (input: object): Promise<string> => {
+    const { key } = await client.enqueue('odd-names', input);
+    await client.runs.cancel(key);
+    return key;
+  };
+  for (const name of ['a\0b', 'a\ud800b'])
+    await expect(client.runs.retry(await canceled({ [name]: 1 }))).rejects.toThrow('which the history does not keep');
+  const input = { 'millrace:result': 1, text: 'a\0\u2400\ufffd', inner: { 'a\0b': 2 } };
+  const { key } = await client.runs.retry(await canceled(input));
+  serve(broker.worker().task('odd-names', ({ variables }) => ({ got: variables })));
+  expect(await client.result(key)).toEqual({ got: input });
+  await expect(client.runs.retry(key)).rejects.toThrow("its result has replaced the variable 'millrace:result'");
+});

@@ -1,8 +1,10 @@
 /** Queries that operations make before they write, and the refusals of all queries. */
+import { wireKey } from '../../../core/protocol/key.ts';
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { status } from '../../../core/protocol/status.ts';
 import type { Item } from '../../downstream/read-model/collections.ts';
-import type { QuestionOptions, QuestionProblem } from '../../downstream/read-model/questions.ts';
+import type { PositionToken, QuestionOptions, QuestionProblem } from '../../downstream/read-model/questions.ts';
+import { SilentLeader } from '../../partition/replica/silent-leader.ts';
 import type { Caller } from './authorization/caller.ts';
 import type { ServiceContext } from './gateway-context.ts';
 import { type Operation, operations } from './operations.ts';
@@ -62,4 +64,18 @@ export async function changeableInstance(
   return isProblem<Refusal>(readable)
     ? readable
     : refuse(status.PERMISSION_DENIED, `the rules of --access do not allow this for process instance ${key}`);
+}
+
+/** Returns what a query must wait for to see all confirmed writes of the partition of a key. */
+export function positionOf(key: bigint, { repairs }: ServiceContext): Promise<PositionToken | Refusal> {
+  return repairs.processedPosition(key).catch((error: unknown) => {
+    if (error instanceof SilentLeader) return refuse(status.UNAVAILABLE, error.message);
+    throw error;
+  });
+}
+
+/** The same for all partitions. */
+export async function allPositions(context: ServiceContext): Promise<readonly PositionToken[] | Refusal> {
+  const positions = await Promise.all(context.repairs.partitionNumbers().map((number) => positionOf(wireKey(number, 0), context)));
+  return positions.find((one) => isProblem<Refusal>(one)) ?? (positions as readonly PositionToken[]);
 }

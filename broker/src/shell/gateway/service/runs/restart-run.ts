@@ -2,7 +2,7 @@
 
 import { EnqueueJobRequest, EnqueueJobResponse } from '@millrace/proto/v1/jobs';
 import { documentEntries } from '../../../../core/protocol/document.ts';
-import { ATTEMPTS_DEFAULT, namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { ATTEMPTS_DEFAULT, namesOfRun, RESULT_VARIABLE } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
@@ -22,7 +22,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
 import { askEngine, clearHolder, isHeldElsewhere } from './run-commands.ts';
-import { RunHistory } from './run-history.ts';
+import { RunHistory, type RunVariables } from './run-history.ts';
 
 const NO_JOB = EnqueueJobRequest.create();
 
@@ -84,6 +84,13 @@ async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistor
   if (isProblem<Refusal>(jobs)) return jobs;
   const job = jobs.at(-1);
   if (job === undefined) return refuse(status.NOT_FOUND, `Expected to retry run ${run.processInstanceKey}, but the history has deleted it`);
+  const checkpoint = goesOn && fromStep === '' ? data.checkpoint : '';
+  const loss = lossOf({ ...data, checkpoint }, job);
+  if (loss !== undefined)
+    return refuse(
+      status.FAILED_PRECONDITION,
+      `Expected to retry run ${run.processInstanceKey} with its input, but ${loss}: enqueue the job again`,
+    );
   const options = optionsOf(run, job);
   const { id, sequence } = namesOfRetry(run.businessId ?? '', data.input);
   return {
@@ -101,9 +108,20 @@ async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistor
       requestId: `millrace:retry:${run.processInstanceKey}`,
     },
     journal,
-    checkpoint: goesOn && fromStep === '' ? data.checkpoint : '',
+    checkpoint,
     jobId: goesOn ? (job.customHeaders[JOB_ID_HEADER] ?? job.jobKey) : '',
   };
+}
+
+/** What the history stores in names in place of NUL and of half a surrogate pair. */
+const SUBSTITUTES = /[\u2400\ufffd]/;
+
+/** Says why the history cannot give back what the handler has got. */
+function lossOf({ input, checkpoint, resultKey }: RunVariables, { jobKey }: Item<'jobs'>): string | undefined {
+  if (resultKey !== undefined && resultKey < BigInt(jobKey)) return `its result has replaced the variable '${RESULT_VARIABLE}'`;
+  const names = [input, checkpoint].flatMap((text) => (SUBSTITUTES.test(text) ? [...documentEntries(text).keys()] : []));
+  const changed = names.find((name) => SUBSTITUTES.test(name));
+  return changed && `the variable name '${changed}' may have had a NUL or invalid Unicode, which the history does not keep`;
 }
 
 /** The runs of a schedule share an id, but each is work of its own. As a sequence, their retries neither refuse nor overlap each other. */

@@ -1,7 +1,7 @@
 /** Reads runs from the history for one call, as far as its caller may see them, and with all that was confirmed before. */
 import { documentOfVariables } from '../../../../core/protocol/document.ts';
 import { RESULT_VARIABLE, RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
-import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { partitionOfKey } from '../../../../core/protocol/key.ts';
 import { FIRST_LEVEL, levelProblem } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
@@ -9,7 +9,6 @@ import type { Item } from '../../../downstream/read-model/collections.ts';
 import type {
   Filter,
   Page,
-  PositionToken,
   QuestionOptions,
   QuestionProblem,
   ReadModel,
@@ -17,10 +16,9 @@ import type {
   Statistics,
 } from '../../../downstream/read-model/questions.ts';
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
-import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import type { Operation } from '../operations.ts';
-import { NO_HISTORY, refusalOfQuery, scopeOf } from '../queries.ts';
+import { allPositions, NO_HISTORY, positionOf, refusalOfQuery, scopeOf } from '../queries.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import type { Requester } from '../submit.ts';
 
@@ -41,6 +39,8 @@ export interface RunVariables {
   readonly input: string;
   readonly result: string;
   readonly checkpoint: string;
+  /** Key of the variable with the result. */
+  readonly resultKey: bigint | undefined;
 }
 
 /** Why the history cannot be asked for runs yet: older brokers do not know the collection. */
@@ -63,7 +63,7 @@ export class RunHistory {
 
   /** Undefined if there is none, also if its partition is gone. */
   async byKey(key: bigint, timeoutMs = WAIT_MS): Promise<Item<'runs'> | Refusal | undefined> {
-    const position = await this.#positionOf(key);
+    const position = await positionOf(key, this.#context);
     if (isProblem<Refusal>(position)) return position.code === status.NOT_FOUND ? undefined : position;
     const found = await this.#ask({ after: [position], partitions: [position.partitionId], timeoutMs }, (model, options) =>
       model.get('runs', String(key), options),
@@ -73,7 +73,7 @@ export class RunHistory {
 
   /** Only a first page waits for the latest writes. */
   async search(search: Search<'runs'>): Promise<Page<'runs'> | Refusal> {
-    const after = search.page?.after === undefined ? await this.#allPositions() : [];
+    const after = search.page?.after === undefined ? await allPositions(this.#context) : [];
     return isProblem<Refusal>(after)
       ? after
       : await this.#ask({ after }, (model, options) => model.search('runs', { ...search, mayShorten: true }, options));
@@ -81,7 +81,7 @@ export class RunHistory {
 
   /** The key of the newest run of each partition. */
   async lastKeys(): Promise<readonly string[] | Refusal> {
-    const positions = await this.#allPositions();
+    const positions = await allPositions(this.#context);
     if (isProblem<Refusal>(positions)) return positions;
     const search = { sort: [{ field: 'processInstanceKey', order: 'DESC' }], page: { limit: 1 } } as const;
     const keys: string[] = [];
@@ -96,7 +96,7 @@ export class RunHistory {
   }
 
   async count(filter: Filter<'runs'>): Promise<readonly Statistics['runs']['item'][] | Refusal> {
-    const after = await this.#allPositions();
+    const after = await allPositions(this.#context);
     const found = isProblem<Refusal>(after)
       ? after
       : await this.#ask({ after }, (model, options) => model.statistics('runs', { filter }, options));
@@ -107,9 +107,12 @@ export class RunHistory {
     const variables = await this.partsOf('variables', run);
     if (isProblem<Refusal>(variables)) return variables;
     const own = variables.filter(({ scopeKey }) => scopeKey === run.processInstanceKey);
+    // Until the run completes, a variable of that name can only be input.
+    const result = run.state === 'COMPLETED' ? own.find(({ name }) => name === RESULT_VARIABLE) : undefined;
     return {
-      input: documentOfVariables(own.filter(({ name }) => name !== RESULT_VARIABLE)),
-      result: own.find(({ name }) => name === RESULT_VARIABLE)?.value ?? '{}',
+      input: documentOfVariables(own.filter((variable) => variable !== result)),
+      result: result?.value ?? '{}',
+      resultKey: result && BigInt(result.variableKey),
       checkpoint: documentOfVariables(variables.filter(({ scopeKey }) => scopeKey !== run.processInstanceKey)),
     };
   }
@@ -155,17 +158,5 @@ export class RunHistory {
     if (model === undefined) return NO_HISTORY;
     const answer = await question(model, { timeoutMs: WAIT_MS, ...place, ...this.#scope });
     return isProblem<QuestionProblem>(answer) ? refusalOfQuery(answer) : answer;
-  }
-
-  #positionOf(key: bigint): Promise<PositionToken | Refusal> {
-    return this.#context.repairs.processedPosition(key).catch((error: unknown) => {
-      if (error instanceof SilentLeader) return refuse(status.UNAVAILABLE, error.message);
-      throw error;
-    });
-  }
-
-  async #allPositions(): Promise<readonly PositionToken[] | Refusal> {
-    const positions = await Promise.all(this.#context.repairs.partitionNumbers().map((number) => this.#positionOf(wireKey(number, 0))));
-    return positions.find((one) => isProblem<Refusal>(one)) ?? (positions as readonly PositionToken[]);
   }
 }
