@@ -284,6 +284,7 @@ function observed(opened: OpenedPartition, demands: Demands): OpenedPartition {
       refreshStatus: () => partition.refreshStatus(),
       stateHash: () => partition.stateHash(),
       ...(partition.referencedObjects && { referencedObjects: partition.referencedObjects.bind(partition) }),
+      ...(partition.activity && { activity: partition.activity.bind(partition) }),
       onJobsCanceled: (listener) => partition.onJobsCanceled?.(listener) ?? (() => undefined),
       openJobDemand: (subscription) => observedDemand(subscription, partition.openJobDemand(subscription), demands),
     },

@@ -61,6 +61,7 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
     clockControl: controlledClock,
     isMultiTenant: config.multiTenancy === 'on',
     readModel: () => assembly.find('readModel'),
+    otherClusters: () => assembly.get('fleetLink').moved.channels(),
     outcomeInLog: assembly.find('outcomeInLog'),
     archive: assembly.get('archive'),
     postRefresh: sharedRefreshBoard(assembly),

@@ -2,8 +2,8 @@
 
 import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Reason } from '../../../core/protocol/reasons.ts';
-import { statusName } from '../../../core/protocol/status.ts';
-import { type Refusal, retryAfterMsOf } from '../../gateway/service/refusal.ts';
+import { status, statusName } from '../../../core/protocol/status.ts';
+import { type Refusal, refuse, retryAfterMsOf } from '../../gateway/service/refusal.ts';
 import { metadataOf } from '../../platform/rpc-status.ts';
 
 /** Ends a request with a problem document. The server catches it. */
@@ -15,11 +15,14 @@ export class RequestError extends Error {
   /** For the header Retry-After. */
   readonly retryAfterMs: number | undefined;
   readonly reason: Reason | undefined;
+  /** What the service has answered, if that is the cause. */
+  readonly refusal: Refusal | undefined;
 
   constructor(httpStatus: number, title: string, detail: string, refusal?: Refusal) {
     super(detail);
     this.retryAfterMs = refusal && retryAfterMsOf(refusal);
     this.reason = refusal?.reason;
+    this.refusal = refusal;
     this.httpStatus = httpStatus;
     this.title = title;
   }
@@ -52,6 +55,11 @@ export function refusedRequest(refusal: Refusal): RequestError {
   if (reason?.name === 'RATE_LIMITED') return new RequestError(429, name, problem, refusal);
   const [httpStatus, title] = BY_CODE[name] ?? [500, name];
   return new RequestError(httpStatus, title, problem, refusal);
+}
+
+/** The reverse of {@link refusedRequest}. */
+export function refusalOfError({ refusal, title, message }: RequestError): Refusal {
+  return refusal ?? refuse(Object.values(status).find((code) => BY_CODE[statusName(code)]?.[1] === title) ?? status.INTERNAL, message);
 }
 
 /** Returns the result of an operation of the service. Throws a RequestError if it is a refusal. */

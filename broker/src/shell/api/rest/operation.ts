@@ -27,6 +27,9 @@ export interface RestContext {
   random(): number;
 }
 
+/** What searches and batch operations need of it. */
+export type HistoryContext = Pick<RestContext, 'gateway' | 'readModel' | 'otherClusters'>;
+
 /** One request, as its operation sees it. */
 export interface RestRequest {
   /** The keys and names in the path, by the name of their placeholder. */

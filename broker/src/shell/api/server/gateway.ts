@@ -11,6 +11,7 @@ import { addJobFeed } from '../fleet/job-feed.ts';
 import { addFleetQueries } from '../fleet/queries.ts';
 import { type GuardOptions, guardedServices } from '../grpc/guarded-services.ts';
 import { refusalsOfWork } from '../grpc/work-refusal.ts';
+import type { HistoryContext } from '../rest/operation.ts';
 import { CommandStreams } from '../v1/command-stream.ts';
 import { addLink } from '../v1/link.ts';
 import type { ServiceHost } from '../wire/calls.ts';
@@ -64,9 +65,10 @@ export interface Gateway<Context extends ServiceContext = GatewayContext> {
  * Starts a gateway. Rejects with the system's error when the port cannot be used, for example with
  * the code EADDRINUSE, and when the files for TLS cannot be used.
  */
-export function openGateway(options: GatewayOptions): Promise<Gateway> {
+export function openGateway(options: GatewayOptions & Pick<HistoryContext, 'otherClusters'>): Promise<Gateway> {
   const shuttingDown = createSharedAbort();
-  return serveGrpc(options, createGatewayContext(options, shuttingDown.signal), shuttingDown, addServices);
+  const context = Object.assign(createGatewayContext(options, shuttingDown.signal), { otherClusters: options.otherClusters });
+  return serveGrpc(options, context, shuttingDown, addServices);
 }
 
 /** The same for any context. `shuttingDown` has the signal of the context. */

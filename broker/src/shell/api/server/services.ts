@@ -48,6 +48,8 @@ import { journalService } from '../v1/journal.ts';
 import type { ServiceHost } from '../wire/calls.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
+import { batchOperationsService } from './history/batch-operations.ts';
+import { searchesService } from './history/searches.ts';
 
 export const zeebeService = service(gatewayService, rpcs, { tellsPosition: true });
 
@@ -74,6 +76,8 @@ const services = [
     sendToRun: unary(sendToRun),
     getRunJournal: unary(getRunJournal),
   }),
+  searchesService,
+  batchOperationsService,
   service(SchedulesService, {
     setSchedule: { item: schedules.setScheduleOnce, serve: unary(schedules.setSchedule) },
     getSchedule: schedules.getSchedule,

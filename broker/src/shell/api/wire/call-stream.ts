@@ -100,6 +100,10 @@ export class CallStream implements CallOutput, SendOwner, UnaryCall<unknown> {
     return this.#isPaused || this.#isUnpacking;
   }
 
+  get cancelled(): boolean {
+    return this.#hasEnded;
+  }
+
   get contentLength(): number {
     return this.#head.contentLength;
   }

@@ -37,6 +37,8 @@ export interface UnaryCall<Request> {
   readonly request: Request;
   /** The request as it has arrived, unpacked. Undefined on `grpc-js`. */
   readonly requestBytes?: Buffer | undefined;
+  /** Whether the call has ended, so that nobody waits for its response. Undefined on a stream of commands. */
+  readonly cancelled?: boolean;
   /** Sends the response headers now, and not with the response. They hold no metadata. */
   sendHeaders(): void;
 }

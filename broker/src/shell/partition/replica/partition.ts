@@ -7,6 +7,7 @@ import type { ScheduleSums } from '../../../core/engine/state/schedule-index.ts'
 import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord, RecordOf } from '../../../core/protocol/record.ts';
 import type { LimitUse } from '../../../core/protocol/values/job-limit.ts';
+import type { Activity } from './activity.ts';
 import type { PinStatus } from './pin.ts';
 
 /** One partition of this broker. */
@@ -48,6 +49,8 @@ export interface Partition {
   limitUse?(): readonly LimitUse[];
   /** The sums of its schedules, and when the first is due. Undefined unless this broker leads. */
   scheduleUse?(): (ScheduleSums & { readonly dueAtMs: number | undefined }) | undefined;
+  /** What is under way, for tests that move the clock. Only of a single broker. */
+  activity?(): Activity;
   /**
    * Asks the leader for the status when this member has no replica of the partition. Without it,
    * {@link status} is that of the last answer. Rejects with `SilentLeader` when there is no new one.

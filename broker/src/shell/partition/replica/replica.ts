@@ -14,6 +14,7 @@ import type { Entry, Packet, SnapshotState } from '../../../core/raft/types.ts';
 import { until } from '../../platform/timers.ts';
 import type { Log } from '../log/log.ts';
 import type { Snapshot } from '../store/snapshot.ts';
+import { activityOf } from './activity.ts';
 import { JobDispatch } from './jobs/job-dispatch.ts';
 import { KeyTimes } from './jobs/key-times.ts';
 import { nextJobs } from './jobs/next-jobs.ts';
@@ -193,6 +194,7 @@ export class Replica implements Partition, CommittedLog {
   readonly limitUse: NonNullable<Partition['limitUse']> = () => (this.#loop === undefined ? [] : limitUse(this.state));
   readonly scheduleUse: NonNullable<Partition['scheduleUse']> = () =>
     this.#loop && { ...this.state.schedules.index.sums, dueAtMs: this.state.schedules.due.next() };
+  readonly activity: NonNullable<Partition['activity']> = () => activityOf(this.#contents.machine.engine);
 
   /** Appends a command of another partition. Without the lead it is lost, and its sender repeats it. */
   receive(command: AnyCommand): void {

@@ -16,8 +16,8 @@ import { POSITION_HEADER } from '../../http/position-header.ts';
 import { accepted, invalidRequest } from '../../http/problem-document.ts';
 import {
   type Described,
+  type HistoryContext,
   type Operation,
-  type RestContext,
   type RestReply,
   type RestRequest,
   readBody,
@@ -40,7 +40,7 @@ async function itemsOf(
   { type, plan, choice }: Wanted,
   name: OperationName,
   request: RestRequest,
-  context: RestContext,
+  context: HistoryContext,
 ): Promise<ChosenItems> {
   const scope = accepted(batchScope(type, operations[name], request.caller));
   const source = type === 'MOVE_PROCESS_INSTANCE' ? await sourceOf(plan, request, context) : {};
@@ -56,7 +56,7 @@ async function itemsOf(
 }
 
 /** Returns the options of a question that asks only the source of a move. Throws if the move cannot begin. */
-async function sourceOf(plan: BatchPlan, request: RestRequest, { gateway: { fleet, cluster } }: RestContext) {
+async function sourceOf(plan: BatchPlan, request: RestRequest, { gateway: { fleet, cluster } }: HistoryContext) {
   const clusters = fleet && accepted(await fleet.listClusters({ localOnly: false }, requesterOf(request)));
   return { partitions: accepted(sourcePartitions(plan, clusters, cluster.clusterId)), isPartial: false };
 }
@@ -88,7 +88,7 @@ function forInstances<Body extends { readonly filter: string }>(
 }
 
 /** Begins an operation, and answers as Camunda's API does. */
-async function begin(wanted: Wanted, operation: OperationName, request: RestRequest, context: RestContext): Promise<RestReply> {
+async function begin(wanted: Wanted, operation: OperationName, request: RestRequest, context: HistoryContext): Promise<RestReply> {
   const items = await itemsOf(wanted, operation, request, context);
   const record = accepted(await startBatch(wanted, items, context.gateway, requesterOf(request)));
   return { headers: headersOf(record), body: writeJson({ batchOperationKey: record.batchOperationKey, batchOperationType: wanted.type }) };
@@ -99,17 +99,27 @@ const RESOLVE_ALL = 'resolveProcessInstanceIncidents';
 const filter = { filter: document, operationReference };
 const mappingInstructions = list(object({ sourceElementId: text, targetElementId: text }));
 
+/** Stops an operation that the caller may change, or goes on with it. */
+export async function changeBatch(
+  wanted: Omit<BatchChange, 'find'>,
+  name: OperationName,
+  request: RestRequest,
+  context: HistoryContext,
+): Promise<WrittenBatch> {
+  const scope = scopeOf(operations[name], request.caller);
+  const find: BatchChange['find'] = (question) =>
+    ask(request, context, (readModel, options) => question(readModel, { ...options, ...scope }));
+  return accepted(await context.gateway.repairs.changeBatch({ ...wanted, find }, requesterOf(request)));
+}
+
 /** Describes a call that stops an operation, or goes on with it. */
 function change(described: Described, state: BatchControl): Operation {
   return {
     ...described,
     method: 'POST',
     run: async (request, _body, context): Promise<RestReply> => {
-      const scope = scopeOf(operations[described.id], request.caller);
-      const find: BatchChange['find'] = (question) =>
-        ask(request, context, (readModel, options) => question(readModel, { ...options, ...scope }));
-      const wanted = { key: BigInt(request.path['batchOperationKey'] ?? 0), to: state, find };
-      return { headers: headersOf(accepted(await context.gateway.repairs.changeBatch(wanted, requesterOf(request)))) };
+      const named = BigInt(request.path['batchOperationKey'] ?? 0);
+      return { headers: headersOf(await changeBatch({ key: named, to: state }, described.id, request, context)) };
     },
   };
 }
@@ -285,28 +295,37 @@ export const ownBatchOperations: readonly Operation[] = [
     body: ownBody.schema,
     answer: { type: 'object' },
     run: async (request, bytes, context) => {
-      const { type, instances, incidents, incidentKeys, limit, plan = {}, isPreview = false } = readBody(ownBody, bytes);
-      if ([instances, incidents, incidentKeys].filter((chosen) => chosen !== undefined).length !== 1)
-        throw invalidRequest("use one of 'instances', 'incidents' and 'incidentKeys'");
-      if (instances === undefined && type !== 'RESOLVE_INCIDENT')
-        throw invalidRequest(`'incidents' and 'incidentKeys' are only for RESOLVE_INCIDENT, not for ${type}`);
-      // A cancellation that ignored `isDryRun` or `sourceClusterId` would do harm.
-      const stray = type === 'MOVE_PROCESS_INSTANCE' ? undefined : MOVE_MEMBERS.find((name) => (plan as BatchPlan)[name] !== undefined);
-      if (stray !== undefined) throw invalidRequest(`'plan.${stray}' is only for MOVE_PROCESS_INSTANCE, not for ${type}`);
-      if (limit !== undefined && limit < 0) throw invalidRequest(`'limit' is ${limit}: use a number from 0 on`);
-      const { rate = 1 } = plan as BatchPlan;
-      if (rate < 1) throw invalidRequest(`'plan.rate' is ${rate}: use at least 1 item per second, or leave it out`);
-      const choice = {
-        instances: instances === undefined ? undefined : batchFilter<'processInstances'>(instances, request),
-        incidents: incidents === undefined ? undefined : batchFilter<'incidents'>(incidents, request),
-        incidentKeys: incidentKeys?.map(String),
-        limit,
-      };
-      const wanted = { type, choice, plan: JSON.parse(writeJson(plan)) as BatchPlan };
-      const items = await itemsOf(wanted, 'createBatchOperation', request, context);
-      if (isPreview) return { body: writeJson({ total: items.length }) };
-      const record = accepted(await startBatch(wanted, items, context.gateway, requesterOf(request)));
-      return { headers: headersOf(record), body: writeJson({ batchOperationKey: record.batchOperationKey, total: items.length }) };
+      const { total, record } = await createBatch(bytes, request, context);
+      return { ...(record && { headers: headersOf(record) }), body: writeJson({ batchOperationKey: record?.batchOperationKey, total }) };
     },
   },
 ];
+
+/** Begins the operation that a JSON body describes. A preview has no record. */
+export async function createBatch(
+  bytes: Uint8Array,
+  request: RestRequest,
+  context: HistoryContext,
+): Promise<{ readonly total: number; readonly record?: WrittenBatch }> {
+  const { type, instances, incidents, incidentKeys, limit, plan = {}, isPreview = false } = readBody(ownBody, bytes);
+  if ([instances, incidents, incidentKeys].filter((chosen) => chosen !== undefined).length !== 1)
+    throw invalidRequest("use one of 'instances', 'incidents' and 'incidentKeys'");
+  if (instances === undefined && type !== 'RESOLVE_INCIDENT')
+    throw invalidRequest(`'incidents' and 'incidentKeys' are only for RESOLVE_INCIDENT, not for ${type}`);
+  // A cancellation that ignored `isDryRun` or `sourceClusterId` would do harm.
+  const stray = type === 'MOVE_PROCESS_INSTANCE' ? undefined : MOVE_MEMBERS.find((name) => (plan as BatchPlan)[name] !== undefined);
+  if (stray !== undefined) throw invalidRequest(`'plan.${stray}' is only for MOVE_PROCESS_INSTANCE, not for ${type}`);
+  if (limit !== undefined && limit < 0) throw invalidRequest(`'limit' is ${limit}: use a number from 0 on`);
+  const { rate = 1 } = plan as BatchPlan;
+  if (rate < 1) throw invalidRequest(`'plan.rate' is ${rate}: use at least 1 item per second, or leave it out`);
+  const choice = {
+    instances: instances === undefined ? undefined : batchFilter<'processInstances'>(instances, request),
+    incidents: incidents === undefined ? undefined : batchFilter<'incidents'>(incidents, request),
+    incidentKeys: incidentKeys?.map(String),
+    limit,
+  };
+  const wanted = { type, choice, plan: JSON.parse(writeJson(plan)) as BatchPlan };
+  const items = await itemsOf(wanted, 'createBatchOperation', request, context);
+  if (isPreview) return { total: items.length };
+  return { total: items.length, record: accepted(await startBatch(wanted, items, context.gateway, requesterOf(request))) };
+}

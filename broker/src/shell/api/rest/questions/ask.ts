@@ -16,7 +16,7 @@ import { allItems, both } from '../../../downstream/read-model/whole-searches.ts
 import { NO_HISTORY, refusalOfQuery } from '../../../gateway/service/queries.ts';
 import { invalidRequest, RequestError, refusedRequest } from '../../http/problem-document.ts';
 import { positionsFrom } from '../connection-writes.ts';
-import { type Described, type Operation, queryOptionsOf, type RestContext, type RestRequest, writeJson } from '../operation.ts';
+import { type Described, type HistoryContext, type Operation, queryOptionsOf, type RestRequest, writeJson } from '../operation.ts';
 import type { Schema } from '../shape.ts';
 import { csvPage } from './csv.ts';
 import { MovedReadModel } from './moved-read-model.ts';
@@ -65,7 +65,7 @@ const OWN_WRITES_WAIT_MS = 1_000;
 /** Asks the read model like {@link read}. The reply says how old the answer is. */
 export async function ask<T extends Freshness>(
   request: RestRequest,
-  context: RestContext,
+  context: HistoryContext,
   question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
   oldKeys?: OldKeys,
 ): Promise<T> {
@@ -80,7 +80,7 @@ export async function ask<T extends Freshness>(
  */
 export async function read<T extends object>(
   request: RestRequest,
-  context: RestContext,
+  context: HistoryContext,
   question: (readModel: ReadModel, options: QuestionOptions) => Promise<T | QuestionProblem>,
   oldKeys: OldKeys = request.header(FOLLOW_HEADER) === 'false' ? 'literal' : 'followed',
 ): Promise<T> {
@@ -114,7 +114,7 @@ function answered<T extends object>(answer: T | QuestionProblem): T {
 }
 
 /** Returns the read model for one request. */
-export function asker(request: RestRequest, context: RestContext, oldKeys?: OldKeys): Asker {
+export function asker(request: RestRequest, context: HistoryContext, oldKeys?: OldKeys): Asker {
   return {
     search: (collection, search) => ask(request, context, (readModel, options) => readModel.search(collection, search, options), oldKeys),
     all: (collection, search, max) =>

@@ -17,16 +17,16 @@ import { oldestOf } from '../../../gateway/proxy/queries/change-notices.ts';
 import { askCluster } from '../../../gateway/proxy/queries/cluster-answers.ts';
 import { clusterOfPartition } from '../../../gateway/proxy/queries/coverage.ts';
 import { type Refusal, refuse } from '../../../gateway/service/refusal.ts';
-import type { RestContext } from '../operation.ts';
+import type { HistoryContext } from '../operation.ts';
 
 export class MovedHistories {
   readonly #own: ReadModel;
-  readonly #context: RestContext;
+  readonly #context: HistoryContext;
   readonly #abroad = new Map<number, Channel>();
   /** By partition: a position behind the arrivals that questions rely on. */
   readonly #arrivals = new Map<number, PositionToken>();
 
-  constructor(own: ReadModel, context: RestContext) {
+  constructor(own: ReadModel, context: HistoryContext) {
     this.#own = own;
     this.#context = context;
   }

@@ -15,7 +15,7 @@ import type {
   Search,
   Statistics,
 } from '../../../downstream/read-model/questions.ts';
-import type { RestContext } from '../operation.ts';
+import type { HistoryContext } from '../operation.ts';
 import { keysIn, type Movable, type NamedKey, OWN_KEYS, withLaterKeys } from './moved-filters.ts';
 import { MovedHistories } from './moved-histories.ts';
 import { LostTrail, MovedTrails, mayHaveLeft } from './moved-trails.ts';
@@ -43,11 +43,11 @@ interface Followed {
 
 export class MovedReadModel implements ReadModel {
   readonly #plain: ReadModel;
-  readonly #context: RestContext;
+  readonly #context: HistoryContext;
   readonly #keepsEnded: boolean;
 
   /** `keepsEnded`: searches also find the items that a move has ended at its source. */
-  constructor(plain: ReadModel, context: RestContext, keepsEnded: boolean) {
+  constructor(plain: ReadModel, context: HistoryContext, keepsEnded: boolean) {
     this.#plain = plain;
     this.#context = context;
     this.#keepsEnded = keepsEnded;

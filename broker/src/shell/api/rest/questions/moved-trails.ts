@@ -8,7 +8,7 @@ import type { QuestionOptions, QuestionProblem } from '../../../downstream/read-
 import { allItems } from '../../../downstream/read-model/whole-searches.ts';
 import { followKeys } from '../../../gateway/service/moved-keys.ts';
 import type { Refusal } from '../../../gateway/service/refusal.ts';
-import type { RestContext } from '../operation.ts';
+import type { HistoryContext } from '../operation.ts';
 import { ENDED_BY_MOVE, type Movable, type NamedKey, OWN_KEYS, type Trail } from './moved-filters.ts';
 import type { MovedHistories } from './moved-histories.ts';
 
@@ -51,14 +51,18 @@ export class LostTrail extends Error {
 /** The trails of the keys of one request. Its methods throw {@link LostTrail}. */
 export class MovedTrails {
   readonly #histories: MovedHistories;
-  readonly #context: RestContext;
+  readonly #context: HistoryContext;
   readonly #options: QuestionOptions;
   readonly #steps = new Map<string, Step>();
   /** Keys that no history and no engine knows. */
   readonly #unknown = new Set<string>();
   #lookups = 0;
 
-  constructor(histories: MovedHistories, context: RestContext, { after, timeoutMs, signal, visible, asker, isPartial }: QuestionOptions) {
+  constructor(
+    histories: MovedHistories,
+    context: HistoryContext,
+    { after, timeoutMs, signal, visible, asker, isPartial }: QuestionOptions,
+  ) {
     this.#histories = histories;
     this.#context = context;
     this.#options = { after, timeoutMs, signal, visible, asker, isPartial };

@@ -1,0 +1,59 @@
+/** The service millrace.v1.Searches. */
+import { EntryKind } from '@millrace/proto/v1/journal';
+import { LogLevel } from '@millrace/proto/v1/progress';
+import * as wire from '@millrace/proto/v1/searches';
+import { documentOf } from '../../../../core/protocol/document.ts';
+import { service } from '../../grpc/service.ts';
+import { type Asker, asker } from '../../rest/questions/ask.ts';
+import { visibleValues } from '../../rest/questions/user-tasks.ts';
+import { historyCall } from './history-call.ts';
+import { TypedCollection } from './typed-collection.ts';
+
+export const processInstances = new TypedCollection<wire.ProcessInstanceInfo>('processInstances', wire.ProcessInstanceInfo, {
+  state: wire.InstanceState,
+});
+export const incidents = new TypedCollection<wire.IncidentInfo>('incidents', wire.IncidentInfo, { state: wire.IncidentState });
+const elements = new TypedCollection<wire.ElementInstanceInfo>('elementInstances', wire.ElementInstanceInfo, { state: wire.InstanceState });
+const jobs = new TypedCollection<wire.JobInfo>('jobs', wire.JobInfo, { phase: wire.JobPhase });
+const progress = new TypedCollection<wire.JobProgressInfo>('jobProgress', wire.JobProgressInfo, { done: 'int64', of: 'int64' });
+const logs = new TypedCollection<wire.JobLogInfo>('jobLogs', wire.JobLogInfo, { level: LogLevel });
+const entries = new TypedCollection<wire.JournalEntryInfo>('journalEntries', wire.JournalEntryInfo, {
+  kind: EntryKind,
+  state: wire.JournalEntryState,
+});
+const userTasks = new TypedCollection<wire.UserTaskInfo>('userTasks', wire.UserTaskInfo, { state: wire.UserTaskState });
+const definitions = new TypedCollection<wire.ProcessDefinitionInfo>('processDefinitions', wire.ProcessDefinitionInfo);
+
+async function getVariables({ scopeKey, names }: wire.GetVariablesRequest, ask: Asker): Promise<wire.GetVariablesResponse> {
+  const key = String(scopeKey);
+  const values = await visibleValues(key, ask);
+  // An unknown key must not pass for a scope without variables.
+  if (values.size === 0 && (await ask.search('elementInstances', { filter: { elementInstanceKey: key } })).items.length === 0)
+    await ask.get('processInstances', key);
+  const wanted = new Set(names);
+  return { variables: documentOf([...values].filter(([name]) => wanted.size === 0 || wanted.has(name))) };
+}
+
+export const searchesService = service(wire.SearchesService, {
+  searchProcessInstances: processInstances.search,
+  getProcessInstance: historyCall(
+    ({ processInstanceKey }: wire.GetProcessInstanceRequest) => processInstanceKey,
+    async ({ processInstanceKey }, ...call) => ({ processInstance: await processInstances.get(processInstanceKey, ...call) }),
+  ),
+  searchElementInstances: elements.search,
+  getVariables: historyCall(
+    ({ scopeKey }: wire.GetVariablesRequest) => scopeKey,
+    (request, ...call) => getVariables(request, asker(...call)),
+  ),
+  searchIncidents: incidents.search,
+  searchJobs: jobs.search,
+  searchJobProgress: progress.search,
+  searchJobLogs: logs.search,
+  searchJournalEntries: entries.search,
+  searchUserTasks: userTasks.search,
+  getUserTask: historyCall(
+    ({ userTaskKey }: wire.GetUserTaskRequest) => userTaskKey,
+    async ({ userTaskKey }, ...call) => ({ userTask: await userTasks.get(userTaskKey, ...call) }),
+  ),
+  searchProcessDefinitions: definitions.search,
+});
