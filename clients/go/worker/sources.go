@@ -3,8 +3,9 @@ package worker
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
+
+	"millrace.dev/clients/go/internal/group"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 
 // runSources asks for jobs until the worker stops.
 func (s *session) runSources() {
-	var running sync.WaitGroup
+	var running group.Group
 	defer running.Wait()
 	source := s.worker.options.Source
 	switch source {
@@ -64,12 +65,14 @@ func (s *session) runJobStream(tasks []*task, mayReplace bool) {
 // startOthers begins with the sources that Zeebe has. It returns a function that ends them.
 func (s *session) startOthers(tasks []*task) (stop func()) {
 	ctx, cancel := context.WithCancel(s.demand)
-	var running sync.WaitGroup
+	var running group.Group
 	for _, t := range tasks {
 		running.Go(func() {
-			if s.push(ctx, t) != nil {
-				s.poll(ctx, t)
-			}
+			t.gate.whileOpen(ctx, func(ctx context.Context) {
+				if s.push(ctx, t) != nil {
+					s.poll(ctx, t)
+				}
+			})
 		})
 	}
 	return func() {
@@ -80,19 +83,18 @@ func (s *session) startOthers(tasks []*task) (stop func()) {
 
 // runAlone uses one source and never another.
 func (s *session) runAlone(t *task, source Source) {
-	if source == Poll {
-		s.poll(s.demand, t)
-		return
-	}
-	for s.demand.Err() == nil {
-		if err := s.push(s.demand, t); err != nil {
+	t.gate.whileOpen(s.demand, func(ctx context.Context) {
+		if source == Poll {
+			s.poll(ctx, t)
+		} else if err := s.push(ctx, t); err != nil {
 			s.unsupported([]*task{t}, source, err)
 		}
-	}
+	})
 }
 
 func (s *session) unsupported(tasks []*task, source Source, err error) {
 	for _, t := range tasks {
+		t.source.Store(sourceUnsupported)
 		s.log.Error("the broker does not offer this source", "code", "worker-source-unsupported", "type", t.jobType, "source", source, "error", err)
 	}
 	pause(s.demand, unsupportedWait)
