@@ -50,7 +50,7 @@ const [job = '', handlerWithSteps = '', pipeline = '', order = ''] = blocksOf(pa
 const programs = [
   { name: 'the job of the README', program: job },
   { name: 'the RxJS worker of the README', program: pipeline },
-  ...['jobs', 'retries'].map((name) => ({ name: `the first program of the guide to ${name}`, program: blocks(name, 'ts')[0] ?? '' })),
+  ...['jobs', 'retries'].map((name) => ({ name: `the guide to ${name}`, program: blocks(name, 'ts')[0] ?? '' })),
   { name: 'the process of the README', program: order.replace(/^import \{ chargeCard \} .*$/m, () => handlerWithSteps) },
   ...blocks('coming-from-temporal-or-bullmq', 'ts').map((program, index) => ({ name: `program ${index} for BullMQ or Temporal`, program })),
 ];
