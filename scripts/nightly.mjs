@@ -25,6 +25,7 @@ const parts = {
   steps: ['test:steps', '--', '--seeds', '200', '--from', 'new'],
   'step-bugs': ['test:steps', '--', '--planted'],
   outbox: ['try-outbox'],
+  ruby: ['try-ruby'],
   releases: ['test:releases'],
 };
 

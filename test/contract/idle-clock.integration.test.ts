@@ -29,7 +29,7 @@ function advance(durationMs: bigint, wait: Partial<IdleWait> = {}): Promise<{ ti
 const newWorker = () => worker({ address: broker.address, log: silentLogger });
 
 test.each(['running', 'pinned'])('a %s clock stops at each sleep, also for a worker that connects late', async (type) => {
-  if (type === 'pinned') await client.pinClock({ time: Number((await advance(0n)).timeMs) });
+  if (type === 'pinned') await client.pinClock({ time: Number((await advance(0n)).timeMs + DAY_MS) });
   const weeks: number[] = [];
   await client.enqueue(type, {});
   const advanced = advance(14n * DAY_MS, { awaitedJobTypes: [type] });
@@ -49,7 +49,7 @@ test.each(['running', 'pinned'])('a %s clock stops at each sleep, also for a wor
 });
 
 test('a handler that hangs is named and keeps the clock, unless its type is ignored', async () => {
-  const { timeMs } = await client.pinClock({ time: Number((await advance(0n)).timeMs) });
+  const { timeMs } = await client.pinClock({ time: Number((await advance(0n)).timeMs + DAY_MS) });
   let release: (() => void) | undefined;
   const running = newWorker()
     .task('hangs', () => new Promise<void>((resolve) => (release = resolve)))
