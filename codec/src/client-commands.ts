@@ -1,6 +1,7 @@
 /** Wraps the commands of a client that carry variables. */
 import { isDeepStrictEqual } from 'node:util';
 import {
+  type ApiCodec,
   type WrappableClient as Commands,
   describeIssues,
   type EnqueueItem,
@@ -57,6 +58,7 @@ export function wrapCommands<C extends Commands>(client: C, open: Open): C {
     createInstance: creating(sending(client.createInstance.bind(client) as Send), open) as Commands['createInstance'],
     schedules: schedulesOf(client, open),
     ...(client.runs && { runs: { ...runsOf(client.runs, open), send: sendingToRun(client.runs, open) } }),
+    ...(client.api && { api: client.api.withCodec(apiCodecOf(open)) }),
     batchOperations: {
       ...client.batchOperations,
       start: async (request) => client.batchOperations.start(await encodeRequest(request, open)),
@@ -104,6 +106,17 @@ function prepareRequest<R>(request: R, open: Open): Prepared<R> {
 
 function keysOf(request: Members): readonly string[] {
   return KEYS.flatMap((name) => request[name]).filter((key) => typeof key === 'string');
+}
+
+function apiCodecOf(open: Open): ApiCodec {
+  return {
+    prepare(variables, around) {
+      // The contract has the tags of a run as `values`.
+      const keys = keysOf({ ...around, code: around['errorCode'], tags: around['values'] ?? around['tags'] });
+      return open(around['tenantId'] as string | undefined).prepare(variables, keys);
+    },
+    open: (variables) => open().open(variables),
+  };
 }
 
 function creating(send: Send, open: Open): Send {

@@ -6,6 +6,7 @@
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { AdminService } from '@millrace/proto/v1/admin';
 import { parseAddress } from './address.ts';
+import { type ClientApi, createApi, createUncheckedApi } from './api/create-api.ts';
 import { createAuthenticator } from './auth.ts';
 import { type BackupCommands, createBackupCommands } from './backup-commands.ts';
 import { withCallDefaults } from './call-defaults.ts';
@@ -84,6 +85,14 @@ export interface Client
   readonly tenantId: string;
   /** The option `codec`. A worker with this client uses it, too. */
   readonly codec: VariableCodec | undefined;
+  /**
+   * Every call of the contract for applications, under the name of its RPC, as the clients in all languages have it. Other gateways
+   * answer UNIMPLEMENTED to the calls that only Millrace has.
+   *
+   * @example
+   * for await (const run of client.api.listRunsAll({ filter: { states: ['failed'] } })) console.log(run.key, run.error);
+   */
+  readonly api: ClientApi;
   /** Start a job or a process at given times. Millrace only. */
   readonly schedules: Schedules;
   /** Finds, cancels and retries enqueued, scheduled and called jobs. Millrace only, from feature level 4. */
@@ -231,28 +240,30 @@ function clientOver(
   rest: RestSettings,
   shared: Pick<Client, 'codec' | 'addresses' | 'close' | typeof Symbol.asyncDispose>,
 ): Client {
+  const [api, unchecked] = [createApi(transport), createUncheckedApi(transport)];
   const client: Omit<Client, 'command'> = {
     ...shared,
+    api,
     ...createQuestions(rest),
     ...enqueueCalls(transport),
     ...withCheckedRequests({
-      ...createInstanceCommands(transport),
-      ...createResourceCommands(transport),
-      ...createMessageCommands(transport),
-      ...createJobCommands(transport),
+      ...createInstanceCommands(transport, unchecked),
+      ...createResourceCommands(transport, unchecked),
+      ...createMessageCommands(transport, unchecked),
+      ...createJobCommands(transport, unchecked),
       ...createJobSources(transport),
-      ...createUserTaskCommands(transport),
-      ...createClusterCommands(transport),
+      ...createUserTaskCommands(unchecked),
+      ...createClusterCommands(transport, unchecked),
       ...createPartitionCommands(transport),
       ...createBackupCommands(transport),
       ...createFleetCommands(transport),
-      ...createSuspensionCommands(transport),
-      ...createLimitCommands(transport),
-      ...createWorkerCommands(transport),
+      ...createSuspensionCommands(unchecked),
+      ...createLimitCommands(unchecked),
+      ...createWorkerCommands(unchecked),
     }),
     tenantId: transport.tenantId,
     schedules: scheduleCalls(transport),
-    runs: runCalls(transport),
+    runs: runCalls(transport, api),
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
     openJobStream: (options) => openJobStream(transport, options ?? {}),
     referencedObjects: (within) => referencedObjects(within, rest),

@@ -1,8 +1,7 @@
 /** Commands for the cluster: its topology, its log, and the clock of test clusters. */
 
-import { GatewayService } from '@millrace/proto/gateway';
 import { AdminService } from '@millrace/proto/v1/admin';
-import { CommandsService } from '@millrace/proto/v1/commands';
+import type { Api } from './api/gen/api.ts';
 import { type ClusterState, clusterStateFromWire, type Topology, topologyFromWire } from './cluster-state.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { type Batches, iterateStream } from './iterate-stream.ts';
@@ -173,10 +172,10 @@ export interface ClusterCommands {
 const HASH_WAIT_DEFAULT_MS = 5_000;
 
 /** Creates the commands on top of a transport. */
-export function createClusterCommands(transport: Transport): ClusterCommands {
+export function createClusterCommands(transport: Transport, api: Api): ClusterCommands {
   return {
     async topology(options) {
-      return topologyFromWire(await transport.unary(GatewayService.topology, {}, { idempotent: true }, options));
+      return topologyFromWire(await api.topology({}, options));
     },
     async clusterState(request, options) {
       const message = { after: tokensToWire(request?.after ?? []) };
@@ -208,26 +207,12 @@ export function createClusterCommands(transport: Transport): ClusterCommands {
     finalizeUpgrade: ({ level = 0, dryRun = false } = {}, options) =>
       transport.unary(AdminService.finalizeUpgrade, { level, dryRun }, { idempotent: true }, options),
     ...recordCommands(transport),
-    ...clockCommands(transport),
+    pinClock: async ({ time }, options) => clockOf(await api.pinClock({ time: Number(time) }, options)),
+    advanceClock: async ({ by }, options) => clockOf(await api.advanceClock({ duration: by }, options)),
+    resetClock: async (options) => clockOf(await api.resetClock({}, options)),
   };
 }
 
-function clockCommands(transport: Transport): Pick<ClusterCommands, 'pinClock' | 'advanceClock' | 'resetClock'> {
-  return {
-    async pinClock({ time }, options) {
-      const message = { timeMs: BigInt(Math.trunc(Number(time))) };
-      return clockFromWire(await transport.unary(CommandsService.pinClock, message, { idempotent: true }, options));
-    },
-    async advanceClock({ by }, options) {
-      const message = { durationMs: BigInt(parseDuration(by)) };
-      return clockFromWire(await transport.unary(CommandsService.advanceClock, message, { idempotent: false }, options));
-    },
-    async resetClock(options) {
-      return clockFromWire(await transport.unary(CommandsService.resetClock, {}, { idempotent: true }, options));
-    },
-  };
-}
-
-function clockFromWire(answer: { readonly timeMs: bigint; readonly positions: Parameters<typeof tokensFromWire>[0] }): ClockState {
-  return { timeMs: Number(answer.timeMs), positions: tokensFromWire(answer.positions) };
+function clockOf({ time, positions }: Api.PinClockResponse): ClockState {
+  return { timeMs: time.getTime(), positions };
 }

@@ -1,16 +1,12 @@
 /** The cluster as `topology` and `clusterState` show it. */
 import {
-  Partition_PartitionBrokerHealth as Health,
-  Partition_PartitionBrokerRole as Role,
-  type TopologyResponse,
-} from '@millrace/proto/gateway';
-import {
   type GetTopologyResponse,
   ReplicaHealth,
   ReplicaRole,
   type Broker as WireBroker,
   type ExporterHealth as WireExporterHealth,
 } from '@millrace/proto/v1/admin';
+import type { Api } from './api/gen/api.ts';
 import { type ArchiveHealth, archiveFromWire } from './backup-commands.ts';
 import type { MemberBuild } from './upgrade.ts';
 
@@ -125,8 +121,6 @@ export interface ExporterHealth {
   readonly deadLetters: number;
 }
 
-const ROLES = { [Role.LEADER]: 'leader', [Role.FOLLOWER]: 'follower' } as const;
-const HEALTHS = { [Health.HEALTHY]: 'healthy', [Health.UNHEALTHY]: 'unhealthy' } as const;
 const REPLICA_ROLES: Readonly<Record<number, Replica['role']>> = {
   [ReplicaRole.REPLICA_ROLE_LEADER]: 'leader',
   [ReplicaRole.REPLICA_ROLE_FOLLOWER]: 'follower',
@@ -140,7 +134,7 @@ const REPLICA_HEALTHS: Readonly<Record<number, Replica['health']>> = {
   [ReplicaHealth.REPLICA_HEALTH_DEAD]: 'dead',
 };
 
-export function topologyFromWire(answer: TopologyResponse): Topology {
+export function topologyFromWire(answer: Api.TopologyResponse): Topology {
   const brokers = answer.brokers.map(({ nodeId, host, port, version, partitions }) => ({
     nodeId,
     host,
@@ -148,8 +142,8 @@ export function topologyFromWire(answer: TopologyResponse): Topology {
     version,
     partitions: partitions.map(({ partitionId, role, health }) => ({
       partitionId,
-      role: role === Role.LEADER || role === Role.FOLLOWER ? ROLES[role] : ('inactive' as const),
-      health: health === Health.HEALTHY || health === Health.UNHEALTHY ? HEALTHS[health] : ('dead' as const),
+      role: role === 'unrecognized' ? 'inactive' : role,
+      health: health === 'unrecognized' ? 'dead' : health,
     })),
   }));
   const { clusterSize, partitionsCount, replicationFactor, gatewayVersion, clusterId } = answer;

@@ -1,6 +1,9 @@
 /** The public API of @millrace/client. */
 
 export { readDurationMs } from '@millrace/proto/duration';
+export type { ApiCodec } from './api/coded-calls.ts';
+export type { ClientApi } from './api/create-api.ts';
+export type { Api } from './api/gen/api.ts';
 export type { AuthOptions } from './auth.ts';
 export { type ExponentialBackoff, exponentialBackoffMs } from './backoff.ts';
 export type { ArchiveHealth, Backup, BackupCommands } from './backup-commands.ts';

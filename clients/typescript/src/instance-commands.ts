@@ -1,7 +1,6 @@
 /** Commands for process instances. */
 
-import { GatewayService } from '@millrace/proto/gateway';
-import { CommandsService } from '@millrace/proto/v1/commands';
+import type { Api } from './api/gen/api.ts';
 import type { MillraceError } from './errors.ts';
 import {
   type AwaitResultRequest,
@@ -10,13 +9,12 @@ import {
   type CreateInstanceRequest,
   creationCommands,
 } from './instance-creation.ts';
-import { type ModifyInstanceRequest, modifyToWire } from './instance-modification.ts';
-import { type KeyInput, keyToWire } from './keys.ts';
+import { type ModifyInstanceRequest, modificationOf } from './instance-modification.ts';
+import type { KeyInput } from './keys.ts';
 import type { CallOptions } from './options.ts';
-import { type Written, writtenFromWire } from './position-token.ts';
+import type { Written } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { encodeVariablesLeniently, type Variables } from './variables.ts';
-import { write } from './write.ts';
+import type { Variables } from './variables.ts';
 
 /** Variables for a scope. */
 export interface SetVariablesRequest {
@@ -133,39 +131,17 @@ export interface InstanceCommands {
 }
 
 /** Creates the commands on top of a transport. */
-export function createInstanceCommands(transport: Transport): InstanceCommands {
+export function createInstanceCommands(transport: Transport, api: Api): InstanceCommands {
   return {
     ...creationCommands(transport),
-    async cancelInstance({ processInstanceKey, operationReference }, options) {
-      const message = { processInstanceKey: keyToWire(processInstanceKey), operationReference };
-      return write(transport, GatewayService.cancelProcessInstance, message, { idempotent: true }, options);
+    cancelInstance: api.cancelProcessInstance,
+    setVariables: api.setVariables,
+    resolveIncident: api.resolveIncident,
+    modifyInstance: async (request, options) => api.modifyProcessInstance(modificationOf(request), options),
+    migrateInstance: ({ processInstanceKey, targetProcessDefinitionKey, mappings, operationReference }, options) => {
+      const migrationPlan = { targetProcessDefinitionKey, mappingInstructions: mappings };
+      return api.migrateProcessInstance({ processInstanceKey, migrationPlan, operationReference }, options);
     },
-    async setVariables({ elementInstanceKey, variables, local, operationReference }, options) {
-      const scope = { elementInstanceKey: keyToWire(elementInstanceKey), local: local ?? false };
-      const message = { ...scope, variables: encodeVariablesLeniently(variables), operationReference };
-      const { key, positions } = await write(transport, GatewayService.setVariables, message, { idempotent: true }, options);
-      return { key: key.toString(), positions };
-    },
-    async resolveIncident({ incidentKey, operationReference }, options) {
-      const message = { incidentKey: keyToWire(incidentKey), operationReference };
-      return write(transport, GatewayService.resolveIncident, message, { idempotent: true }, options);
-    },
-    async modifyInstance(request, options) {
-      return write(transport, GatewayService.modifyProcessInstance, modifyToWire(request), { idempotent: false }, options);
-    },
-    async migrateInstance({ processInstanceKey, targetProcessDefinitionKey, mappings, operationReference }, options) {
-      const mappingInstructions = mappings.map(({ sourceElementId, targetElementId }) => ({ sourceElementId, targetElementId }));
-      const migrationPlan = { targetProcessDefinitionKey: keyToWire(targetProcessDefinitionKey), mappingInstructions };
-      const message = { processInstanceKey: keyToWire(processInstanceKey), migrationPlan, operationReference };
-      return write(transport, GatewayService.migrateProcessInstance, message, { idempotent: true }, options);
-    },
-    async activateAdHocElements({ adHocSubProcessInstanceKey, elements, cancelRemainingInstances }, options) {
-      const message = {
-        adHocSubProcessInstanceKey: keyToWire(adHocSubProcessInstanceKey),
-        elements: elements.map(({ elementId, variables }) => ({ elementId, variables: encodeVariablesLeniently(variables) })),
-        cancelRemainingInstances: cancelRemainingInstances ?? false,
-      };
-      return writtenFromWire(await transport.unary(CommandsService.activateAdHocElements, message, { idempotent: false }, options));
-    },
+    activateAdHocElements: api.activateAdHocElements,
   };
 }

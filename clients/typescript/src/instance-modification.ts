@@ -1,8 +1,8 @@
 /** The request of `modifyInstance`, and its form on the wire. */
-import type { ModifyProcessInstanceRequest as WireModify } from '@millrace/proto/gateway';
+
+import type { Api } from './api/gen/api.ts';
 import { type KeyInput, keyToWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
-import { encodeVariablesLeniently } from './variables.ts';
 
 /** Variables that a modification sets. */
 export interface ModifyVariables {
@@ -52,46 +52,30 @@ const MOVE_FIELDS: NamesOf<Move> = {
 const VARIABLES_FIELDS: NamesOf<ModifyVariables> = { variables: true, scopeId: true };
 
 /** Throws INVALID_ARGUMENT for a field that does not exist. */
-export function modifyToWire(request: ModifyInstanceRequest): WireModify {
+export function modificationOf(request: ModifyInstanceRequest): Api.ModifyProcessInstanceRequest {
   for (const instruction of request.activate ?? []) checkNames('fields of activate', instruction, ACTIVATION_FIELDS);
   for (const instruction of request.move ?? []) checkNames('fields of move', instruction, MOVE_FIELDS);
   return {
-    processInstanceKey: keyToWire(request.processInstanceKey),
-    activateInstructions: (request.activate ?? []).map((instruction) => ({
-      elementId: instruction.elementId,
-      ancestorElementInstanceKey: scopeToWire(instruction.ancestorElementInstanceKey),
-      variableInstructions: variablesToWire(instruction.variables),
-    })),
-    terminateInstructions: (request.terminate ?? []).map(elementToWire),
+    processInstanceKey: request.processInstanceKey,
     operationReference: request.operationReference,
-    moveInstructions: (request.move ?? []).map((instruction) => {
-      const source = elementToWire(instruction.source);
-      return {
-        sourceElementInstanceKey: source.elementInstanceKey,
-        sourceElementId: source.elementId,
-        targetElementId: instruction.targetElementId,
-        variableInstructions: variablesToWire(instruction.variables),
-        ancestorElementInstanceKey: scopeToWire(instruction.ancestorElementInstanceKey),
-        inferAncestorScopeFromSourceHierarchy: instruction.ancestorFrom === 'sourceHierarchy',
-        useSourceParentKeyAsAncestorScopeKey: instruction.ancestorFrom === 'sourceParent',
-      };
-    }),
+    activateInstructions: request.activate?.map(({ variables, ...others }) => ({ ...others, variableInstructions: checked(variables) })),
+    terminateInstructions: request.terminate?.map(elementOf),
+    moveInstructions: request.move?.map(({ source, variables, ancestorFrom, ...others }) => ({
+      ...others,
+      sourceElementInstanceKey: elementOf(source).elementInstanceKey,
+      sourceElementId: elementOf(source).elementId,
+      variableInstructions: checked(variables),
+      inferAncestorScopeFromSourceHierarchy: ancestorFrom === 'sourceHierarchy',
+      useSourceParentKeyAsAncestorScopeKey: ancestorFrom === 'sourceParent',
+    })),
   };
 }
 
-function scopeToWire(scope: KeyInput | undefined): bigint {
-  return scope === undefined ? 0n : keyToWire(scope);
+function elementOf(element: Move['source']): Api.TerminateInstruction {
+  return 'elementId' in element ? { elementId: element.elementId } : { elementInstanceKey: keyToWire(element.elementInstanceKey) };
 }
 
-function elementToWire(element: { readonly elementInstanceKey: KeyInput<'elementInstance'> } | { readonly elementId: string }) {
-  return 'elementId' in element
-    ? { elementInstanceKey: 0n, elementId: element.elementId }
-    : { elementInstanceKey: keyToWire(element.elementInstanceKey), elementId: '' };
-}
-
-function variablesToWire(instructions: readonly ModifyVariables[] | undefined) {
-  return (instructions ?? []).map((instruction) => {
-    checkNames('fields of variables', instruction, VARIABLES_FIELDS);
-    return { variables: encodeVariablesLeniently(instruction.variables), scopeId: instruction.scopeId ?? '' };
-  });
+function checked(instructions: readonly ModifyVariables[] | undefined): readonly ModifyVariables[] | undefined {
+  for (const instruction of instructions ?? []) checkNames('fields of variables', instruction, VARIABLES_FIELDS);
+  return instructions;
 }

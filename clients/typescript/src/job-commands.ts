@@ -1,16 +1,14 @@
 /** Commands for single jobs. All but `reportProgress` are idempotent. */
 
 import { GatewayService, type JobResult as WireResult } from '@millrace/proto/gateway';
-import { AttemptsService } from '@millrace/proto/v1/attempts';
-import { CommandsService } from '@millrace/proto/v1/commands';
-import { LogLevel, ProgressService } from '@millrace/proto/v1/progress';
-import { type Duration, parseDuration } from './duration.ts';
+import type { Api } from './api/gen/api.ts';
+import type { Duration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
 import { type WriteJournalRequest, type WrittenJournal, writeJournal } from './journal.ts';
 import { type KeyInput, keyToWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
-import { type Written, writtenFromWire } from './position-token.ts';
+import type { Written } from './position-token.ts';
 import type { Transport } from './transport.ts';
 import { encodeVariablesLeniently } from './variables.ts';
 import { write } from './write.ts';
@@ -211,9 +209,10 @@ export interface JobCommands {
 }
 
 const idempotent = { idempotent: true };
+const LEVELS = { INFO: 'info', WARN: 'warn', ERROR: 'error' } as const;
 
 /** Creates the commands on top of a transport. */
-export function createJobCommands(transport: Transport): JobCommands {
+export function createJobCommands(transport: Transport, api: Api): JobCommands {
   return {
     async completeJob(request, options) {
       const result = request.result === undefined ? undefined : resultToWire(request.result);
@@ -225,70 +224,35 @@ export function createJobCommands(transport: Transport): JobCommands {
       };
       return write(transport, GatewayService.completeJob, message, idempotent, options);
     },
-    async failJob(request, options) {
-      const message = {
-        jobKey: keyToWire(request.jobKey),
-        retries: request.retries,
-        errorMessage: request.message ?? '',
-        retryBackOff: BigInt(parseDuration(request.backoff ?? 0)),
-        jobLeaseToken: request.leaseToken,
-        variables: encodeVariablesLeniently(request.variables),
-      };
-      return write(transport, GatewayService.failJob, message, idempotent, options);
-    },
-    async throwError(request, options) {
-      const message = {
-        jobKey: keyToWire(request.jobKey),
-        errorCode: request.code,
-        jobLeaseToken: request.leaseToken,
-        errorMessage: request.message ?? '',
-        variables: encodeVariablesLeniently(request.variables),
-      };
-      return write(transport, GatewayService.throwError, message, idempotent, options);
-    },
-    async updateJobRetries({ jobKey, retries, operationReference }, options) {
-      return write(
-        transport,
-        GatewayService.updateJobRetries,
-        { jobKey: keyToWire(jobKey), retries, operationReference },
-        idempotent,
-        options,
-      );
-    },
-    async updateJobTimeout({ jobKey, timeout, operationReference, leaseToken }, options) {
-      const message = { jobKey: keyToWire(jobKey), timeout: BigInt(parseDuration(timeout)), operationReference, jobLeaseToken: leaseToken };
-      return write(transport, GatewayService.updateJobTimeout, message, idempotent, options);
-    },
-    async updateJob({ jobKey, retries, priority, timeout, endBackoff = false, operationReference }, options) {
-      const leaseMs = timeout === undefined ? undefined : BigInt(parseDuration(timeout));
-      const message = { jobKey: keyToWire(jobKey), retries, priority, leaseMs, endBackoff, operationReference };
-      return writtenFromWire(await transport.unary(CommandsService.updateJob, message, idempotent, options));
-    },
-    async saveCheckpoint({ jobKey, leaseToken, variables }, options) {
-      const message = { jobKey: keyToWire(jobKey), leaseToken, variables: encodeVariablesLeniently(variables) };
-      return write(transport, AttemptsService.saveCheckpoint, message, idempotent, options);
-    },
-    async handOverJob({ jobKey, leaseToken }, options) {
-      return write(transport, AttemptsService.handOverJob, { jobKey: keyToWire(jobKey), leaseToken }, idempotent, options);
-    },
-    reportProgress: (request, options) => reportProgress(transport, request, options),
+    failJob: ({ jobKey, retries, message, backoff, leaseToken, variables }, options) =>
+      api.failJob({ jobKey, retries, errorMessage: message, retryBackOff: backoff, jobLeaseToken: leaseToken, variables }, options),
+    throwError: ({ jobKey, code, message, leaseToken, variables }, options) =>
+      api.throwError({ jobKey, errorCode: code, errorMessage: message, jobLeaseToken: leaseToken, variables }, options),
+    updateJobRetries: api.updateJobRetries,
+    updateJobTimeout: ({ jobKey, timeout, operationReference, leaseToken }, options) =>
+      api.updateJobTimeout({ jobKey, timeout, operationReference, jobLeaseToken: leaseToken }, options),
+    updateJob: ({ jobKey, retries, priority, timeout, endBackoff, operationReference }, options) =>
+      api.updateJob({ jobKey, retries, priority, lease: timeout, endBackoff, operationReference }, options),
+    saveCheckpoint: api.saveCheckpoint,
+    handOverJob: api.handOverJob,
+    reportProgress: (request, options) => reportProgress(api, request, options),
     writeJournal: (request, options) => writeJournal(transport, request, options),
   };
 }
 
-async function reportProgress(transport: Transport, request: ReportProgressRequest, options?: CallOptions): Promise<void> {
+async function reportProgress(api: Api, request: ReportProgressRequest, options?: CallOptions): Promise<void> {
   const { jobKey, leaseToken, progress, lines = [], droppedLines = 0 } = request;
   const { done = 0, of = 0, message = '' } = progress ?? {};
   if (![done, of, droppedLines].every((count) => Number.isSafeInteger(count) && count >= 0))
     throw invalidArgument(`Expected whole numbers from 0, but the progress is ${done} of ${of}, with ${droppedLines} dropped lines`);
   const report = {
-    jobKey: keyToWire(jobKey),
+    jobKey,
     leaseToken,
-    progress: progress && { done: BigInt(done), total: BigInt(of), message },
-    lines: lines.map(({ level, message }) => ({ level: LogLevel[`LOG_LEVEL_${level}`] ?? LogLevel.LOG_LEVEL_INFO, message })),
+    progress: progress && { done, total: of, message },
+    lines: lines.map(({ level, message }) => ({ level: LEVELS[level] ?? 'info', message })),
     droppedLines: Math.min(droppedLines, 2 ** 32 - 1),
   };
-  await transport.unary(ProgressService.reportProgress, report, { idempotent: false }, options);
+  await api.reportProgress(report, options);
 }
 
 type ResultOf<T extends JobResult['type']> = Extract<JobResult, { readonly type: T }>;

@@ -2,27 +2,12 @@
  * Keys as programs see them: strings of digits, each of a kind. A JavaScript number cannot hold
  * every key, because keys exceed 2^53 from partition 4 on.
  */
+import type { KeyKind } from './api/gen/key-kind.ts';
 import { invalidArgument } from './errors.ts';
 
 declare const kindOfKey: unique symbol;
 
-/** The kind of thing that a key names. */
-export type KeyKind =
-  | 'processDefinition'
-  | 'processInstance'
-  | 'elementInstance'
-  | 'job'
-  | 'incident'
-  | 'message'
-  | 'signal'
-  | 'deployment'
-  | 'decision'
-  | 'decisionRequirements'
-  | 'decisionEvaluation'
-  | 'conditionalEvaluation'
-  | 'form'
-  | 'userTask'
-  | 'variables';
+export type { KeyKind };
 
 /**
  * The key of something, as decimal digits. The compiler knows the kind of keys that the client

@@ -1,12 +1,11 @@
 /** Limits of job types, which the cluster enforces for all workers. Millrace only: other gateways answer UNIMPLEMENTED. */
 
 import { readDurationMs } from '@millrace/proto/duration';
-import { LimitsService, type JobLimitUse as WireUse } from '@millrace/proto/v1/limits';
+import type { Api } from './api/gen/api.ts';
 import { parseDuration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
 import type { CallOptions } from './options.ts';
 import { typeOfQueue } from './queue-names.ts';
-import type { Transport } from './transport.ts';
 
 /** A number of jobs in a time, such as '50/s', '100/m', '1000/h' or '5/10s'. They start evenly spaced. */
 export type JobRate = `${number}/${number | ''}${'ms' | 's' | 'm' | 'h' | 'd'}`;
@@ -86,23 +85,20 @@ export interface LimitCommands {
 }
 
 const INT32_MAX = 2 ** 31 - 1;
-const IDEMPOTENT = { idempotent: true };
 
-/** Creates the commands on top of a transport. */
-export function createLimitCommands(transport: Transport): LimitCommands {
+/** Creates the commands on top of the generated calls. */
+export function createLimitCommands(api: Api): LimitCommands {
   const commands: LimitCommands = {
     async setJobLimit({ type, concurrency, rate, by = '' }, options) {
       if (concurrency !== undefined && !isCount(concurrency))
         throw invalidArgument(`Expected a concurrency from 1 to 1000000, but got ${String(concurrency)}`);
-      const limit = { type, concurrency: concurrency ?? 0, ...rateToWire(rate), by };
-      await transport.unary(LimitsService.setJobLimit, { limit }, IDEMPOTENT, options);
+      await api.setJobLimit({ limit: { type, concurrency, ...rateToWire(rate), by } }, options);
     },
-    removeJobLimit: ({ type }, options) => transport.unary(LimitsService.removeJobLimit, { type }, IDEMPOTENT, options),
+    removeJobLimit: api.removeJobLimit,
     setQueueLimit: async ({ queue, ...limit }, options) => commands.setJobLimit({ ...limit, type: typeOfQueue(queue) }, options),
     removeQueueLimit: async ({ queue }, options) => commands.removeJobLimit({ type: typeOfQueue(queue) }, options),
     async listJobLimits(request, options) {
-      const type = request?.type ?? '';
-      const { limits, isIncomplete, gaps } = await transport.unary(LimitsService.listJobLimits, { type }, IDEMPOTENT, options);
+      const { limits, isIncomplete, gaps } = await api.listJobLimits(request, options);
       return { limits: limits.map(fromWire), isIncomplete, gaps };
     },
   };
@@ -113,16 +109,16 @@ function isCount(value: number): boolean {
   return Number.isInteger(value) && value >= 1 && value <= INT32_MAX;
 }
 
-function rateToWire(rate: JobRate | undefined): { readonly rateCount: number; readonly ratePeriodMs: number } {
-  if (rate === undefined) return { rateCount: 0, ratePeriodMs: 0 };
+function rateToWire(rate: JobRate | undefined): Pick<Api.JobLimitInput, 'rateCount' | 'ratePeriod'> {
+  if (rate === undefined) return {};
   const [, count, period = ''] = /^(\d+)\/([\w ]+)$/.exec(rate) ?? [];
   const [rateCount, ratePeriodMs] = [Number(count), readDurationMs(/^(ms|s|m|h|d)$/.test(period) ? `1${period}` : period) ?? 0];
-  if (isCount(rateCount) && isCount(ratePeriodMs)) return { rateCount, ratePeriodMs };
+  if (isCount(rateCount) && isCount(ratePeriodMs)) return { rateCount, ratePeriod: ratePeriodMs };
   throw invalidArgument(`Expected a rate of whole numbers, such as '50/s', '100/m', '1000/h' or '5/10s', but got ${JSON.stringify(rate)}`);
 }
 
-function fromWire({ limit, ...use }: WireUse): JobLimitUse {
-  const { type = '', concurrency = 0, rateCount = 0, ratePeriodMs = 0, by = '' } = limit ?? {};
+function fromWire({ limit, ...use }: Api.JobLimitUse): JobLimitUse {
+  const { type, concurrency, rateCount, ratePeriod: ratePeriodMs, by } = limit;
   const unit = (['d', 'h', 'm', 's'] as const).find((one) => ratePeriodMs % parseDuration(`1${one}`) === 0) ?? 'ms';
   const length = ratePeriodMs / parseDuration(`1${unit}`);
   const rate = rateCount === 0 ? undefined : (`${rateCount}/${length === 1 ? '' : length}${unit}` as const);

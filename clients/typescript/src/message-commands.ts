@@ -1,8 +1,9 @@
 /** Commands for messages, signals and conditions. */
 import { GatewayService } from '@millrace/proto/gateway';
-import { CommandsService, type EvaluateConditionalRequest as WireEvaluation } from '@millrace/proto/v1/commands';
+import { CommandsService } from '@millrace/proto/v1/commands';
+import type { Api } from './api/gen/api.ts';
 import { type Duration, parseDuration } from './duration.ts';
-import { type Key, type KeyInput, keyFromWire, keyToWire, type ProcessDefinitionKey, type ProcessInstanceKey } from './keys.ts';
+import { type Key, type KeyInput, keyFromWire, type ProcessDefinitionKey, type ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import { type Written, writtenFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
@@ -119,7 +120,7 @@ export interface MessageCommands {
 }
 
 /** Creates the commands on top of a transport. */
-export function createMessageCommands(transport: Transport): MessageCommands {
+export function createMessageCommands(transport: Transport, api: Api): MessageCommands {
   return {
     async publishMessage(request, options) {
       const message = {
@@ -144,53 +145,21 @@ export function createMessageCommands(transport: Transport): MessageCommands {
       const { key, tenantId, positions } = await write(transport, GatewayService.publishMessage, message, { idempotent }, options);
       return { messageKey: keyFromWire(key), tenantId, positions };
     },
-    async correlateMessage(request, options) {
-      const message = {
-        name: request.name,
-        correlationKey: request.correlationKey ?? '',
-        variables: encodeVariablesLeniently(request.variables),
-        tenantId: request.tenantId ?? transport.tenantId,
-        requestId: request.requestId ?? '',
-      };
-      const answer = await transport.unary(CommandsService.correlateMessage, message, { idempotent: message.requestId !== '' }, options);
-      const { messageKey, processInstanceKey, tenantId } = answer;
-      return {
-        messageKey: keyFromWire(messageKey),
-        processInstanceKey: keyFromWire(processInstanceKey),
-        tenantId,
-        ...writtenFromWire(answer),
-      };
+    async correlateMessage({ name, correlationKey, variables, tenantId, requestId }, options) {
+      const request = { name, correlationKey, variables, tenantId, requestId: requestId ?? '' };
+      const { repeated: _, ...answer } = await api.correlateMessage(request, options);
+      return answer;
     },
-    async broadcastSignal({ signalName, variables, tenantId }, options) {
-      const message = { signalName, variables: encodeVariablesLeniently(variables), tenantId: tenantId ?? transport.tenantId };
-      const answer = await write(transport, GatewayService.broadcastSignal, message, { idempotent: false }, options);
-      return { signalKey: keyFromWire(answer.key), tenantId: answer.tenantId, positions: answer.positions };
+    async broadcastSignal(request, options) {
+      const { key, ...answer } = await api.broadcastSignal(request, options);
+      return { signalKey: key, ...answer };
     },
-    async evaluateConditional({ variables, processDefinitionKey, tenantId, requestId }, options) {
-      const evaluation = {
-        tenantId: tenantId ?? transport.tenantId,
-        processDefinitionKey: processDefinitionKey === undefined ? undefined : keyToWire(processDefinitionKey),
-        variables: encodeVariablesLeniently(variables),
-      };
-      const answer =
-        requestId === undefined
-          ? await write(transport, GatewayService.evaluateConditional, evaluation, { idempotent: false }, options)
-          : await evaluateOnce(transport, { evaluation, requestId }, options);
-      return {
-        conditionalEvaluationKey: keyFromWire(answer.conditionalEvaluationKey),
-        instances: answer.processInstances.map((instance) => ({
-          processDefinitionKey: keyFromWire(instance.processDefinitionKey),
-          processInstanceKey: keyFromWire(instance.processInstanceKey),
-        })),
-        tenantId: answer.tenantId,
-        positions: answer.positions,
-      };
+    async evaluateConditional(evaluation, options) {
+      const { requestId } = evaluation;
+      const { conditionalEvaluationKey, processInstances, tenantId, positions } = await (requestId === undefined
+        ? api.evaluateConditional(evaluation, options)
+        : api.evaluateConditionalOnce({ evaluation, requestId }, options));
+      return { conditionalEvaluationKey, instances: processInstances, tenantId, positions };
     },
   };
-}
-
-/** Uses Millrace's own call, which knows request ids. */
-async function evaluateOnce(transport: Transport, request: WireEvaluation, options: CallOptions | undefined) {
-  const answer = await transport.unary(CommandsService.evaluateConditional, request, { idempotent: true }, options);
-  return { ...answer, ...writtenFromWire(answer) };
 }

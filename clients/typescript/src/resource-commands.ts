@@ -1,13 +1,13 @@
 /** Commands for deployed resources: processes, decisions and forms. */
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { type DeployResourceResponse, GatewayService } from '@millrace/proto/gateway';
+import { GatewayService } from '@millrace/proto/gateway';
+import type { Api } from './api/gen/api.ts';
 import { invalidArgument, messageOf } from './errors.ts';
-import { type Key, type KeyInput, keyFromWire, keyToWire, type ProcessDefinitionKey } from './keys.ts';
+import { type Key, type KeyInput, keyToWire, type ProcessDefinitionKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { Written } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { decodeValue, encodeVariablesLeniently } from './variables.ts';
 import { write } from './write.ts';
 
 /**
@@ -156,37 +156,31 @@ export interface ResourceCommands {
 const listHint = "Several files are a list: deploy(['order.bpmn', 'price.dmn'])";
 
 /** Creates the commands on top of a transport. */
-export function createResourceCommands(transport: Transport): ResourceCommands {
+export function createResourceCommands(transport: Transport, api: Api): ResourceCommands {
   return {
     async deploy(resources, options) {
       // Plain JavaScript: without this, the second file of deploy('a.bpmn', 'b.bpmn') would be left out in silence.
       if (options !== undefined && typeof options !== 'object')
         throw invalidArgument(`Expected options after the files, but got ${JSON.stringify(options)}. ${listHint}`);
       const list: readonly Deployable[] = isList(resources) ? resources : [resources];
-      const tenantId = options?.tenantId ?? transport.tenantId;
+      const tenantId = options?.tenantId;
       const message = { resources: await Promise.all(list.map(resourceToWire)), tenantId, onlyChanged: options?.onlyChanged };
-      return deployedFromWire(await write(transport, GatewayService.deployResource, message, { idempotent: true }, options));
+      return deployedFromWire(await api.deployResource(message, options));
     },
     async deleteResource({ resourceKey, operationReference, deleteHistory }, options) {
       const message = { resourceKey: keyToWire(resourceKey), operationReference, deleteHistory };
       return write(transport, GatewayService.deleteResource, message, { idempotent: true }, options);
     },
-    async evaluateDecision({ decisionId, decisionKey, variables, tenantId }, options) {
-      const message = {
-        decisionKey: decisionKey === undefined ? 0n : keyToWire(decisionKey),
-        decisionId: decisionId ?? '',
-        variables: encodeVariablesLeniently(variables),
-        tenantId: tenantId ?? transport.tenantId,
-      };
-      const answer = await write(transport, GatewayService.evaluateDecision, message, { idempotent: true }, options);
+    async evaluateDecision(request, options) {
+      const answer = await api.evaluateDecision(request, options);
       return {
         decisionId: answer.decisionId,
-        decisionKey: keyFromWire(answer.decisionKey),
+        decisionKey: answer.decisionKey,
         name: answer.decisionName,
         version: answer.decisionVersion,
         decisionRequirementsId: answer.decisionRequirementsId,
-        decisionRequirementsKey: keyFromWire(answer.decisionRequirementsKey),
-        output: decodeValue(answer.decisionOutput),
+        decisionRequirementsKey: answer.decisionRequirementsKey,
+        output: answer.decisionOutput,
         evaluated: answer.evaluatedDecisions.map(evaluatedFromWire),
         failure: answer.failedDecisionId === '' ? undefined : { decisionId: answer.failedDecisionId, message: answer.failureMessage },
         tenantId: answer.tenantId,
@@ -229,30 +223,24 @@ function refuseResource(resource: unknown): never {
   throw invalidArgument(`Expected a path, a URL or { name, content } to deploy, but got ${given}. ${listHint}`);
 }
 
-function deployedFromWire(answer: DeployResourceResponse & Written): Deployed {
+function deployedFromWire(answer: Api.DeployResourceResponse & Written): Deployed {
   const processes: DeployedProcess[] = [];
   const decisions: DeployedDecision[] = [];
   const decisionRequirements: DeployedDecisionRequirements[] = [];
   const forms: DeployedForm[] = [];
   for (const { process, decision, decisionRequirements: requirements, form } of answer.deployments) {
     if (process !== undefined) {
-      const { bpmnProcessId, version, resourceName, tenantId } = process;
-      processes.push({
-        processId: bpmnProcessId,
-        version,
-        processDefinitionKey: keyFromWire(process.processDefinitionKey),
-        resourceName,
-        tenantId,
-      });
+      const { bpmnProcessId, ...others } = process;
+      processes.push({ processId: bpmnProcessId, ...others });
     }
     if (decision !== undefined) {
       decisions.push({
         decisionId: decision.dmnDecisionId,
         name: decision.dmnDecisionName,
         version: decision.version,
-        decisionKey: keyFromWire(decision.decisionKey),
+        decisionKey: decision.decisionKey,
         decisionRequirementsId: decision.dmnDecisionRequirementsId,
-        decisionRequirementsKey: keyFromWire(decision.decisionRequirementsKey),
+        decisionRequirementsKey: decision.decisionRequirementsKey,
         tenantId: decision.tenantId,
       });
     }
@@ -261,54 +249,30 @@ function deployedFromWire(answer: DeployResourceResponse & Written): Deployed {
         decisionRequirementsId: requirements.dmnDecisionRequirementsId,
         name: requirements.dmnDecisionRequirementsName,
         version: requirements.version,
-        decisionRequirementsKey: keyFromWire(requirements.decisionRequirementsKey),
+        decisionRequirementsKey: requirements.decisionRequirementsKey,
         resourceName: requirements.resourceName,
         tenantId: requirements.tenantId,
       });
     }
-    if (form !== undefined) {
-      const { formId, version, resourceName, tenantId } = form;
-      forms.push({ formId, version, formKey: keyFromWire(form.formKey), resourceName, tenantId });
-    }
+    if (form !== undefined) forms.push(form);
   }
   const { tenantId, warnings, positions } = answer;
-  return { deploymentKey: keyFromWire(answer.key), tenantId, processes, decisions, decisionRequirements, forms, warnings, positions };
+  return { deploymentKey: answer.key, tenantId, processes, decisions, decisionRequirements, forms, warnings, positions };
 }
 
-function evaluatedFromWire(decision: {
-  readonly decisionId: string;
-  readonly decisionKey: bigint;
-  readonly decisionName: string;
-  readonly decisionVersion: number;
-  readonly decisionType: string;
-  readonly decisionOutput: string;
-  readonly evaluatedInputs: readonly { readonly inputId: string; readonly inputName: string; readonly inputValue: string }[];
-  readonly matchedRules: readonly {
-    readonly ruleId: string;
-    readonly ruleIndex: number;
-    readonly evaluatedOutputs: readonly { readonly outputId: string; readonly outputName: string; readonly outputValue: string }[];
-  }[];
-}): EvaluatedDecision {
+function evaluatedFromWire(decision: Api.EvaluatedDecision): EvaluatedDecision {
   return {
     decisionId: decision.decisionId,
-    decisionKey: keyFromWire(decision.decisionKey),
+    decisionKey: decision.decisionKey,
     name: decision.decisionName,
     version: decision.decisionVersion,
     type: decision.decisionType,
-    output: decodeValue(decision.decisionOutput),
-    inputs: decision.evaluatedInputs.map(({ inputId, inputName, inputValue }) => ({
-      id: inputId,
-      name: inputName,
-      value: decodeValue(inputValue),
-    })),
+    output: decision.decisionOutput,
+    inputs: decision.evaluatedInputs.map(({ inputId, inputName, inputValue }) => ({ id: inputId, name: inputName, value: inputValue })),
     matchedRules: decision.matchedRules.map(({ ruleId, ruleIndex, evaluatedOutputs }) => ({
       ruleId,
       index: ruleIndex,
-      outputs: evaluatedOutputs.map(({ outputId, outputName, outputValue }) => ({
-        id: outputId,
-        name: outputName,
-        value: decodeValue(outputValue),
-      })),
+      outputs: evaluatedOutputs.map(({ outputId, outputName, outputValue }) => ({ id: outputId, name: outputName, value: outputValue })),
     })),
   };
 }

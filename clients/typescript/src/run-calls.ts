@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
 import { FanOutsService, JournalState } from '@millrace/proto/v1/journal';
 import * as wire from '@millrace/proto/v1/runs';
+import type { Api } from './api/gen/api.ts';
 import { checkInput, requestOf } from './enqueue-calls.ts';
 import { invalidArgument } from './errors.ts';
 import type { EnqueueItem } from './job-definition.ts';
@@ -16,8 +17,8 @@ import { CALL_OPTION_NAMES } from './request-fields.ts';
 import { watchRuns } from './run-watch.ts';
 import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs, SendOptions } from './runs.ts';
 import type { Method, Transport } from './transport.ts';
-import { decodeVariables, encodeVariables } from './variables.ts';
-import { numberOf, textsOf, timeToWire } from './wire-values.ts';
+import { encodeVariables } from './variables.ts';
+import { numberOf, textsOf } from './wire-values.ts';
 
 const { RunsService: service } = wire;
 
@@ -26,31 +27,24 @@ const STATES: readonly RunState[] = ['delayed', 'waiting', 'running', 'sleeping'
 const FILTER_NAMES: NamesOf<RunFilter> = { job: true, queue: true, state: true, tags: true, before: true, tenantId: true };
 const PAGE_SIZE = 250;
 
-export function runCalls(transport: Transport): Runs {
-  // After an unknown outcome, a second cancellation could hit the next run with the id, and a second retry run it twice.
-  const call = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined, idempotent = false): Promise<A> => {
+export function runCalls(transport: Transport, api: Api): Runs {
+  const read = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined): Promise<A> => {
     checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
-    return transport.unary(method, request, { idempotent }, options);
+    return transport.unary(method, request, { idempotent: true }, options);
   };
-  async function* pages(request: Partial<wire.ListRunsRequest>, options: CallOptions | undefined): AsyncGenerator<wire.Run> {
-    let pageToken = '';
-    do {
-      const page = await call(service.listRuns, { filter: undefined, pageSize: PAGE_SIZE, ...request, pageToken }, options, true);
-      yield* page.runs;
-      pageToken = page.nextPageToken;
-    } while (pageToken !== '');
-  }
+  const pages = (request: Api.ListRunsRequest, options: CallOptions | undefined) =>
+    api.listRunsAll({ pageSize: PAGE_SIZE, ...request }, options);
   const changeAll =
-    (method: Method<wire.CancelRunsRequest, wire.CancelRunsResponse>) =>
+    (change: Api['cancelRuns']) =>
     async (given: RunFilter, { rate, onProgress, ...options }: ChangeRunsOptions = {}): Promise<ChangedRuns> => {
       if (rate !== undefined && !(Number.isInteger(rate) && rate >= 1))
         throw invalidArgument(`Expected a whole number of runs per second from 1 in 'rate', but got ${rate}`);
       const pageSize = Math.min(rate ?? 0, PAGE_SIZE);
-      const filter = filterToWire(given, transport);
+      const filter = filterOf(given, transport);
       let [count, skipped, pageToken] = [0, 0, ''];
       for (;;) {
         const startMs = performance.now();
-        const page = await call(method, { filter, pageToken, pageSize }, options);
+        const page = await change({ filter, pageToken, pageSize }, options);
         [count, skipped, pageToken] = [count + page.count, skipped + page.skipped, page.nextPageToken];
         if (pageToken === '') return { count, skipped };
         onProgress?.({ count, skipped });
@@ -59,35 +53,32 @@ export function runCalls(transport: Transport): Runs {
       }
     };
   return {
-    get: async (ref, options) => runOf(await call(service.getRun, { ref: refToWire(ref, transport) }, options, true)) as never,
-    cancel: async (ref, options) => runOf(await call(service.cancelRun, { ref: refToWire(ref, transport) }, options)) as never,
+    get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options)) as never,
+    cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options)) as never,
     async retry(ref, { fromStep, ...options } = {}) {
       if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
         throw invalidArgument("Expected the name of a step in 'fromStep'");
-      return runOf(await call(service.retryRun, { ref: refToWire(ref, transport), fromStep: fromStep ?? '' }, options)) as never;
+      return runOf(await api.retryRun({ ref: refToWire(ref, transport), fromStep }, options)) as never;
     },
     send: (ref, name, data, options) => send(transport, ref, name, data, options),
     async journal(ref, options) {
-      const { jobKey, variables, journal } = await call(service.getRunJournal, { ref: refToWire(ref, transport) }, options, true);
+      const { jobKey, variables, journal } = await read(service.getRunJournal, { ref: refToWire(ref, transport) }, options);
       return { ...stateFromWire(journal ?? JournalState.create()), jobKey: keyFromWire<'job'>(jobKey), variablesJson: variables };
     },
     async outcomes({ jobKey, leaseToken = '', fanOut, offset }, options) {
-      const page = await call(FanOutsService.readOutcomes, { jobKey: keyToWire(jobKey), leaseToken, fanOut, offset }, options, true);
+      const page = await read(FanOutsService.readOutcomes, { jobKey: keyToWire(jobKey), leaseToken, fanOut, offset }, options);
       return page.outcomes.map(({ value, failure }) => ({ value, failure }));
     },
     async *list(filter = {}, options) {
-      for await (const run of pages({ filter: filterToWire(filter, transport) }, options)) yield summaryOf(run);
+      for await (const run of pages({ filter: filterOf(filter, transport) }, options)) yield summaryOf(run);
     },
-    async count(filter = {}, options) {
-      const counts = await call(service.countRuns, { filter: filterToWire(filter, transport) }, options, true);
-      return Object.fromEntries(STATES.map((state) => [state, Number(counts[state])])) as Record<RunState, number>;
-    },
+    count: async (filter = {}, options) => api.countRuns({ filter: filterOf(filter, transport) }, options),
     async *watch(filter = {}, options) {
-      for await (const run of watchRuns(filterToWire(filter, transport), (request) => pages(request, options), options?.signal))
+      for await (const run of watchRuns(filterOf(filter, transport), (request) => pages(request, options), options?.signal))
         yield summaryOf(run);
     },
-    cancelAll: changeAll(service.cancelRuns),
-    retryAll: changeAll(service.retryRuns),
+    cancelAll: changeAll(api.cancelRuns),
+    retryAll: changeAll(api.retryRuns),
   };
 }
 
@@ -120,13 +111,13 @@ function refToWire(ref: RunRef<unknown, unknown>, transport: Transport): wire.Ru
   if (typeof ref !== 'object' || ref === null) return wire.RunRef.create({ key: keyToWire(ref) });
   if ('key' in ref) return refToWire(ref.key, transport);
   checkNames('fields that name a run', ref, { job: true, id: true, tenantId: true });
-  const { types, tenantId } = filterToWire({ job: ref.job, tenantId: ref.tenantId }, transport);
+  const { types, tenantId } = filterOf({ job: ref.job, tenantId: ref.tenantId }, transport);
   if (types.length !== 1 || typeof ref.id !== 'string')
     throw invalidArgument('Expected the key of a run, or { job, id } with a text as the id');
   return { key: 0n, type: types[0] ?? '', id: ref.id, tenantId };
 }
 
-function filterToWire(filter: RunFilter, transport: Transport): wire.RunFilter {
+function filterOf(filter: RunFilter, transport: Transport): Api.RunFilter & Pick<wire.RunFilter, 'types' | 'tenantId'> {
   if (typeof filter !== 'object' || filter === null)
     throw invalidArgument(`Expected a filter such as { job, state }, but got ${typeof filter}`);
   checkNames('fields of a filter of runs', filter, FILTER_NAMES);
@@ -145,37 +136,34 @@ function filterToWire(filter: RunFilter, transport: Transport): wire.RunFilter {
       'job',
       jobs.map((one) => (typeof one === 'string' ? one : one?.type)),
     ),
-    states: [state].flat().map((one) => numberOf('state', STATES, one) as wire.RunState),
+    states: [state].flat().map((one) => STATES[numberOf('state', STATES, one) - 1] ?? 'unspecified'),
     tags: textsOf('tags', tags),
     queue: checkedQueue(filter.queue),
-    beforeMs: before === undefined ? undefined : timeToWire(before, 'before'),
+    before,
     tenantId,
   };
 }
 
-function summaryOf(run: wire.Run): RunSummary {
-  const { tenantId, attempt, tags, error, hasIncident, progress, callerKey } = run;
-  const countOf = (count: bigint | undefined): number | undefined => (count === undefined ? undefined : Number(count));
-  const timeOf = (ms: bigint | undefined): string | undefined => (ms === undefined ? undefined : new Date(Number(ms)).toISOString());
+function summaryOf(run: Api.Run): RunSummary {
+  const { key, tenantId, attempt, tags, queue, error, hasIncident, progress, callerKey } = run;
   return {
-    key: keyFromWire<'processInstance'>(run.key),
+    key,
     job: run.type,
     id: run.id || undefined,
     tenantId,
-    state: STATES[run.state - 1] as RunState,
+    state: run.state as RunState,
     attempt,
     tags,
     sequence: run.sequence || undefined,
-    queue: run.queue,
+    queue,
     error,
     hasIncident,
-    progress: progress && { done: countOf(progress.done), of: countOf(progress.of), message: progress.message },
-    times: { enqueuedAt: timeOf(run.enqueuedAtMs), dueAt: timeOf(run.dueAtMs), endedAt: timeOf(run.endedAtMs) },
-    callerKey: callerKey === undefined ? undefined : keyFromWire<'processInstance'>(callerKey),
+    progress: progress && { done: progress.done, of: progress.of, message: progress.message },
+    times: { enqueuedAt: run.enqueuedAt?.toISOString(), dueAt: run.dueAt?.toISOString(), endedAt: run.endedAt?.toISOString() },
+    callerKey,
   };
 }
 
-function runOf({ run }: wire.GetRunResponse): Run | undefined {
-  const [input, result] = [run?.input, run?.result].map((json) => (json === undefined ? undefined : decodeVariables(json)));
-  return run && { ...summaryOf(run), input, result, isUndoing: run.undoing, unreadMessages: run.unreadMessages };
+function runOf({ run }: Api.GetRunResponse): Run | undefined {
+  return run && { ...summaryOf(run), input: run.input, result: run.result, isUndoing: run.undoing, unreadMessages: run.unreadMessages };
 }

@@ -1,6 +1,6 @@
 /** Follows runs by asking again and again for those that have changed. All times are the brokers', so this machine's clock does not matter. */
 import { setTimeout } from 'node:timers/promises';
-import { type ListRunsRequest, type Run, RunFilter, RunState } from '@millrace/proto/v1/runs';
+import type { Api } from './api/gen/api.ts';
 import { MillraceError } from './errors.ts';
 
 /** The pause between two looks, ms. After a slow look it is a multiple of that, so that a watch does not keep the history busy. */
@@ -13,24 +13,17 @@ const OVERLAPPING_LOOKS = 10;
 /** Most runs that one look may find. */
 const WATCHED_MAX = 100_000;
 
-const OPEN = [
-  RunState.RUN_STATE_DELAYED,
-  RunState.RUN_STATE_WAITING,
-  RunState.RUN_STATE_RUNNING,
-  RunState.RUN_STATE_SLEEPING,
-  RunState.RUN_STATE_RETRYING,
-  RunState.RUN_STATE_FAILED,
-];
+const OPEN: readonly Api.RunState[] = ['delayed', 'waiting', 'running', 'sleeping', 'retrying', 'failed'];
 
-type List = (request: Partial<ListRunsRequest>) => AsyncGenerator<Run>;
+type List = (request: Api.ListRunsRequest) => AsyncIterableIterator<Api.Run>;
 
-function versionOf({ state, attempt, progress }: Run): string {
+function versionOf({ state, attempt, progress }: Api.Run): string {
   return [state, attempt, progress?.done, progress?.of, progress?.message].join(' ');
 }
 
 /** The oldest first. */
-async function look(runs: AsyncIterable<Run>, isWanted: (run: Run) => boolean = () => true): Promise<readonly Run[]> {
-  const found: Run[] = [];
+async function look(runs: AsyncIterable<Api.Run>, isWanted: (run: Api.Run) => boolean = () => true): Promise<readonly Api.Run[]> {
+  const found: Api.Run[] = [];
   for await (const run of runs)
     if (isWanted(run) && found.push(run) > WATCHED_MAX)
       throw new MillraceError('RESOURCE_EXHAUSTED', `Expected to watch at most ${WATCHED_MAX} runs at once: narrow the filter`, {
@@ -39,7 +32,7 @@ async function look(runs: AsyncIterable<Run>, isWanted: (run: Run) => boolean = 
   return found.reverse();
 }
 
-export async function* watchRuns(filter: RunFilter, list: List, signal: AbortSignal | undefined): AsyncGenerator<Run> {
+export async function* watchRuns(filter: Api.RunFilter, list: List, signal: AbortSignal | undefined): AsyncGenerator<Api.Run> {
   try {
     yield* changes(filter, list, signal);
   } catch (error) {
@@ -47,21 +40,21 @@ export async function* watchRuns(filter: RunFilter, list: List, signal: AbortSig
   }
 }
 
-async function* changes(filter: RunFilter, list: List, signal: AbortSignal | undefined): AsyncGenerator<Run> {
-  const newest = await list({ filter: RunFilter.create({ tenantId: filter.tenantId }), pageSize: 1 }).next();
-  let latestMs = (newest.done ? undefined : newest.value.changedAtMs) ?? 0n;
+async function* changes(filter: Api.RunFilter, list: List, signal: AbortSignal | undefined): AsyncGenerator<Api.Run> {
+  const newest = await list({ filter: { tenantId: filter.tenantId }, pageSize: 1 }).next();
+  let latestMs = (newest.done ? undefined : newest.value.changedAt?.getTime()) ?? 0;
   const starts = [latestMs];
-  const ended = await look(list({ filter, changedSinceMs: latestMs }), ({ endedAtMs }) => endedAtMs !== undefined);
-  const states = OPEN.filter((state) => filter.states.length === 0 || filter.states.includes(state));
-  const open = states.length === 0 ? [] : await look(list({ filter: { ...filter, states } }), ({ endedAtMs }) => endedAtMs === undefined);
+  const ended = await look(list({ filter, changedSince: latestMs }), ({ endedAt }) => endedAt !== undefined);
+  const states = OPEN.filter((state) => !filter.states?.length || filter.states.includes(state));
+  const open = states.length === 0 ? [] : await look(list({ filter: { ...filter, states } }), ({ endedAt }) => endedAt === undefined);
   yield* open;
   for (let seen = [...ended, ...open], pauseMs = PAUSE_MS; ; ) {
     const versions = new Map(seen.map((run) => [run.key, versionOf(run)]));
     await setTimeout(pauseMs, undefined, { signal });
     const beganMs = performance.now();
-    seen = [...(await look(list({ filter, changedSinceMs: starts[0] })))];
+    seen = [...(await look(list({ filter, changedSince: starts[0] })))];
     pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS, PAUSE_PER_LOOK_TIME * (performance.now() - beganMs)));
-    for (const { changedAtMs = 0n } of seen) if (changedAtMs > latestMs) latestMs = changedAtMs;
+    for (const { changedAt } of seen) latestMs = Math.max(latestMs, changedAt?.getTime() ?? 0);
     if (starts.push(latestMs) > OVERLAPPING_LOOKS) starts.shift();
     yield* seen.filter((run) => versions.get(run.key) !== versionOf(run));
   }

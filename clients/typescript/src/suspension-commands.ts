@@ -1,12 +1,11 @@
 /** Suspends and resumes process instances, processes and job types. Millrace only: other gateways answer UNIMPLEMENTED. */
 
-import { SuspensionKind, SuspensionsService, type Suspension as WireSuspension } from '@millrace/proto/v1/suspensions';
+import type { Api } from './api/gen/api.ts';
 import { invalidArgument } from './errors.ts';
-import { type KeyInput, keyToWire, type ProcessInstanceKey } from './keys.ts';
+import type { KeyInput, ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
-import { type PositionToken, tokensToWire, type Written, writtenFromWire } from './position-token.ts';
+import type { PositionToken, Written } from './position-token.ts';
 import { typeOfQueue } from './queue-names.ts';
-import type { Transport } from './transport.ts';
 
 /** What to suspend or resume. Name exactly one of `processInstanceKey`, `processId`, `jobType` and `queue`. */
 export interface SuspensionTarget {
@@ -98,56 +97,36 @@ export interface SuspensionCommands {
   ): Promise<{ readonly suspensions: readonly Suspension[]; readonly hasMore: boolean; readonly gaps: readonly string[] }>;
 }
 
-const SUSPEND = [SuspensionsService.suspendProcessInstance, SuspensionsService.suspendProcess, SuspensionsService.suspendJobType] as const;
-const RESUME = [SuspensionsService.resumeProcessInstance, SuspensionsService.resumeProcess, SuspensionsService.resumeJobType] as const;
-
-/** Creates the commands on top of a transport. */
-export function createSuspensionCommands(transport: Transport): SuspensionCommands {
-  async function change(
-    methods: typeof SUSPEND | typeof RESUME,
-    request: SuspendRequest,
-    options?: CallOptions,
-  ): Promise<SuspensionChange> {
-    const { processInstanceKey, processId, queue, tenantId = transport.tenantId, reason = '' } = request;
-    if ([processInstanceKey, processId, request.jobType, queue].filter((named) => named !== undefined).length !== 1)
-      throw invalidArgument('Expected exactly one of processInstanceKey, processId and jobType, or else a queue');
-    const jobType = queue === undefined ? request.jobType : typeOfQueue(queue);
-    const [ofInstance, ofProcess, ofJobType] = methods;
-    if (processInstanceKey !== undefined) {
-      // A repeat would be refused although the first call has succeeded.
-      const message = { processInstanceKey: keyToWire(processInstanceKey), reason };
-      return { ...writtenFromWire(await transport.unary(ofInstance, message, { idempotent: false }, options)), changed: true };
-    }
-    const answer =
-      processId === undefined
-        ? await transport.unary(ofJobType, { jobType: jobType ?? '', tenantId, reason }, { idempotent: true }, options)
-        : await transport.unary(ofProcess, { processId, tenantId, reason }, { idempotent: true }, options);
-    return { ...writtenFromWire(answer), changed: answer.changed };
-  }
+/** Creates the commands on top of the generated calls. */
+export function createSuspensionCommands(api: Api): SuspensionCommands {
+  const change =
+    (verb: 'suspend' | 'resume') =>
+    async (request: SuspendRequest, options?: CallOptions): Promise<SuspensionChange> => {
+      const { processInstanceKey, processId, queue, tenantId, reason } = request;
+      if ([processInstanceKey, processId, request.jobType, queue].filter((named) => named !== undefined).length !== 1)
+        throw invalidArgument('Expected exactly one of processInstanceKey, processId and jobType, or else a queue');
+      if (processInstanceKey !== undefined)
+        return { ...(await api[`${verb}ProcessInstance`]({ processInstanceKey, reason }, options)), changed: true };
+      if (processId !== undefined) return api[`${verb}Process`]({ processId, tenantId, reason }, options);
+      const jobType = queue === undefined ? (request.jobType ?? '') : typeOfQueue(queue);
+      return api[`${verb}JobType`]({ jobType, tenantId, reason }, options);
+    };
   return {
-    suspend: (request, options) => change(SUSPEND, request, options),
-    resume: (request, options) => change(RESUME, request, options),
-    async listSuspensions(request = {}, options) {
-      const { tenantId = transport.tenantId, includeEnded = false, limit = 0, after = [] } = request;
-      const message = { tenantId, includeEnded, limit, after: tokensToWire(after) };
-      const { suspensions, hasMore, gaps } = await transport.unary(
-        SuspensionsService.listSuspensions,
-        message,
-        { idempotent: true },
-        options,
-      );
-      return { suspensions: suspensions.map(fromWire), hasMore, gaps };
+    suspend: change('suspend'),
+    resume: change('resume'),
+    async listSuspensions(request, options) {
+      const { suspensions, hasMore, gaps } = await api.listSuspensions(request, options);
+      return { suspensions: suspensions.map(suspensionOf), hasMore, gaps };
     },
   };
 }
 
-function fromWire({ kind, processInstanceKey, startMs, endMs, ...texts }: WireSuspension): Suspension {
-  const isInstance = kind === SuspensionKind.SUSPENSION_KIND_PROCESS_INSTANCE;
+function suspensionOf({ kind, processInstanceKey, start, end, ...texts }: Api.Suspension): Suspension {
   return {
     ...texts,
-    kind: isInstance ? 'instance' : kind === SuspensionKind.SUSPENSION_KIND_PROCESS ? 'process' : 'jobType',
-    processInstanceKey: isInstance ? processInstanceKey.toString() : undefined,
-    startMs: Number(startMs),
-    endMs: endMs === 0n ? undefined : Number(endMs),
+    kind: kind === 'processInstance' ? 'instance' : kind === 'process' ? kind : 'jobType',
+    processInstanceKey,
+    startMs: start.getTime(),
+    endMs: end?.getTime(),
   };
 }

@@ -2,13 +2,12 @@
  * Commands for user tasks. Millrace only: Zeebe's gRPC contract has none, so other gateways answer
  * UNIMPLEMENTED.
  */
-import { CommandsService } from '@millrace/proto/v1/commands';
+
+import type { Api } from './api/gen/api.ts';
 import { changesToWire, type UserTaskChanges } from './job-commands.ts';
-import { type KeyInput, keyToWire } from './keys.ts';
+import type { KeyInput } from './keys.ts';
 import type { CallOptions } from './options.ts';
-import { type Written, writtenFromWire } from './position-token.ts';
-import type { Transport } from './transport.ts';
-import { encodeVariablesLeniently } from './variables.ts';
+import type { Written } from './position-token.ts';
 
 interface OfUserTask {
   readonly userTaskKey: KeyInput<'userTask'>;
@@ -58,26 +57,13 @@ export interface UserTaskCommands {
   updateUserTask(request: OfUserTask & { readonly changes: Omit<UserTaskChanges, 'assignee'> }, options?: CallOptions): Promise<Written>;
 }
 
-const idempotent = { idempotent: true };
-
-/** Creates the commands on top of a transport. */
-export function createUserTaskCommands(transport: Transport): UserTaskCommands {
+/** Creates the commands on top of the generated calls. */
+export function createUserTaskCommands(api: Api): UserTaskCommands {
   return {
-    async completeUserTask({ userTaskKey, action, variables }, options) {
-      const message = { userTaskKey: keyToWire(userTaskKey), variables: encodeVariablesLeniently(variables), action: action ?? '' };
-      return writtenFromWire(await transport.unary(CommandsService.completeUserTask, message, idempotent, options));
-    },
-    async assignUserTask({ userTaskKey, action, assignee, allowOverride }, options) {
-      const message = { userTaskKey: keyToWire(userTaskKey), assignee, allowOverride, action: action ?? '' };
-      return writtenFromWire(await transport.unary(CommandsService.assignUserTask, message, idempotent, options));
-    },
-    async claimUserTask({ userTaskKey, action, assignee }, options) {
-      const message = { userTaskKey: keyToWire(userTaskKey), assignee, action: action ?? '' };
-      return writtenFromWire(await transport.unary(CommandsService.claimUserTask, message, idempotent, options));
-    },
-    async updateUserTask({ userTaskKey, action, changes }, options) {
-      const message = { userTaskKey: keyToWire(userTaskKey), changes: changesToWire(changes), action: action ?? '' };
-      return writtenFromWire(await transport.unary(CommandsService.updateUserTask, message, idempotent, options));
-    },
+    completeUserTask: api.completeUserTask,
+    assignUserTask: api.assignUserTask,
+    claimUserTask: api.claimUserTask,
+    updateUserTask: async ({ userTaskKey, action, changes }, options) =>
+      api.updateUserTask({ userTaskKey, action, changes: changesToWire(changes) }, options),
   };
 }

@@ -1,9 +1,9 @@
 /** Who is working: connected workers, backlogs and deliveries. Millrace only: other gateways answer UNIMPLEMENTED. */
-import { WorkersService } from '@millrace/proto/v1/workers';
+
+import type { Api } from './api/gen/api.ts';
 import { invalidArgument } from './errors.ts';
-import { type JobKey, keyToWire } from './keys.ts';
+import type { JobKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
-import type { Transport } from './transport.ts';
 
 /** How a worker gets its jobs. 'proxy': it is behind another proxy, and only its name and job types are known. */
 export type WorkerProtocol = 'job-stream' | 'push' | 'grpc-poll' | 'rest-poll' | 'proxy';
@@ -127,31 +127,19 @@ export interface WorkerCommands {
   ): Promise<{ readonly deliveries: readonly JobDelivery[]; readonly gaps: readonly string[] }>;
 }
 
-const IDEMPOTENT = { idempotent: true };
-
-/** Creates the commands on top of a transport. */
-export function createWorkerCommands(transport: Transport): WorkerCommands {
+/** Creates the commands on top of the generated calls. */
+export function createWorkerCommands(api: Api): WorkerCommands {
   return {
     async listWorkers(request, options) {
-      const { workers, jobTypes, gaps } = await transport.unary(
-        WorkersService.listWorkers,
-        { type: request?.type ?? '' },
-        IDEMPOTENT,
-        options,
-      );
+      const { workers, jobTypes, gaps } = await api.listWorkers(request, options);
       return { workers: workers as ConnectedWorker[], jobTypes, gaps };
     },
     async getJobBacklog({ types, tenantId = '' }, options) {
       if (!Array.isArray(types)) throw invalidArgument(`Expected a list of job types, but got ${JSON.stringify(types)}`);
-      return await transport.unary(WorkersService.getJobBacklog, { types, tenantId }, IDEMPOTENT, options);
+      return await api.getJobBacklog({ types, tenantId }, options);
     },
     async listJobDeliveries({ jobKey }, options) {
-      const { deliveries, gaps } = await transport.unary(
-        WorkersService.listJobDeliveries,
-        { jobKey: keyToWire(jobKey) },
-        IDEMPOTENT,
-        options,
-      );
+      const { deliveries, gaps } = await api.listJobDeliveries({ jobKey }, options);
       return { deliveries: deliveries as JobDelivery[], gaps };
     },
   };

@@ -1,0 +1,63 @@
+/** Passes the variables of generated calls through a codec, wherever the contract has them. */
+import { mapField } from './messages.ts';
+import type { Members, MessageShape, Send } from './shapes.ts';
+import { VALUES } from './values.ts';
+
+/** What `@millrace/codec` gives to `client.api`. */
+export interface ApiCodec {
+  /** Copies the variables at once, and returns the function that encodes them. `around` has the fields near them in the request. */
+  prepare(variables: object, around: Readonly<Record<string, unknown>>): () => Promise<object>;
+  open(variables: object): Promise<object>;
+}
+
+type Write = () => Promise<void>;
+
+export function coded(send: Send, codec: ApiCodec): Send {
+  return async (call, request, given) => {
+    // A caller may change its objects as soon as it has the promise.
+    const writes: Write[] = [];
+    const [copy, options] = [prepare(call.request, request as Members, {}, codec, writes), { ...given }];
+    for (const write of writes) await write();
+    const response: Members = await send(call, copy, options);
+    await open(call.response, response, codec);
+    return response as never;
+  };
+}
+
+function prepare(shape: MessageShape, message: Members, outer: Members, codec: ApiCodec, writes: Write[]): Members {
+  const fields = Object.entries(shape).filter(([name]) => message[name] !== undefined);
+  const copy: Members = Object.fromEntries(fields.map(([name]) => [name, message[name]]));
+  // The tenant and the id of a run are in a message beside its data.
+  const parts = fields.filter(([, field]) => field.message && !field.isList).map(([name]) => message[name]);
+  const around = Object.assign({}, outer, ...parts, copy) as Members;
+  for (const [name, field] of fields) {
+    copy[name] = mapField(field, message[name], (one) =>
+      field.message ? prepare(field.message, one as Members, around, codec, writes) : one,
+    );
+    if (field.value !== VALUES.variables) continue;
+    const encode = codec.prepare(message[name] as object, around);
+    writes.push(async () => {
+      copy[name] = await encode();
+    });
+  }
+  return copy;
+}
+
+/** A command has succeeded even if its response has values of a deleted subject: only reading these throws. */
+async function open(shape: MessageShape, message: Members, codec: ApiCodec): Promise<void> {
+  for (const [name, field] of Object.entries(shape)) {
+    const value = message[name];
+    if (value === undefined) continue;
+    if (field.message) for (const part of [value].flat()) await open(field.message, part as Members, codec);
+    if (field.value !== VALUES.variables) continue;
+    try {
+      message[name] = await codec.open(value as object);
+    } catch (error) {
+      Object.defineProperty(message, name, {
+        get(): never {
+          throw error;
+        },
+      });
+    }
+  }
+}

@@ -1,0 +1,50 @@
+/** How the generated tables describe calls and their messages. Types only. */
+import type { CallOptions } from '../options.ts';
+import type { Method } from '../transport.ts';
+
+export type Members = Record<string, unknown>;
+
+/** Converts one kind of value between programs and the wire. */
+export interface ValueShape {
+  /** What the wire has for a value that is left out. */
+  readonly zero: unknown;
+  /** Completes "Expected 'name' to be". */
+  readonly expected: string;
+  /** `toWire` may refuse more, with a more exact message. */
+  fits(value: unknown): boolean;
+  toWire(value: unknown, name: string): unknown;
+  fromWire(value: unknown): unknown;
+}
+
+/** `Field` in the generator's model explains the flags. */
+export type FieldShape = (
+  | { readonly value: ValueShape; readonly message?: undefined }
+  | { readonly message: MessageShape; readonly value?: undefined }
+) & {
+  /** Default: the name that programs use. */
+  readonly wireName?: string;
+  readonly isList?: true;
+  readonly hasPresence?: true;
+  readonly isRequired?: true;
+  readonly zeroIsAbsent?: true;
+  readonly isTenant?: true;
+  readonly isSentEmpty?: true;
+};
+
+export interface MessageShape {
+  readonly [name: string]: FieldShape;
+}
+
+export interface CallShape {
+  readonly method: Method<never, object>;
+  readonly request: MessageShape;
+  readonly response: MessageShape;
+  readonly idempotent: boolean | 'byRequestId';
+  /** The field of the request for which the gateway waits on purpose. */
+  readonly wait?: { readonly wireName: string; readonly defaultMs: number };
+  /** The positions come as metadata. */
+  readonly hasTrailer?: true;
+}
+
+/** The generated signatures give the response its type. */
+export type Send = (call: CallShape, request: object | undefined, options: CallOptions | undefined) => Promise<never>;
