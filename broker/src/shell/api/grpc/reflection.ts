@@ -5,6 +5,7 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { MethodDefinition, ServiceDefinition, UntypedHandleCall, UntypedServiceImplementation } from '@grpc/grpc-js';
+import type { PackageDefinition } from '@grpc/proto-loader';
 import { status } from '../../../core/protocol/status.ts';
 import type { DuplexCall, ServiceHost } from '../wire/calls.ts';
 
@@ -63,7 +64,7 @@ function fileOf(service: string): string {
 async function loadMethods(files: string[]): Promise<ReadonlyMap<string, LoadedMethod>> {
   const [{ ReflectionService }, { loadSync }] = await Promise.all([import('@grpc/reflection'), import('@grpc/proto-loader')]);
   const root = join(dirname(createRequire(import.meta.url).resolve('@millrace/proto/gateway.proto')), '..');
-  const service = new ReflectionService(loadSync(files, { includeDirs: [root] }));
+  const service = new ReflectionService(await withoutOptions(loadSync(files, { includeDirs: [root] })));
   const methods = new Map<string, LoadedMethod>();
   // The package can only add itself to a server. This object has the same method and stores what it
   // gets.
@@ -77,6 +78,21 @@ async function loadMethods(files: string[]): Promise<ReadonlyMap<string, LoadedM
   };
   service.addToServer(catcher);
   return methods;
+}
+
+/** The reflection package does not list descriptor.proto as an import, so clients could not resolve the extensions of options.proto. */
+async function withoutOptions(loaded: PackageDefinition): Promise<PackageDefinition> {
+  const [{ fromBinary, toBinary }, { FileDescriptorProtoSchema: schema }] = await Promise.all([
+    import('@bufbuild/protobuf'),
+    import('@bufbuild/protobuf/wkt'),
+  ]);
+  // All types share one list of files.
+  for (const files of new Set(Object.values(loaded).map((type) => type.fileDescriptorProtos))) {
+    if (!Array.isArray(files)) continue;
+    for (const [index, bytes] of files.entries())
+      files[index] = Buffer.from(toBinary(schema, { ...fromBinary(schema, bytes), extension: [] }));
+  }
+  return loaded;
 }
 
 /** Runs a handler that expects decoded messages on a stream of bytes. */

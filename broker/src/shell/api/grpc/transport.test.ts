@@ -177,6 +177,11 @@ test.each(transports)('%s: reflection lists the services and finds their files, 
     const found = JSON.stringify(await answer({ fileContainingSymbol: 'gateway_protocol.ActivatedJob' }));
     expect(found).toContain('fileDescriptorProto');
     expect(found).not.toContain('errorCode');
+    const own = (await answer({ fileContainingSymbol: 'millrace.v1.Runs' })) as {
+      fileDescriptorResponse: { fileDescriptorProto: Buffer[] };
+    };
+    const described = Buffer.concat(own.fileDescriptorResponse.fileDescriptorProto);
+    expect([described.includes('ListRuns'), described.includes('google.protobuf')]).toEqual([true, false]);
     call.end();
     client.close();
   }
