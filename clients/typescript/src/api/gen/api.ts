@@ -198,6 +198,63 @@ export interface Api {
    */
   readonly handOverJob: (request: Api.HandOverJobRequest, options?: CallOptions) => Promise<Api.HandOverJobResponse & Written>;
   /**
+   * Acts on all instances or incidents that match now. It answers when they are listed, and the broker
+   * then works on them, also after a restart. For 100,000 or more, raise the deadline.
+   *
+   * Errors: INVALID_ARGUMENT for a filter with no condition but the tenant, or with an empty one.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly createBatchOperation: (request: Api.CreateBatchOperationRequest, options?: CallOptions) => Promise<Api.CreateBatchOperationResponse>;
+  /**
+   * Gets a batch operation with its progress.
+   *
+   * Errors: NOT_FOUND.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly getBatchOperation: (request: Api.GetBatchOperationRequest, options?: CallOptions) => Promise<Api.GetBatchOperationResponse>;
+  /**
+   * Stops a batch operation for good. What is done stays done.
+   *
+   * Errors: NOT_FOUND when there is none in a state that allows this.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly cancelBatchOperation: (request: Api.CancelBatchOperationRequest, options?: CallOptions) => Promise<Api.CancelBatchOperationResponse>;
+  /**
+   * Pauses a batch operation.
+   *
+   * Errors: NOT_FOUND when there is none in a state that allows this.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly suspendBatchOperation: (request: Api.SuspendBatchOperationRequest, options?: CallOptions) => Promise<Api.SuspendBatchOperationResponse>;
+  /**
+   * Resumes a paused batch operation.
+   *
+   * Errors: NOT_FOUND when there is none in a state that allows this.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly resumeBatchOperation: (request: Api.ResumeBatchOperationRequest, options?: CallOptions) => Promise<Api.ResumeBatchOperationResponse>;
+  /**
+   * Searches batch operations.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchBatchOperations: (request?: Api.SearchBatchOperationsRequest, options?: CallOptions) => Promise<Api.SearchBatchOperationsResponse>;
+  /** Iterates over the `items` of all pages of `searchBatchOperations`. A page is fetched when it is needed. */
+  readonly searchBatchOperationsAll: (request?: Api.SearchBatchOperationsRequest, options?: CallOptions) => AsyncIterableIterator<Api.BatchOperationInfo>;
+  /**
+   * Searches the items of batch operations.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchBatchOperationItems: (request?: Api.SearchBatchOperationItemsRequest, options?: CallOptions) => Promise<Api.SearchBatchOperationItemsResponse>;
+  /** Iterates over the `items` of all pages of `searchBatchOperationItems`. A page is fetched when it is needed. */
+  readonly searchBatchOperationItemsAll: (request?: Api.SearchBatchOperationItemsRequest, options?: CallOptions) => AsyncIterableIterator<Api.BatchItemInfo>;
+  /**
    * Starts an instance. With `awaitResult` it answers when the instance has completed.
    *
    * Errors: those of CreateProcessInstance in the gateway contract; DEADLINE_EXCEEDED when an awaited
@@ -508,6 +565,103 @@ export interface Api {
    */
   readonly removeSchedule: (request: Api.RemoveScheduleRequest, options?: CallOptions) => Promise<Api.RemoveScheduleResponse>;
   /**
+   * Searches process instances, also by their variables.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchProcessInstances: (request?: Api.SearchProcessInstancesRequest, options?: CallOptions) => Promise<Api.SearchProcessInstancesResponse>;
+  /** Iterates over the `items` of all pages of `searchProcessInstances`. A page is fetched when it is needed. */
+  readonly searchProcessInstancesAll: (request?: Api.SearchProcessInstancesRequest, options?: CallOptions) => AsyncIterableIterator<Api.ProcessInstanceInfo>;
+  /**
+   * Gets a process instance, also by a key from before a move.
+   *
+   * Errors: NOT_FOUND.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly getProcessInstance: (request: Api.GetProcessInstanceRequest, options?: CallOptions) => Promise<Api.GetProcessInstanceResponse>;
+  /**
+   * Searches the elements that instances have reached.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchElementInstances: (request?: Api.SearchElementInstancesRequest, options?: CallOptions) => Promise<Api.SearchElementInstancesResponse>;
+  /** Iterates over the `items` of all pages of `searchElementInstances`. A page is fetched when it is needed. */
+  readonly searchElementInstancesAll: (request?: Api.SearchElementInstancesRequest, options?: CallOptions) => AsyncIterableIterator<Api.ElementInstanceInfo>;
+  /**
+   * Gets the variables that a process instance or an element instance sees. For a user task, name its
+   * element instance.
+   *
+   * Errors: NOT_FOUND.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly getVariables: (request: Api.GetVariablesRequest, options?: CallOptions) => Promise<Api.GetVariablesResponse>;
+  /**
+   * Searches incidents.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchIncidents: (request?: Api.SearchIncidentsRequest, options?: CallOptions) => Promise<Api.SearchIncidentsResponse>;
+  /** Iterates over the `items` of all pages of `searchIncidents`. A page is fetched when it is needed. */
+  readonly searchIncidentsAll: (request?: Api.SearchIncidentsRequest, options?: CallOptions) => AsyncIterableIterator<Api.IncidentInfo>;
+  /**
+   * Searches the jobs of process instances and runs.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchJobs: (request?: Api.SearchJobsRequest, options?: CallOptions) => Promise<Api.SearchJobsResponse>;
+  /** Iterates over the `items` of all pages of `searchJobs`. A page is fetched when it is needed. */
+  readonly searchJobsAll: (request?: Api.SearchJobsRequest, options?: CallOptions) => AsyncIterableIterator<Api.JobInfo>;
+  /**
+   * Searches the latest progress of jobs. Filter by the job or the instance.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchJobProgress: (request?: Api.SearchJobProgressRequest, options?: CallOptions) => Promise<Api.SearchJobProgressResponse>;
+  /** Iterates over the `items` of all pages of `searchJobProgress`. A page is fetched when it is needed. */
+  readonly searchJobProgressAll: (request?: Api.SearchJobProgressRequest, options?: CallOptions) => AsyncIterableIterator<Api.JobProgressInfo>;
+  /**
+   * Searches what handlers have logged. Filter by the job or the instance.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchJobLogs: (request?: Api.SearchJobLogsRequest, options?: CallOptions) => Promise<Api.SearchJobLogsResponse>;
+  /** Iterates over the `items` of all pages of `searchJobLogs`. A page is fetched when it is needed. */
+  readonly searchJobLogsAll: (request?: Api.SearchJobLogsRequest, options?: CallOptions) => AsyncIterableIterator<Api.JobLogInfo>;
+  /**
+   * Searches the steps, sleeps, waits and calls of handlers. Filter by the job or the instance.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchJournalEntries: (request?: Api.SearchJournalEntriesRequest, options?: CallOptions) => Promise<Api.SearchJournalEntriesResponse>;
+  /** Iterates over the `items` of all pages of `searchJournalEntries`. A page is fetched when it is needed. */
+  readonly searchJournalEntriesAll: (request?: Api.SearchJournalEntriesRequest, options?: CallOptions) => AsyncIterableIterator<Api.JournalEntryInfo>;
+  /**
+   * Searches user tasks.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchUserTasks: (request?: Api.SearchUserTasksRequest, options?: CallOptions) => Promise<Api.SearchUserTasksResponse>;
+  /** Iterates over the `items` of all pages of `searchUserTasks`. A page is fetched when it is needed. */
+  readonly searchUserTasksAll: (request?: Api.SearchUserTasksRequest, options?: CallOptions) => AsyncIterableIterator<Api.UserTaskInfo>;
+  /**
+   * Gets a user task.
+   *
+   * Errors: NOT_FOUND.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly getUserTask: (request: Api.GetUserTaskRequest, options?: CallOptions) => Promise<Api.GetUserTaskResponse>;
+  /**
+   * Searches the versions of deployed processes.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchProcessDefinitions: (request?: Api.SearchProcessDefinitionsRequest, options?: CallOptions) => Promise<Api.SearchProcessDefinitionsResponse>;
+  /** Iterates over the `items` of all pages of `searchProcessDefinitions`. A page is fetched when it is needed. */
+  readonly searchProcessDefinitionsAll: (request?: Api.SearchProcessDefinitionsRequest, options?: CallOptions) => AsyncIterableIterator<Api.ProcessDefinitionInfo>;
+  /**
    * Suspends an instance and all that it has called.
    *
    * Errors: NOT_FOUND when it is not running; FAILED_PRECONDITION when it was suspended before, or is
@@ -610,6 +764,69 @@ export declare namespace Api {
   export type BatchOperationType = 'addVariable' | 'cancelProcessInstance' | 'deleteDecisionDefinition' | 'deleteProcessDefinition' | 'deleteProcessInstance' | 'migrateProcessInstance' | 'modifyProcessInstance' | 'resolveIncident' | 'updateVariable' | 'deleteDecisionInstance' | 'unrecognized';
 
   /**
+   * What is done with each item.
+   *
+   * - 'unspecified': None of the others.
+   * - 'cancelProcessInstance': Cancels running instances.
+   * - 'resolveIncident': Tries what has failed again.
+   * - 'migrateProcessInstance': Migrates running instances to another process definition.
+   * - 'modifyProcessInstance': Moves running instances from some elements to others.
+   * - 'addVariable': Sets variables of running instances.
+   * - 'deleteProcessInstance': Deletes finished instances from the history.
+   * - 'suspendProcessInstance': Suspends active instances.
+   * - 'resumeProcessInstance': Resumes suspended instances.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type BatchType = 'unspecified' | 'cancelProcessInstance' | 'resolveIncident' | 'migrateProcessInstance' | 'modifyProcessInstance' | 'addVariable' | 'deleteProcessInstance' | 'suspendProcessInstance' | 'resumeProcessInstance' | 'unrecognized';
+
+  /**
+   * Where a process instance or an element instance stands.
+   *
+   * - 'unspecified': None of the others.
+   * - 'active': It has not ended.
+   * - 'completed': It has reached its end.
+   * - 'terminated': It was canceled or interrupted, or has moved.
+   * - 'suspended': A process instance that waits to be resumed.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type InstanceState = 'unspecified' | 'active' | 'completed' | 'terminated' | 'suspended' | 'unrecognized';
+
+  /**
+   * Where an incident stands.
+   *
+   * - 'unspecified': None of the others.
+   * - 'active': It is open.
+   * - 'resolved': It was resolved, or its element has ended.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type IncidentState = 'unspecified' | 'active' | 'resolved' | 'unrecognized';
+
+  /**
+   * Where a batch operation stands.
+   *
+   * - 'unspecified': None of the others.
+   * - 'created': Its items are still being listed.
+   * - 'active': The broker works on its items.
+   * - 'suspended': It is paused.
+   * - 'canceled': It was stopped for good.
+   * - 'completed': Each item has completed or failed.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type BatchOperationState = 'unspecified' | 'created' | 'active' | 'suspended' | 'canceled' | 'completed' | 'unrecognized';
+
+  /**
+   * What became of an item.
+   *
+   * - 'unspecified': None of the others.
+   * - 'active': Its turn has not come.
+   * - 'completed': It is done.
+   * - 'failed': Its command was refused.
+   * - 'canceled': The operation was stopped first.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type BatchItemState = 'unspecified' | 'active' | 'completed' | 'failed' | 'canceled' | 'unrecognized';
+
+  /**
    * What a call does when a run has its id.
    *
    * - 'unspecified': The same as KEEP.
@@ -697,6 +914,61 @@ export declare namespace Api {
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
   export type ScheduleRunState = 'unspecified' | 'running' | 'incident' | 'completed' | 'canceled' | 'notStarted' | 'unrecognized';
+
+  /**
+   * What an open job does.
+   *
+   * - 'unspecified': None of the others.
+   * - 'waiting': It waits for a worker.
+   * - 'running': A worker has it.
+   * - 'sleeping': It is delayed, or its handler waits for a time, a message or a call.
+   * - 'backingOff': An attempt has failed, and the next one is not due yet.
+   * - 'stopped': It has an incident.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type JobPhase = 'unspecified' | 'waiting' | 'running' | 'sleeping' | 'backingOff' | 'stopped' | 'unrecognized';
+
+  /**
+   * Where an entry of a journal stands.
+   *
+   * - 'unspecified': None of the others.
+   * - 'open': It has not settled.
+   * - 'completed': It has succeeded.
+   * - 'failed': It has failed.
+   * - 'timedOut': Its time was over first.
+   * - 'withdrawn': Its job has ended first.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type JournalEntryState = 'unspecified' | 'open' | 'completed' | 'failed' | 'timedOut' | 'withdrawn' | 'unrecognized';
+
+  /**
+   * What has made an entry.
+   *
+   * - 'unspecified': No kind.
+   * - 'step': Code that the worker has run.
+   * - 'sleep': A sleep.
+   * - 'wait': A wait for a message.
+   * - 'call': A call of a job or a process.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type EntryKind = 'unspecified' | 'step' | 'sleep' | 'wait' | 'call' | 'unrecognized';
+
+  /**
+   * Where a user task stands.
+   *
+   * - 'unspecified': None of the others.
+   * - 'creating': Listeners of its creation run.
+   * - 'created': It waits for a person.
+   * - 'assigning': Listeners of an assignment run.
+   * - 'updating': Listeners of an update run.
+   * - 'completing': Listeners of its completion run.
+   * - 'completed': It is done.
+   * - 'canceling': Listeners of its cancellation run.
+   * - 'canceled': Its element was terminated.
+   * - 'failed': It has failed.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type UserTaskState = 'unspecified' | 'creating' | 'created' | 'assigning' | 'updating' | 'completing' | 'completed' | 'canceling' | 'canceled' | 'failed' | 'unrecognized';
 
   /**
    * What a suspension is about.
@@ -1403,6 +1675,270 @@ export declare namespace Api {
   export interface HandOverJobResponse {
   }
 
+  /** A variable with a value. */
+  export interface VariableMatch {
+    /** Its name. */
+    readonly name: string;
+    /** The value. A value that the codec has sealed or offloaded does not match. */
+    readonly value: unknown;
+  }
+
+  /** Selects process instances. All conditions must hold. */
+  export interface ProcessInstanceFilter {
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** Of this version of a process. */
+    readonly processDefinitionKey?: KeyInput<'processDefinition'> | undefined;
+    /** In this state. */
+    readonly state?: InstanceState | undefined;
+    /** With or without an open incident. */
+    readonly hasIncident?: boolean | undefined;
+    /** With this business id. */
+    readonly businessId?: string | undefined;
+    /** Called by this instance. */
+    readonly parentProcessInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** With all of these tags. */
+    readonly tags?: readonly string[] | undefined;
+    /** With all of these variables. */
+    readonly variables?: readonly VariableMatch[] | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** Selects incidents. All conditions must hold. */
+  export interface IncidentFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** At the element with this id. */
+    readonly elementId?: string | undefined;
+    /** In this state. */
+    readonly state?: IncidentState | undefined;
+    /** Of this type, such as JOB_NO_RETRIES. */
+    readonly errorType?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** Leads from one element to another. */
+  export interface ElementMapping {
+    /** The id of the element where an instance is. */
+    readonly sourceElementId: string;
+    /** The id of the element where it goes on. */
+    readonly targetElementId: string;
+  }
+
+  /** What to do, and with what. Set either `instances` or `incidents`. */
+  export interface CreateBatchOperationRequest {
+    /** What is done with each item. */
+    readonly type: BatchType;
+    /** Selects running instances; for a deletion, finished ones. */
+    readonly instances?: ProcessInstanceFilter | undefined;
+    /** Selects open incidents. Only for RESOLVE_INCIDENT. */
+    readonly incidents?: IncidentFilter | undefined;
+    /** Only so many items, the oldest first. Default: all. */
+    readonly limit?: number | undefined;
+    /** true: only counts the items. */
+    readonly isPreview?: boolean | undefined;
+    /** Most items per second in each cluster. Default: as many as the broker has room for. */
+    readonly rate?: number | undefined;
+    /** For RESOLVE_INCIDENT: the retries that a job without any gets. Default: 1. */
+    readonly retries?: number | undefined;
+    /** For MIGRATE_PROCESS_INSTANCE: the new definition. */
+    readonly targetProcessDefinitionKey?: KeyInput<'processDefinition'> | undefined;
+    /** For MIGRATE_PROCESS_INSTANCE: the elements of the old and the new definition. */
+    readonly mappingInstructions?: readonly ElementMapping[] | undefined;
+    /** For MODIFY_PROCESS_INSTANCE: the moves. */
+    readonly moveInstructions?: readonly ElementMapping[] | undefined;
+    /** For ADD_VARIABLE: an object. */
+    readonly variables?: object | undefined;
+  }
+
+  /** The operation has begun. */
+  export interface CreateBatchOperationResponse {
+    /** Absent for a preview. */
+    readonly batchOperationKey?: Key | undefined;
+    /** The number of its items. */
+    readonly total: number;
+  }
+
+  /** The batch operation to get. */
+  export interface GetBatchOperationRequest {
+    /** Its key. */
+    readonly batchOperationKey: KeyInput;
+  }
+
+  /** An action with many items. */
+  export interface BatchOperationInfo {
+    /** Its key. */
+    readonly batchOperationKey: Key;
+    /** UNSPECIFIED for a move to another cluster. */
+    readonly batchOperationType: BatchType;
+    /** Where it stands. */
+    readonly state: BatchOperationState;
+    /** When it began. */
+    readonly startDate: Date;
+    /** Absent until it has ended. */
+    readonly endDate?: Date | undefined;
+    /** Who has started it. */
+    readonly actorId?: string | undefined;
+    /** All its items. */
+    readonly operationsTotalCount: number;
+    /** Items that are done. */
+    readonly operationsCompletedCount: number;
+    /** Items whose command was refused. */
+    readonly operationsFailedCount: number;
+  }
+
+  /** The batch operation. */
+  export interface GetBatchOperationResponse {
+    /** As it is now. */
+    readonly batchOperation: BatchOperationInfo;
+  }
+
+  /** The batch operation to cancel. */
+  export interface CancelBatchOperationRequest {
+    /** Its key. */
+    readonly batchOperationKey: KeyInput;
+  }
+
+  /** The batch operation is canceled. */
+  export interface CancelBatchOperationResponse {
+  }
+
+  /** The batch operation to suspend. */
+  export interface SuspendBatchOperationRequest {
+    /** Its key. */
+    readonly batchOperationKey: KeyInput;
+  }
+
+  /** The batch operation is paused. */
+  export interface SuspendBatchOperationResponse {
+  }
+
+  /** The batch operation to resume. */
+  export interface ResumeBatchOperationRequest {
+    /** Its key. */
+    readonly batchOperationKey: KeyInput;
+  }
+
+  /** The batch operation is active again. */
+  export interface ResumeBatchOperationResponse {
+  }
+
+  /** Selects batch operations. All conditions must hold. */
+  export interface BatchOperationFilter {
+    /** In this state. */
+    readonly state?: BatchOperationState | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** One criterion of an order. The first one decides first. */
+  export interface SortField {
+    /** A field of the items by its name in the REST API, such as `startDate`. */
+    readonly field: string;
+    /** true: the largest value first. */
+    readonly descending?: boolean | undefined;
+  }
+
+  /** The batch operations to find. */
+  export interface SearchBatchOperationsRequest {
+    /** Default (absent): all. */
+    readonly filter?: BatchOperationFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One page of batch operations. */
+  export interface SearchBatchOperationsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly BatchOperationInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects items of batch operations. All conditions must hold. */
+  export interface BatchItemFilter {
+    /** Of this operation. */
+    readonly batchOperationKey?: KeyInput | undefined;
+    /** In this state. */
+    readonly state?: BatchItemState | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The items of batch operations to find. */
+  export interface SearchBatchOperationItemsRequest {
+    /** Default (absent): all. */
+    readonly filter?: BatchItemFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One item of a batch operation. */
+  export interface BatchItemInfo {
+    /** Its operation. */
+    readonly batchOperationKey: Key;
+    /** Key of the incident or the process instance. */
+    readonly itemKey: Key;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** What became of it. */
+    readonly state: BatchItemState;
+    /** When its turn was. */
+    readonly processedDate?: Date | undefined;
+    /** Why its command was refused. */
+    readonly errorMessage?: string | undefined;
+  }
+
+  /** One page of items of batch operations. */
+  export interface SearchBatchOperationItemsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly BatchItemInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
   /** The instance to start. */
   export interface CreateProcessInstanceOnceRequest {
     /** The instance, as in the gateway contract. Required. */
@@ -1673,10 +2209,33 @@ export declare namespace Api {
     readonly positions: readonly PositionToken[];
   }
 
+  /**
+   * Workers are idle when nothing is due, and no connected worker has a job or could get one. A job
+   * whose type has no worker is waited for during the first 2 s of the call, because its worker may be
+   * starting.
+   */
+  export interface IdleWait {
+    /** Limit of each wait in real time, up to 10 minutes. Default (0): 10 s. */
+    readonly timeout?: Duration | undefined;
+    /**
+     * Job types that may be under way: those of paused workers, or of handlers that hang or hand their
+     * jobs over.
+     */
+    readonly ignoredJobTypes?: readonly string[] | undefined;
+    /** Job types whose waiting jobs are waited for, however late their worker connects. */
+    readonly awaitedJobTypes?: readonly string[] | undefined;
+  }
+
   /** The time by which the clock moves. */
   export interface AdvanceClockRequest {
     /** The time, 0 or more. */
     readonly duration: Duration;
+    /**
+     * Waits until the workers are idle: before the move, at each due date on the way, and at the end. Only
+     * at a single broker. FAILED_PRECONDITION, with what is still busy, when a wait times out. Default: it
+     * moves at once.
+     */
+    readonly whenIdle?: IdleWait | undefined;
   }
 
   /** The clock was moved. */
@@ -2586,6 +3145,652 @@ export declare namespace Api {
   export interface RemoveScheduleResponse {
     /** False: there was none. */
     readonly removed: boolean;
+  }
+
+  /** The process instances to find. */
+  export interface SearchProcessInstancesRequest {
+    /** Default (absent): all. */
+    readonly filter?: ProcessInstanceFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** A running or finished process instance. */
+  export interface ProcessInstanceInfo {
+    /** Its key. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The key of its version of the process. */
+    readonly processDefinitionKey: Key<'processDefinition'>;
+    /** The number of that version. */
+    readonly processDefinitionVersion: number;
+    /** Where it stands. */
+    readonly state: InstanceState;
+    /** true: it, or an instance that it has called, has an open incident. */
+    readonly hasIncident: boolean;
+    /** When it began. */
+    readonly startDate: Date;
+    /** Absent until it has ended. */
+    readonly endDate?: Date | undefined;
+    /** Absent if it has none. */
+    readonly businessId?: string | undefined;
+    /** Those of its start. */
+    readonly tags: readonly string[];
+    /** The instance that has called it. */
+    readonly parentProcessInstanceKey?: Key<'processInstance'> | undefined;
+    /** After a move, it runs on with this key. */
+    readonly movedToKey?: Key<'processInstance'> | undefined;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of process instances. */
+  export interface SearchProcessInstancesResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly ProcessInstanceInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** The process instance to get. */
+  export interface GetProcessInstanceRequest {
+    /** Its key. */
+    readonly processInstanceKey: KeyInput<'processInstance'>;
+  }
+
+  /** The process instance. */
+  export interface GetProcessInstanceResponse {
+    /** As it is now. */
+    readonly processInstance: ProcessInstanceInfo;
+  }
+
+  /** Selects element instances. All conditions must hold. */
+  export interface ElementInstanceFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** At the element with this id. */
+    readonly elementId?: string | undefined;
+    /** In this state. */
+    readonly state?: InstanceState | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The element instances to find. */
+  export interface SearchElementInstancesRequest {
+    /** Default (absent): all. */
+    readonly filter?: ElementInstanceFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One execution of an element. */
+  export interface ElementInstanceInfo {
+    /** Its key. */
+    readonly elementInstanceKey: Key<'elementInstance'>;
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** The name in the diagram, or else the id. */
+    readonly elementName: string;
+    /** Such as SERVICE_TASK. */
+    readonly type: string;
+    /** Where it stands. */
+    readonly state: InstanceState;
+    /** When it began. */
+    readonly startDate: Date;
+    /** Absent until it has ended. */
+    readonly endDate?: Date | undefined;
+    /** Its open incident. */
+    readonly incidentKey?: Key<'incident'> | undefined;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of element instances. */
+  export interface SearchElementInstancesResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly ElementInstanceInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** The scope whose variables are wanted. */
+  export interface GetVariablesRequest {
+    /** Key of a process instance or an element instance. */
+    readonly scopeKey: KeyInput;
+    /** Only these variables. Default: all. */
+    readonly names?: readonly string[] | undefined;
+  }
+
+  /** The variables of a scope and of those around it. */
+  export interface GetVariablesResponse {
+    /** An object. Of several variables with one name, it has the innermost. */
+    readonly variables: Variables;
+  }
+
+  /** The incidents to find. */
+  export interface SearchIncidentsRequest {
+    /** Default (absent): all. */
+    readonly filter?: IncidentFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** Why an instance cannot go on. */
+  export interface IncidentInfo {
+    /** Its key. */
+    readonly incidentKey: Key<'incident'>;
+    /** Where it stands. */
+    readonly state: IncidentState;
+    /** Such as JOB_NO_RETRIES. */
+    readonly errorType: string;
+    /** Text for people. */
+    readonly errorMessage: string;
+    /** When it was raised. */
+    readonly creationTime: Date;
+    /** Absent while it is open. */
+    readonly resolutionTime?: Date | undefined;
+    /** The job that has failed. */
+    readonly jobKey?: Key<'job'> | undefined;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** Its element instance. */
+    readonly elementInstanceKey: Key<'elementInstance'>;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of incidents. */
+  export interface SearchIncidentsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly IncidentInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects jobs. All conditions must hold. */
+  export interface JobFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** Of this job type. */
+    readonly type?: string | undefined;
+    /** In this phase. */
+    readonly phase?: JobPhase | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The jobs to find. */
+  export interface SearchJobsRequest {
+    /** Default (absent): all. */
+    readonly filter?: JobFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** An open or finished job. */
+  export interface JobInfo {
+    /** Its key. */
+    readonly jobKey: Key<'job'>;
+    /** The job type. */
+    readonly type: string;
+    /** Absent after its end. */
+    readonly phase?: JobPhase | undefined;
+    /** Its last event, such as CREATED, FAILED, COMPLETED or CANCELED. */
+    readonly state: string;
+    /** The last worker that had it. Empty before the first. */
+    readonly worker: string;
+    /** The number of the attempt that runs or has completed it, or else of the next one. */
+    readonly attempt: number;
+    /** Attempts that are left. */
+    readonly retries: number;
+    /** Of its last failure. */
+    readonly errorMessage?: string | undefined;
+    /** Of the BPMN error that it has thrown. */
+    readonly errorCode?: string | undefined;
+    /** When it was created. */
+    readonly creationTime: Date;
+    /** When the lease of the worker ends. */
+    readonly deadline?: Date | undefined;
+    /** Absent until it has ended. */
+    readonly endTime?: Date | undefined;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** Its element instance. */
+    readonly elementInstanceKey: Key<'elementInstance'>;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of jobs. */
+  export interface SearchJobsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly JobInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects progress reports. All conditions must hold. */
+  export interface JobProgressFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of this job. */
+    readonly jobKey?: KeyInput<'job'> | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The progress reports to find. */
+  export interface SearchJobProgressRequest {
+    /** Default (absent): all. */
+    readonly filter?: JobProgressFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** The latest progress of a job. */
+  export interface JobProgressInfo {
+    /** Its job. */
+    readonly jobKey: Key<'job'>;
+    /** Units that are done. */
+    readonly done?: number | undefined;
+    /** Units in all. */
+    readonly of?: number | undefined;
+    /** Text for people. */
+    readonly message?: string | undefined;
+    /** When the last progress or log line came. */
+    readonly reportTime: Date;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+  }
+
+  /** One page of progress reports. */
+  export interface SearchJobProgressResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly JobProgressInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects log lines. All conditions must hold. */
+  export interface JobLogFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of this job. */
+    readonly jobKey?: KeyInput<'job'> | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The log lines to find. */
+  export interface SearchJobLogsRequest {
+    /** Default (absent): all. */
+    readonly filter?: JobLogFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** A line that a handler has logged. */
+  export interface JobLogInfo {
+    /** Its job. */
+    readonly jobKey: Key<'job'>;
+    /** The number of the attempt, from 1. */
+    readonly attempt: number;
+    /** How serious it is. */
+    readonly level: LogLevel;
+    /** Text for people. */
+    readonly message: string;
+    /** When the broker got it. */
+    readonly time: Date;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+  }
+
+  /** One page of log lines. */
+  export interface SearchJobLogsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly JobLogInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects journal entries. All conditions must hold. */
+  export interface JournalEntryFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of this job. */
+    readonly jobKey?: KeyInput<'job'> | undefined;
+    /** In this state. */
+    readonly state?: JournalEntryState | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The journal entries to find. */
+  export interface SearchJournalEntriesRequest {
+    /** Default (absent): all. */
+    readonly filter?: JournalEntryFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** A step, sleep, wait or call. */
+  export interface JournalEntryInfo {
+    /** Its job. */
+    readonly jobKey: Key<'job'>;
+    /** What has made it. */
+    readonly kind: EntryKind;
+    /** The name that the handler gave. */
+    readonly name: string;
+    /** Counts the uses of this kind and name, from 1. */
+    readonly occurrence: number;
+    /** Where it stands. */
+    readonly state: JournalEntryState;
+    /** Its result as stored: JSON text, or the beginning of it. */
+    readonly value?: string | undefined;
+    /** true: `value` is only the beginning. */
+    readonly isValueCut: boolean;
+    /** Why it has failed. */
+    readonly failureMessage?: string | undefined;
+    /** When it began. */
+    readonly startTime: Date;
+    /** Absent while it is open. */
+    readonly endTime?: Date | undefined;
+    /** When a sleep ends, or a wait times out. */
+    readonly dueDate?: Date | undefined;
+    /** What a call has started. */
+    readonly calledInstanceKey?: Key<'processInstance'> | undefined;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+  }
+
+  /** One page of journal entries. */
+  export interface SearchJournalEntriesResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly JournalEntryInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects user tasks. All conditions must hold. */
+  export interface UserTaskFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** At the element with this id. */
+    readonly elementId?: string | undefined;
+    /** In this state. */
+    readonly state?: UserTaskState | undefined;
+    /** Assigned to this person. */
+    readonly assignee?: string | undefined;
+    /** Offered to this group. */
+    readonly candidateGroup?: string | undefined;
+    /** Offered to this person. */
+    readonly candidateUser?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The user tasks to find. */
+  export interface SearchUserTasksRequest {
+    /** Default (absent): all. */
+    readonly filter?: UserTaskFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** An open or finished user task. */
+  export interface UserTaskInfo {
+    /** Its key. */
+    readonly userTaskKey: Key<'userTask'>;
+    /** The name in the diagram. */
+    readonly name?: string | undefined;
+    /** Where it stands. */
+    readonly state: UserTaskState;
+    /** Absent while nobody has it. */
+    readonly assignee?: string | undefined;
+    /** The groups that it is offered to. */
+    readonly candidateGroups: readonly string[];
+    /** The people that it is offered to. */
+    readonly candidateUsers: readonly string[];
+    /** From 0 to 100. */
+    readonly priority: number;
+    /** When it was created. */
+    readonly creationDate: Date;
+    /** When it should be done. */
+    readonly dueDate?: Date | undefined;
+    /** When somebody should look at it again. */
+    readonly followUpDate?: Date | undefined;
+    /** Absent until it has ended. */
+    readonly completionDate?: Date | undefined;
+    /** Its deployed form. */
+    readonly formKey?: Key | undefined;
+    /** Its form in another system. */
+    readonly externalFormReference?: string | undefined;
+    /** An object: its headers in the model. */
+    readonly customHeaders: unknown;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** Its element instance. */
+    readonly elementInstanceKey: Key<'elementInstance'>;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of user tasks. */
+  export interface SearchUserTasksResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly UserTaskInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** The user task to get. */
+  export interface GetUserTaskRequest {
+    /** Its key. */
+    readonly userTaskKey: KeyInput<'userTask'>;
+  }
+
+  /** The user task. */
+  export interface GetUserTaskResponse {
+    /** As it is now. */
+    readonly userTask: UserTaskInfo;
+  }
+
+  /** Selects process definitions. All conditions must hold. */
+  export interface ProcessDefinitionFilter {
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** true: only the latest version of each process. */
+    readonly isLatestVersion?: boolean | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /**
+     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+     * `$or`.
+     */
+    readonly conditions?: unknown;
+  }
+
+  /** The process definitions to find. */
+  export interface SearchProcessDefinitionsRequest {
+    /** Default (absent): all. */
+    readonly filter?: ProcessDefinitionFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One version of a process. */
+  export interface ProcessDefinitionInfo {
+    /** Its key. */
+    readonly processDefinitionKey: Key<'processDefinition'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The name in the diagram. */
+    readonly name?: string | undefined;
+    /** Its number, from 1. */
+    readonly version: number;
+    /** The tag in the model. */
+    readonly versionTag?: string | undefined;
+    /** The name of its file. */
+    readonly resourceName: string;
+    /** When it was deployed. */
+    readonly deploymentTime: Date;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of process definitions. */
+  export interface SearchProcessDefinitionsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly ProcessDefinitionInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
   }
 
   /** The instance to suspend. */
