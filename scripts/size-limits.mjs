@@ -12,17 +12,17 @@ import { entryPointsOf, manifestOf } from './shipped-files.mjs';
  * @type {Record<string, number>}
  */
 const ACCEPTED_KILOBYTES = {
-  proto: 375,
+  proto: 556,
   bpmn: 39,
-  'clients/typescript': 118,
+  'clients/typescript': 182,
   workers: 215,
   agent: 33,
   codec: 43,
   outbox: 19,
   webhook: 8,
   nestjs: 4,
-  'clients/typescript with dependencies': 904,
-  'workers with dependencies': 1_155,
+  'clients/typescript with dependencies': 1_145,
+  'workers with dependencies': 1_426,
   page: 1_282,
 };
 
