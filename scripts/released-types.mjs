@@ -79,6 +79,9 @@ function trialsOf(file, before, now, growth) {
     else if (successor.text !== text && !text.startsWith('import ')) {
       const { local } = successor;
       added.push(text.replace(/^((?:export |declare |abstract )*(?:interface|type|class|function|const|enum|namespace) )/gm, '$1Released'));
+      // Inside the new namespace, the names in an old type mean the new types, too.
+      for (const type of old.nodes.flatMap(typesIn))
+        added.push(`export namespace ${local} { ${inNewNames(type.getText()).replace(/(interface|type) /, '$&Released')} }`);
       // A name with a number is a type that the entry point does not export, and that may not grow by its namesake's row.
       const path = `${now.packageName} ${name}`;
       for (const { from, to, typeParameters, meaning } of assignmentsOf(old, local, path, growth)) {
@@ -93,7 +96,7 @@ function trialsOf(file, before, now, growth) {
 /** Returns what must be assignable to what. */
 function assignmentsOf({ nodes, isExported }, local, path, growth) {
   const type = nodes.find((node) => ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node) || ts.isClassLike(node));
-  const hasValue = nodes.some((node) => !ts.isInterfaceDeclaration(node) && !ts.isTypeAliasDeclaration(node));
+  const hasValue = nodes.some((node) => !ts.isInterfaceDeclaration(node) && !ts.isTypeAliasDeclaration(node) && typesIn(node).length === 0);
   const found = [];
   const assign = (old, now, { isWritten, isRead }, typeParameters = '') => {
     if (isWritten) found.push({ from: old, to: now, typeParameters, meaning: WRITTEN });
@@ -107,6 +110,12 @@ function assignmentsOf({ nodes, isExported }, local, path, growth) {
     // A constant that is not exported is there because a type is made from it.
     else assign(old, now, { isRead: true, isWritten: !isExported });
   }
+  for (const inner of nodes.flatMap(typesIn)) {
+    const { text } = inner.name;
+    const isWritten = ts.isTypeAliasDeclaration(inner) || /(Request|Input|Filter)$/.test(text);
+    const ways = growth.members.has(path) ? { isWritten, isRead: !isWritten } : { isWritten: true, isRead: true };
+    assign(`${local}.Released${text}`, `${local}.${text}`, ways);
+  }
   if (type === undefined) return found;
   const list = (write) => (type.typeParameters === undefined ? '' : `<${type.typeParameters.map(write).join(', ')}>`);
   const typeParameters = list(({ name, constraint }) => (constraint ? `${name.text} extends ${constraint.getText()}` : name.text));
@@ -118,6 +127,12 @@ function assignmentsOf({ nodes, isExported }, local, path, growth) {
   assign(closedPart(old), closedPart(now), ways, typeParameters);
   for (const member of open) assign(`${old}[${member}]`, `${now}[${member}]`, { isWritten: true }, typeParameters);
   return found;
+}
+
+/** Returns the declarations of a namespace that has only types, and none for anything else. */
+function typesIn(node) {
+  const statements = ts.isModuleDeclaration(node) ? [...node.body.statements] : [];
+  return statements.every((one) => ts.isInterfaceDeclaration(one) || ts.isTypeAliasDeclaration(one)) ? statements : [];
 }
 
 /** Compiles the trials in memory. An import of one of our packages means its new report. */

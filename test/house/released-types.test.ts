@@ -26,8 +26,16 @@ const BREAKS: readonly Change[] = [
   ['OwnLosesCertainty', 'export interface X { a(): void; }', 'a(', 'a?('],
   ['OpenLosesValue', "export type X = 'a' | 'b';", " | 'b'", ''],
   ['BesideOpenMember', "export interface X { type: 'a'; state: 'a'; }", "state: 'a'", "state: 'a' | 'b'"],
+  ['CallsAskMore', 'export namespace X { export interface GetRequest { a?: 1; } }', '1;', '1; b: 1;'],
+  ['CallsGiveOther', 'export namespace X { export interface Run { at: number; } }', 'number', 'Date'],
 ];
 const HARMLESS: readonly Change[] = [
+  [
+    'Calls',
+    'export namespace X { export interface Run { a: State; } export type State = 1; }',
+    '} export type State = 1',
+    'b: 1; } export type State = 1 | 2',
+  ],
   ['OptionalMember', 'export interface X { readonly [mark]: true; a: Own; }', '}', 'b?: number; }'],
   ['OptionalParameter', 'export function X(a: string): void;', 'string', 'string | number, b?: number'],
   ['ClassMethod', 'export class X<T> { constructor(a: T); a(): T; }', '}', 'b(): void; }'],
@@ -44,7 +52,7 @@ const HARMLESS: readonly Change[] = [
   ['Inlined', 'export interface X { a: Imported; }', 'Imported', '1'],
 ];
 const growth = readGrowth(`
-| \`@millrace/p\` | members | \`Own\`, \`OwnLosesCertainty\` |
+| \`@millrace/p\` | members | \`Own\`, \`OwnLosesCertainty\`, \`Calls\`, \`CallsAskMore\`, \`CallsGiveOther\` |
 | \`@millrace/p\` | values | \`Open\`, \`openList\`, \`OpenLosesValue\`, \`OpenMember.type\`, \`BesideOpenMember.type\`, \`Missing\` |`);
 
 function reports(write: (change: Change) => string): Map<string, string> {
