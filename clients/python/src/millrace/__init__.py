@@ -1,6 +1,7 @@
 """Client and job workers for Millrace and Zeebe."""
 
 from millrace._oauth import OAuth
+from millrace._worker.circuit import CircuitBreaker, CircuitState
 from millrace._worker.metrics import TypeMetrics, WorkerMetrics
 from millrace._worker.readiness import WorkerHealth
 from millrace.client import (
@@ -21,13 +22,13 @@ from millrace.errors import (
     RetryableError,
     StepFailedError,
 )
-from millrace.job import Job, LostReason
-from millrace.jobs import JobDefinition, JobOptions, JobRun, NewJob
+from millrace.job import CompleteLater, Job, LostReason, RunOfJob
+from millrace.jobs import EnqueueOptions, JobDefinition, JobOptions, JobRun, NewJob
 from millrace.limits import JobKeyUse, JobLimit, JobLimits
 from millrace.runs import RunId, Runs, SentMessage
 from millrace.schedules import Backfill, Schedule, ScheduleList, ScheduleRun, Schedules, StartTimer
 from millrace.settings import TLS, basic
-from millrace.steps import CallOptions, EnqueueOptions, Message, RunningStep, SyncSteps
+from millrace.steps import CallOptions, Message, RunningStep, SyncSteps
 from millrace.worker import CallNext, Interceptor, LeftJob, Result, Worker
 
 __all__ = [
@@ -37,7 +38,10 @@ __all__ = [
     "Broker",
     "CallNext",
     "CallOptions",
+    "CircuitBreaker",
+    "CircuitState",
     "Client",
+    "CompleteLater",
     "CompletedInstance",
     "DeployedResource",
     "Deployment",
@@ -62,6 +66,7 @@ __all__ = [
     "Result",
     "RetryableError",
     "RunId",
+    "RunOfJob",
     "RunningStep",
     "Runs",
     "Schedule",

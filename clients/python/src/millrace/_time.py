@@ -45,6 +45,11 @@ def checked_ms(name: str, duration: Duration) -> int:
     raise invalid_argument(f"{expected}, but got {duration!r}")
 
 
+def optional_ms(name: str, duration: Duration | None) -> int | None:
+    """Do the same for one that may be absent."""
+    return None if duration is None else checked_ms(name, duration)
+
+
 def backoff_ms(backoff: tuple[Duration, Duration]) -> tuple[int, int]:
     """Return the first and the longest wait in milliseconds. Raise INVALID_ARGUMENT."""
     if isinstance(backoff, tuple | list) and len(backoff) == 2:

@@ -15,7 +15,7 @@ from millrace._json import decoded, dump_variables, encoded, load_variables
 from millrace._names import names
 from millrace._program import reader_for
 from millrace._suspensions import SuspensionCommands
-from millrace._time import Duration, milliseconds, seconds
+from millrace._time import Duration, checked_ms, milliseconds, seconds
 from millrace.errors import invalid_argument
 from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
@@ -375,6 +375,41 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         request = pb.CompleteJobRequest(jobKey=job_key, variables=await self._text(variables))
         await self._connection.call(COMPLETE_JOB, request, is_idempotent=True)
 
+    async def fail_job(
+        self,
+        job_key: int,
+        message: str,
+        *,
+        retries: int,
+        backoff: Duration = 0,
+        variables: Record | None = None,
+    ) -> None:
+        """Fail a job that a handler has left to another program. Raises NOT_FOUND if it has ended.
+
+        `retries`: the attempts that are left, usually `job.retries - 1`; with 0 it fails for good.
+        `backoff`: the wait before the next one. Default: that of an enqueued job, else none.
+        """
+        request = pb.FailJobRequest(
+            jobKey=job_key,
+            errorMessage=message,
+            retries=retries,
+            retryBackOff=checked_ms("backoff", backoff),
+            variables=await self._text(variables),
+        )
+        await self._connection.call(FAIL_JOB, request)
+
+    async def throw_error(
+        self, job_key: int, code: str, message: str = "", *, variables: Record | None = None
+    ) -> None:
+        """End a job as its handler would with a `BpmnError`. Raises NOT_FOUND if it has ended."""
+        request = pb.ThrowErrorRequest(
+            jobKey=job_key,
+            errorCode=code,
+            errorMessage=message,
+            variables=await self._text(variables, None, code),
+        )
+        await self._connection.call(THROW_ERROR, request, is_idempotent=True)
+
     async def delete_resource(self, key: int) -> None:
         """Delete a deployed process, decision or form."""
         request = pb.DeleteResourceRequest(resourceKey=key)
@@ -491,4 +526,6 @@ _UPDATE_RETRIES = Method(
 _DELETE = Method(
     pb, "Gateway", "DeleteResource", pb.DeleteResourceRequest, pb.DeleteResourceResponse
 )
+FAIL_JOB = Method(pb, "Gateway", "FailJob", pb.FailJobRequest, pb.FailJobResponse)
+THROW_ERROR = Method(pb, "Gateway", "ThrowError", pb.ThrowErrorRequest, pb.ThrowErrorResponse)
 COMPLETE_JOB = Method(pb, "Gateway", "CompleteJob", pb.CompleteJobRequest, pb.CompleteJobResponse)

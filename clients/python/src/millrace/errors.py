@@ -57,6 +57,8 @@ class MillraceError(Exception):
     """Whether the gateway certainly did nothing."""
     incident: Incident | None = None
     """Only from `Client.result`."""
+    failure_message: str | None = None
+    """Only from `Client.result`: the last error of a run that has ended as failed."""
     _details = b""
 
     def __init__(

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, Protocol, TypeVar
 
 from millrace._job_log import JobLog, Overridable
 from millrace._json import JOB_ID_HEADER, broker_header
-from millrace._time import Duration, seconds
+from millrace._time import Duration, checked_ms, seconds
 from millrace.errors import NonRetryableError
 from millrace.steps import Steps
 
@@ -24,6 +25,31 @@ V = TypeVar("V", bound="Mapping[str, Any]")
 LostReason = Literal["gone", "ended", "replaced", "closing", "timeout"]
 """Why a handler is told to stop. `gone`: the job was cancelled, or another worker has it; `ended`:
 its lease has ended; `closing`: the worker stops; `timeout`: the handler took too long."""
+
+
+@dataclass(frozen=True)
+class RunOfJob:
+    """The run that an enqueued, scheduled or called job belongs to."""
+
+    id: str | None
+    """The `id` that it was enqueued with. A scheduled run has `schedule:<id of the schedule>`."""
+    enqueued_at: datetime
+    """By the clock of the broker."""
+    attempts: int
+    """The attempts that it was given. `Job.attempt` is the number of this one."""
+    tags: tuple[str, ...]
+
+
+class CompleteLater:
+    """Returned by a handler: another program will end the job, and the worker is free at once.
+
+    That program passes `job.key` to `Client.complete_job`, `fail_job` or `throw_error`. Unless it
+    does so `within` this time, the lease is lost, and a worker gets the job again.
+    """
+
+    def __init__(self, within: Duration) -> None:
+        self.within = checked_ms("within", within) / 1_000
+        """In seconds."""
 
 
 class Lease(Protocol):
@@ -140,6 +166,15 @@ class Job(Steps, Generic[V]):
     def tags(self) -> Sequence[str]:
         """Tags of the process instance."""
         return self._wire.tags
+
+    @Overridable
+    def run(self) -> RunOfJob | None:
+        """Return its run. None for the job of a deployed process, and below feature level 4."""
+        wire = self._wire
+        if not wire.HasField("runEnqueuedAt"):
+            return None
+        enqueued_at = datetime.fromtimestamp(wire.runEnqueuedAt / 1_000, timezone.utc)
+        return RunOfJob(wire.runId or None, enqueued_at, wire.runAttempts, tuple(wire.tags))
 
     @property
     def lost(self) -> LostReason | None:

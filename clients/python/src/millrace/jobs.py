@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import time
 import uuid
-from dataclasses import dataclass, fields, replace
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
+from dataclasses import dataclass, field, fields, replace
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar, get_args, overload
 
 from millrace._connection import Connection, Method
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
 from millrace._json import decoded, dump_variables, encoded
-from millrace._time import Duration, backoff_ms, checked_ms
+from millrace._names import names
+from millrace._time import Duration, backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Sequence
+    from datetime import datetime
+
+    from typing_extensions import Unpack
 
     from millrace._numbers import ReadNumber
     from millrace._values import Record
@@ -23,6 +27,13 @@ if TYPE_CHECKING:
 In = TypeVar("In")
 Out = TypeVar("Out")
 
+OnExhausted = Literal["incident", "fail"]
+"""After its last attempt, a run waits for a person, or ends as failed and frees its id."""
+IfExists = Literal["keep", "replace", "fail", "after"]
+"""When a run has the id: return it, cancel it, raise ALREADY_EXISTS, or run once more after it."""
+
+_NEWER_PARTS = 1_000
+"""Added to the request part, so that an older gateway refuses options that it would ignore."""
 _ITEMS_MAX = 100
 """Jobs that share one call and its request id."""
 _VARIABLES_MAX = 256 * 1024
@@ -51,6 +62,18 @@ class JobOptions:
     """How long the `id` stays taken after the end. Default: 24 hours."""
     tenant_id: str | None = None
     """Default: the tenant of the client."""
+    on_exhausted: OnExhausted | None = None
+    """Default: `incident`. This and the following options need feature level 4."""
+    if_exists: IfExists | None = None
+    """Needs an `id`; that of a definition is for its jobs that have one. Default: `keep`."""
+    max_debounce: Duration | None = None
+    """With a `debounce`: further calls delay the job until at most so long after the first."""
+    keep_completed: Duration | None = None
+    """How long the history keeps the completed run. Default, and at most: the broker's `--keep`."""
+    keep_failed: Duration | None = None
+    """The same for one that has ended as failed."""
+    queue: str | None = None
+    """The runs of a queue, of any job type, share a limit and a suspension."""
 
 
 @dataclass(frozen=True)
@@ -73,6 +96,34 @@ class NewJob(JobOptions):
     job: str | JobDefinition[Any, Any]
     variables: Record | None = None
     id: str | None = None
+    at: datetime | None = field(default=None, kw_only=True)
+    """When workers get the job. It needs a time zone. With `delay`, the later time counts."""
+    tags: Sequence[str] = field(default=(), kw_only=True)
+    """Up to 10, for the filters of `Client.runs`: a letter, then letters, digits and `_-:.`."""
+    sequence: str | None = field(default=None, kw_only=True)
+    """Runs with one value, of any job type, run one at a time and in order. It excludes an `id`."""
+
+
+class EnqueueOptions(TypedDict, total=False):
+    """The options of `Client.enqueue` and `Job.enqueue`: see `JobOptions` and `NewJob`."""
+
+    id: str | None
+    attempts: int | None
+    backoff: tuple[Duration, Duration] | None
+    priority: int | None
+    delay: Duration | None
+    debounce: Duration | None
+    keep_id: Duration | None
+    tenant_id: str | None
+    on_exhausted: OnExhausted | None
+    if_exists: IfExists | None
+    max_debounce: Duration | None
+    keep_completed: Duration | None
+    keep_failed: Duration | None
+    queue: str | None
+    at: datetime | None
+    tags: Sequence[str]
+    sequence: str | None
 
 
 @dataclass(frozen=True)
@@ -94,38 +145,16 @@ class JobCommands:
 
     @overload
     async def enqueue(
-        self,
-        job: JobDefinition[In, Out],
-        variables: In,
-        *,
-        id: str | None = None,
-        attempts: int | None = None,
-        backoff: tuple[Duration, Duration] | None = None,
-        priority: int | None = None,
-        delay: Duration | None = None,
-        debounce: Duration | None = None,
-        keep_id: Duration | None = None,
-        tenant_id: str | None = None,
+        self, job: JobDefinition[In, Out], variables: In, **options: Unpack[EnqueueOptions]
     ) -> JobRun[Out]: ...
 
     @overload
     async def enqueue(
-        self,
-        job: str,
-        variables: Record | None = None,
-        *,
-        id: str | None = None,
-        attempts: int | None = None,
-        backoff: tuple[Duration, Duration] | None = None,
-        priority: int | None = None,
-        delay: Duration | None = None,
-        debounce: Duration | None = None,
-        keep_id: Duration | None = None,
-        tenant_id: str | None = None,
+        self, job: str, variables: Record | None = None, **options: Unpack[EnqueueOptions]
     ) -> JobRun[dict[str, Any]]: ...
 
     async def enqueue(self, job: Any, variables: Any = None, **options: Any) -> JobRun[Any]:
-        """Enqueue a job of a type or a definition. The options are `id` and those of `JobOptions`.
+        """Enqueue a job of a type or a definition. The options are those of `NewJob`.
 
         While a run of this type and tenant has the `id`, a call returns that run and starts
         nothing. After an unknown outcome the call is repeated, and starts no second run. Raises
@@ -165,14 +194,14 @@ class JobCommands:
     async def result(self, run: JobRun[Any] | int, *, timeout: Duration = 60.0) -> Any:
         """Wait for what the handler of a job returns, or for the last variables of an instance.
 
-        `run` is a run, or the key of any instance. Raises FAILED_PRECONDITION with `incident`,
-        ABORTED after a cancellation, DEADLINE_EXCEEDED if it still runs after `timeout`, and
-        NOT_FOUND if the history does not have it.
+        `run` is a run, or the key of any instance. Raises FAILED_PRECONDITION with `incident` or
+        `failure_message`, ABORTED after a cancellation, DEADLINE_EXCEEDED if it still runs after
+        `timeout`, and NOT_FOUND if the history does not have it.
         """
         key = run.key if isinstance(run, JobRun) else run
         limit = checked_ms("timeout", timeout) / 1_000
         until = time.monotonic() + limit
-        request = pb.GetResultRequest(process_instance_key=key)
+        request = pb.GetResultRequest(process_instance_key=key, accepts_failed=True)
 
         def renew(_: object = None) -> None:
             request.wait_ms = round(max(0, min(_WAIT_MAX, until - time.monotonic())) * 1_000)
@@ -187,6 +216,11 @@ class JobCommands:
             expected = f"Expected a result of instance {key}"
             if answer.HasField("incident"):
                 raise _incident_error(expected, answer.incident)
+            if answer.state == pb.RESULT_STATE_FAILED:
+                reason = f"{expected}, but it has failed: {answer.failure}"
+                error = MillraceError("FAILED_PRECONDITION", reason)
+                error.failure_message = answer.failure
+                raise error
             if answer.state == pb.RESULT_STATE_CANCELED:
                 raise MillraceError("ABORTED", f"{expected}, but it was cancelled")
             request.process_instance_key = answer.process_instance_key
@@ -200,7 +234,9 @@ class JobCommands:
         if self._codec is None or not isinstance(new, NewJob):
             return new
         tenant_id = definition_of(new.job, new).tenant_id
-        variables = await encoded(new.variables, self._codec, self._connection, tenant_id, new.id)
+        variables = await encoded(
+            new.variables, self._codec, self._connection, tenant_id, *keys_of(new)
+        )
         return replace(new, variables=variables)
 
     def _request_of(self, new: NewJob) -> pb.EnqueueJobRequest:
@@ -216,13 +252,14 @@ class JobCommands:
                 variables=dump_variables(new.variables),
                 tenant_id=tenant_id,
                 id=new.id,
-                keep_id_ms=None if job.keep_id is None else checked_ms("keep_id", job.keep_id),
+                keep_id_ms=optional_ms("keep_id", job.keep_id),
                 delay_ms=checked_ms("delay", job.delay or 0),
                 debounce_ms=checked_ms("debounce", job.debounce or 0),
                 options=options_to_wire(job),
+                **_of_level_4(new, job),
             )
         except (TypeError, ValueError) as error:
-            reason = f"Expected a type, an id and a tenant that are valid texts, but {error}"
+            reason = f"Expected a type, an id, a tenant and tags that are valid texts, but {error}"
             raise invalid_argument(reason) from error
 
     async def _enqueue_one(
@@ -233,7 +270,7 @@ class JobCommands:
             nonlocal is_unwritten
             is_unwritten = is_unwritten and (error is None or _is_unwritten(error))
             if is_unwritten:
-                request.request_id, request.request_part = str(uuid.uuid4()), 0
+                request.request_id, request.request_part = str(uuid.uuid4()), _first_part(request)
 
         renew()
         try:
@@ -247,7 +284,7 @@ class JobCommands:
     ) -> list[JobRun[Any] | MillraceError]:
         request_id = str(uuid.uuid4())
         for part, item in enumerate(items):
-            item.request_id, item.request_part = request_id, part
+            item.request_id, item.request_part = request_id, _first_part(item) + part
         failures: list[MillraceError] = []
         request = pb.EnqueueJobsRequest(items=items)
         try:
@@ -287,7 +324,10 @@ def definition_of(job: str | JobDefinition[Any, Any], own: JobOptions) -> JobDef
 
 def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
     """Return how a job is tried; None if all has its default. Raise INVALID_ARGUMENT."""
-    if job.attempts is None and job.priority is None and job.backoff is None:
+    _check_word("on_exhausted", OnExhausted, job.on_exhausted)
+    fails: Any = job.on_exhausted == "fail" or None
+    given = (job.attempts, job.priority, job.backoff, fails, job.keep_completed, job.keep_failed)
+    if all(one is None for one in given):
         return None
     for name, number, least in (
         ("attempts", job.attempts, 1),
@@ -298,20 +338,63 @@ def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
             raise invalid_argument(f"{expected}, but got {number!r}")
     first, last = (None, None) if job.backoff is None else backoff_ms(job.backoff)
     return pb.JobOptions(
-        attempts=job.attempts, priority=job.priority, backoff_from_ms=first, backoff_to_ms=last
+        attempts=job.attempts,
+        priority=job.priority,
+        backoff_from_ms=first,
+        backoff_to_ms=last,
+        fail_when_exhausted=fails,
+        keep_completed_ms=optional_ms("keep_completed", job.keep_completed),
+        keep_failed_ms=optional_ms("keep_failed", job.keep_failed),
     )
+
+
+def keys_of(new: NewJob) -> tuple[object, ...]:
+    """Return the texts that the broker matches, which a codec cannot seal."""
+    return new.id, new.sequence, *([new.tags] if isinstance(new.tags, str) else new.tags or ())
+
+
+def _of_level_4(new: NewJob, job: JobOptions) -> dict[str, Any]:
+    rule = new.if_exists if new.id is None else job.if_exists
+    _check_word("if_exists", IfExists, rule)
+    tags, longest = names("tags", new.tags), (job if job.debounce else new).max_debounce
+    return {
+        "if_exists": None if rule is None or rule == "keep" else f"IF_EXISTS_{rule.upper()}",
+        "at_ms": None if new.at is None else max(0, epoch_ms("at", new.at)),
+        "tags": pb.RunTags(values=tags) if tags else None,
+        "sequence": new.sequence,
+        "debounce_max_ms": optional_ms("max_debounce", longest),
+        "queue": job.queue,
+    }
+
+
+def _check_word(name: str, kind: object, word: str | None) -> None:
+    if word is not None and word not in (words := get_args(kind)):
+        raise invalid_argument(f"Expected {name} to be one of {', '.join(words)}, but got {word!r}")
+
+
+def _first_part(item: pb.EnqueueJobRequest) -> int:
+    own = ("if_exists", "at_ms", "tags", "sequence", "debounce_max_ms", "queue")
+    ends = ("fail_when_exhausted", "keep_completed_ms", "keep_failed_ms")
+    is_newer = any(map(item.HasField, own)) or any(map(item.options.HasField, ends))
+    return _NEWER_PARTS if is_newer else 0
+
+
+def _must_follow(item: pb.EnqueueJobRequest, other: pb.EnqueueJobRequest) -> bool:
+    """Return whether their order matters. The items of one call are retried in any order."""
+    if item.sequence:
+        return item.sequence == other.sequence
+    replaces = item.debounce_ms or item.if_exists or other.if_exists
+    return bool(replaces) and (other.id, other.type) == (item.id, item.type)
 
 
 def _groups(items: dict[int, pb.EnqueueJobRequest]) -> Iterator[dict[int, pb.EnqueueJobRequest]]:
     group: dict[int, pb.EnqueueJobRequest] = {}
     size = 0
+    has_order = any(one.sequence or one.debounce_ms or one.if_exists for one in items.values())
     for index, item in items.items():
-        # Items of one call are retried in any order, but the last input of a debounce must win.
-        replaces = item.debounce_ms > 0 and any(
-            (other.id, other.type) == (item.id, item.type) for other in group.values()
-        )
+        follows = has_order and any(_must_follow(item, other) for other in group.values())
         is_large = group and size + len(item.variables) > _VARIABLES_MAX
-        if len(group) == _ITEMS_MAX or is_large or replaces:
+        if len(group) == _ITEMS_MAX or is_large or follows:
             yield group
             group, size = {}, 0
         group[index] = item
@@ -333,7 +416,7 @@ def _final(
     error: MillraceError, item: pb.EnqueueJobRequest, *, is_unwritten: bool
 ) -> MillraceError:
     """Only an id makes a new call harmless after an unknown outcome: it has a new request id."""
-    if is_unwritten or item.id or not error.retryable:
+    if is_unwritten or (item.id and not item.if_exists) or not error.retryable:
         return error
     final = from_status(error.code, error.reason, error._details)
     final.retryable, final.maybe_written = False, True

@@ -12,6 +12,7 @@ from millrace._json import dump_variables, load_variables
 from millrace._worker.failures import deciding
 from millrace._worker.outcome import text_of
 from millrace.errors import BpmnError
+from millrace.job import CompleteLater
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -59,7 +60,9 @@ def job_metrics(provider: metrics.MeterProvider | None = None) -> Interceptor:
         began = time.monotonic()
         active.add(1, attributes)
         try:
-            return await call_next(job)
+            result = await call_next(job)
+            outcome = _outcome_of_result(result)
+            return result
         except BaseException as error:
             outcome = _outcome_of(job, error)
             raise
@@ -106,10 +109,14 @@ def tracing(provider: trace.TracerProvider | None = None) -> Interceptor:
                     current.set_attribute("error.type", type(deciding(error)).__qualname__)
                     current.set_status(trace.StatusCode.ERROR, text_of(error))
                 raise
-            current.set_attribute("millrace.job.outcome", "complete")
+            current.set_attribute("millrace.job.outcome", _outcome_of_result(result))
             return result
 
     return span
+
+
+def _outcome_of_result(result: object) -> str:
+    return "later" if isinstance(result, CompleteLater) else "complete"
 
 
 def _outcome_of(job: Job[Any], error: BaseException) -> str:

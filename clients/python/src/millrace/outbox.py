@@ -31,7 +31,7 @@ from millrace._outbox.table import (
     settle_sql,
 )
 from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
-from millrace._time import backoff_ms, checked_ms
+from millrace._time import backoff_ms, checked_ms, optional_ms
 from millrace.errors import invalid_argument
 from millrace.jobs import JobOptions, definition_of, options_to_wire
 
@@ -52,6 +52,14 @@ _LEASE_MS_MIN = 1_000
 _LEASE_MS_MAX = 60_000
 _ERROR_PAUSE = 2.0
 """Pause after an error of the database, in seconds."""
+_NOT_RELAYED = {
+    "on_exhausted": "incident",
+    "if_exists": "keep",
+    "keep_completed": None,
+    "keep_failed": None,
+    "queue": None,
+}
+"""Options of a definition that must have these defaults."""
 _log = logging.getLogger("millrace.outbox")
 
 
@@ -94,6 +102,12 @@ class Outbox(Generic[R]):
         one = definition_of(job, own)
         if one.debounce is not None:
             raise invalid_argument("Expected a job without a debounce, because its id is not kept")
+        for name, default in _NOT_RELAYED.items():
+            if getattr(one, name) not in {None, default}:
+                raise invalid_argument(
+                    f"Expected a job without {name}, which the outbox of Python cannot pass on. "
+                    "Name the job by its type, or use Client.enqueue"
+                )
         options_to_wire(one)  # Refuses wrong numbers while the caller can still roll back.
         first, last = (None, None) if one.backoff is None else backoff_ms(one.backoff)
         return self._write(
@@ -106,8 +120,8 @@ class Outbox(Generic[R]):
             priority=one.priority,
             backoffFromMs=first,
             backoffToMs=last,
-            delayMs=_ms("delay", one.delay),
-            keepMs=_ms("keep_id", one.keep_id),
+            delayMs=optional_ms("delay", one.delay),
+            keepMs=optional_ms("keep_id", one.keep_id),
         )
 
     def create_instance(
@@ -138,7 +152,7 @@ class Outbox(Generic[R]):
     ) -> R:
         """Publish a message. `time_to_live`: 24 hours by default, and at least 10 minutes."""
         options = {"correlationKey": correlation_key, "id": message_id, "tenantId": tenant_id}
-        keep_ms = _ms("time_to_live", time_to_live)
+        keep_ms = optional_ms("time_to_live", time_to_live)
         return self._write("message", name, variables, keepMs=keep_ms, **options)
 
     def _write(self, kind: str, name: str, variables: Record | None, **options: object) -> R:
@@ -253,10 +267,6 @@ async def relay_outbox(
 
 def _is_connection(given: object) -> bool:
     return hasattr(given, "cursor") or is_sqlalchemy(given)
-
-
-def _ms(name: str, duration: Duration | None) -> int | None:
-    return None if duration is None else checked_ms(name, duration)
 
 
 def _refuse(connection: object, expected: str, other: str) -> NoReturn:

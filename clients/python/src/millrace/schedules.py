@@ -147,7 +147,7 @@ class Schedules:
 
         Args:
             id: 1 to 200 characters, unique in its tenant.
-            job: a job type, or a definition, whose attempts, backoff, priority and tenant apply.
+            job: a job type, or a definition, whose options apply but for ids and delays.
             process: in place of `job`, the id of a deployed process.
             cron: five fields, or six with seconds first.
             time_zone: an IANA name, for `cron`. Default: UTC.
@@ -167,6 +167,7 @@ class Schedules:
         settings = {
             "job_type": definition.type,
             "job_options": options_to_wire(definition),
+            "queue": definition.queue,
             "process_id": process,
             "cron": cron,
             "time_zone": time_zone,

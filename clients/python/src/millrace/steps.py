@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from millrace._time import Duration
     from millrace._values import Record
     from millrace.errors import BpmnError, StepFailedError
-    from millrace.jobs import JobDefinition
+    from millrace.jobs import EnqueueOptions, JobDefinition
 
     Key = str | int | UUID
     Outcomes = list[dict[str, Any] | StepFailedError | BpmnError]
@@ -34,29 +34,17 @@ class Message:
     data: dict[str, Any]
 
 
-class _StartOptions(TypedDict, total=False):
-    attempts: int
-    backoff: tuple[Duration, Duration]
-    priority: int
-    delay: Duration
-
-
-class EnqueueOptions(_StartOptions, total=False):
-    """The options of `Job.enqueue`. They mean the same as those of `Client.enqueue`."""
-
-    id: str
-    debounce: Duration
-    keep_id: Duration
-    tenant_id: str
-
-
-class CallOptions(_StartOptions, total=False):
+class CallOptions(TypedDict, total=False):
     """The options of a called job, in place of those of its definition.
 
     `attempts`, `backoff`, `priority` and `delay` are as in `JobOptions`. All but the first three
     need feature level 4.
     """
 
+    attempts: int
+    backoff: tuple[Duration, Duration]
+    priority: int
+    delay: Duration
     at: datetime
     """When workers get the job. With `delay`, the later time counts."""
     on_exhausted: Literal["fail", "incident"]

@@ -127,7 +127,7 @@ async def run_handler(
     """Run a handler without a broker, replay it after every step, and return its result.
 
     It is checked as by a worker with strict steps, unless `strict` is False. Sleeps take no time,
-    and a restart is followed. The other options are those of `make_job`.
+    a restart is followed, and `CompleteLater` gives `{}`. The other options are as for `make_job`.
 
     The job has one attempt. If that fails, the undos run, and this raises the `BpmnError`, or
     `NonRetryableError` with the message of the failure.

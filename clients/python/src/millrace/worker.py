@@ -6,6 +6,7 @@ import asyncio
 import atexit
 import contextlib
 import functools
+import logging
 import math
 import os
 import socket
@@ -15,7 +16,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
-from millrace._loops import process
+from millrace._loops import process, running_loop
 from millrace._names import names
 from millrace._program import reader_for
 from millrace._steps.rules import StepRules
@@ -23,14 +24,17 @@ from millrace._time import Duration, seconds
 from millrace._worker.abandoned import run_program
 from millrace._worker.attempt import STOP_MAX, attempts
 from millrace._worker.cancel_watch import CancelWatch
+from millrace._worker.circuit import Circuit, CircuitBreaker
 from millrace._worker.context import SourceContext
 from millrace._worker.credit import CreditPool, JobTypeCredits
+from millrace._worker.gate import Gate
 from millrace._worker.health import Health
 from millrace._worker.held import JobType
 from millrace._worker.interceptors import intercept
-from millrace._worker.log import FailureLimit
+from millrace._worker.log import FailureLimit, event
 from millrace._worker.metrics import TypeMetrics, WorkerMetrics
 from millrace._worker.outcome import default_backoff
+from millrace._worker.parameters import parameters_of
 from millrace._worker.readiness import WorkerHealth, serve_health
 from millrace._worker.runner import Runner
 from millrace._worker.signals import on_signals
@@ -42,6 +46,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from millrace._numbers import ReadNumber
+    from millrace._processes.pool import ProcessPool
+    from millrace._worker.failure_hook import OnFailure
     from millrace.codec import Codec
     from millrace.job import Job
     from millrace.settings import Settings
@@ -91,6 +97,8 @@ class _Task:
     lifetime_max: Duration
     interceptors: tuple[Interceptor, ...]
     lost_leases_max: int | None
+    circuit_breaker: CircuitBreaker | None
+    is_in_process: bool
 
 
 class Worker:
@@ -125,6 +133,8 @@ class Worker:
         send_logs: bool = True,
         codec: Codec | None = None,
         steps: Literal["strict"] | None = None,
+        on_failure: OnFailure | None = None,
+        circuit_breaker: CircuitBreaker | None = None,
     ) -> None:
         """Declare a worker. It connects when it starts.
 
@@ -148,6 +158,11 @@ class Worker:
             codec: as in `Client`. Default: that of the client.
             steps: `strict` stops a run, before the effect, whose durable steps cannot be known to
                 follow its journal. Default: the worker warns once, and goes on.
+            on_failure: `on_failure(job, error, final)` is called when the broker has the failure of
+                an attempt; `final`: none is left. Like a handler, it counts towards `max_jobs`, and
+                runs in a thread unless it is `async`. Its errors are logged. A lost lease and a
+                `BpmnError` do not call it.
+            circuit_breaker: leaves the jobs of a type at the broker while too many of them fail.
 
         """
         if max_jobs < 1:
@@ -172,6 +187,9 @@ class Worker:
         self._lost_leases_max = max_lost_leases
         self._exact_numbers = exact_numbers
         self._send_logs = send_logs
+        self._failure_hook = on_failure
+        self._default_breaker = circuit_breaker
+        self._paused_types: set[str] = set()
         self._codec = codec or (client._codec if isinstance(client, Client) else None)
         self._interceptors: list[Interceptor] = []
         self._tasks: dict[str, _Task] = {}
@@ -198,11 +216,17 @@ class Worker:
         max_lifetime: Duration = 3_600.0,
         interceptors: Sequence[Interceptor] = (),
         max_lost_leases: int | None = None,
+        circuit_breaker: CircuitBreaker | None = None,
+        process: bool = False,
     ) -> Callable[[H], H]:
         """Register the handler of a job type. The function itself does not change.
 
         An `async` function runs in the event loop, any other in a thread. A coroutine or future
-        that it returns is awaited. It may return a mapping, a dataclass, a Pydantic model or None.
+        that it returns is awaited. It may return a mapping, a dataclass, a Pydantic model, None or
+        `CompleteLater`. Any other result of an enqueued job becomes `{"value": result}`.
+
+        A parameter whose type is a Pydantic model or a dataclass gets the variables as such, as in
+        `def charge(order: Order, job: Job)`. If they do not fit, the job fails for good.
 
         Args:
             job_type: the type of the task definition in the diagram, or a `JobDefinition`.
@@ -220,6 +244,10 @@ class Worker:
                 extended by `timeout`.
             interceptors: interceptors of this job type alone, inside those of the worker.
             max_lost_leases: default: that of the worker.
+            circuit_breaker: default: that of the worker.
+            process: run the handler in a child process, which is killed at the time-out, or when
+                the job is lost. It must be importable, and cannot have durable steps. `max_jobs`
+                is then by default the number of CPUs.
 
         """
         if isinstance(job_type, JobDefinition):
@@ -235,7 +263,7 @@ class Worker:
         def register(handler: H) -> H:
             self._tasks[job_type] = _Task(
                 handler,
-                max_jobs,
+                max_jobs or (os.cpu_count() if process else None),
                 lease,
                 fetched,
                 timeout,
@@ -244,6 +272,8 @@ class Worker:
                 max_lifetime,
                 tuple(interceptors),
                 max_lost_leases,
+                circuit_breaker or self._default_breaker,
+                process,
             )
             return handler
 
@@ -320,6 +350,28 @@ class Worker:
             with contextlib.suppress(RuntimeError):  # The event loop has just ended.
                 wake()
 
+    def pause(self, job_type: str | JobDefinition[Any, Any] | None = None) -> None:
+        """Take no more jobs of a type, or of all. Handlers go on, and the worker stays ready.
+
+        Any thread may call this, also before the start. Raises ValueError for a type without a
+        handler. `Client.suspend_job_type` does the same for all workers.
+        """
+        self._paused_types.update(self._types_named(job_type))
+        if (running := self._running) is not None:
+            running.follow_pauses()
+
+    def resume(self, job_type: str | JobDefinition[Any, Any] | None = None) -> None:
+        """End the pause of a type, or of all. Raises like `pause`."""
+        self._paused_types.difference_update(self._types_named(job_type))
+        if (running := self._running) is not None:
+            running.follow_pauses()
+
+    def _types_named(self, job_type: str | JobDefinition[Any, Any] | None) -> list[str]:
+        name = job_type.type if isinstance(job_type, JobDefinition) else job_type
+        if name is not None and name not in self._tasks:
+            raise ValueError(f"Expected one of the job types {list(self._tasks)}, but got {name!r}")
+        return list(self._tasks) if name is None else [name]
+
     async def __aenter__(self) -> Worker:
         """Start to work."""
         if self._running is not None:
@@ -376,10 +428,20 @@ class _RunningWorker:
         self._pool = CreditPool(worker._max_jobs)
         health = Health(worker._tasks)
         self._runner = Runner(connection, health)
+        self._processes: list[ProcessPool] = []
         self._job_types = [
-            _job_type(worker, name, task, self._pool, connection.settings, read_number=read_number)
+            _job_type(
+                worker,
+                name,
+                self._attempts(name, task),
+                self._pool,
+                connection.settings,
+                read_number=read_number,
+            )
             for name, task in worker._tasks.items()
         ]
+        self._paused_types = worker._paused_types
+        self.follow_pauses()
         worker_name = worker._name or f"{socket.gethostname()}-{self.pid}"
         lacks_notices = worker._source in {"poll", "push"}
         watch = CancelWatch(connection, self._runner, worker_name) if lacks_notices else None
@@ -403,6 +465,14 @@ class _RunningWorker:
         self._drained = self._drained or asyncio.create_task(self._drain(limit))
         return await asyncio.shield(self._drained)
 
+    def follow_pauses(self) -> None:
+        if running_loop() is self._loop:
+            for job_type in self._job_types:
+                job_type.gate.set("pause", holds=job_type.name in self._paused_types)
+        else:
+            with contextlib.suppress(RuntimeError):  # The event loop has just ended.
+                self._loop.call_soon_threadsafe(self.follow_pauses)
+
     def problem(self) -> str | None:
         return "the worker is draining" if self._drained else self._context.health.problem
 
@@ -416,6 +486,23 @@ class _RunningWorker:
             # The credits of the pool are all for this type.
             types = {name: replace(one, requested=pool.requested) for name, one in types.items()}
         return WorkerMetrics(pool.max, pool.held, pool.requested, pool.waits, types)
+
+    def _attempts(self, name: str, task: _Task) -> CallNext:
+        if (doubt := parameters_of(task.handler).doubt) is not None:
+            event(
+                logging.WARNING,
+                "worker-no-model",
+                "handler gets no model",
+                type=name,
+                problem=doubt,
+            )
+        timeout = None if task.timeout is None else seconds(task.timeout)
+        if not task.is_in_process:
+            return attempts(task.handler, timeout)
+        from millrace._processes.pool import ProcessPool  # noqa: PLC0415 - few workers need it
+
+        self._processes.append(ProcessPool(task.handler, timeout))
+        return self._processes[-1].attempt
 
     async def _drain(self, limit: float) -> tuple[LeftJob, ...]:
         runner = self._runner
@@ -434,6 +521,10 @@ class _RunningWorker:
         await runner.settled(STOP_MAX + _GIVE_BACK_MAX)
         left = [*runner.held.values(), *runner.unconfirmed]
         await runner.abort()
+        await asyncio.gather(*(pool.close() for pool in self._processes))
+        for job_type in self._job_types:
+            if job_type.circuit is not None:
+                job_type.circuit.stop()
         if self._context.cancel_watch is not None:
             self._context.cancel_watch.close()
         for stream in runner.streams:
@@ -461,13 +552,13 @@ def _lifetime(task: _Task) -> float:
 def _job_type(
     worker: Worker,
     name: str,
-    task: _Task,
+    handler: CallNext,
     pool: CreditPool,
     settings: Settings,
     *,
     read_number: ReadNumber,
 ) -> JobType:
-    handler = attempts(task.handler, None if task.timeout is None else seconds(task.timeout))
+    task, gate = worker._tasks[name], Gate()
     for interceptor in reversed([*worker._interceptors, *task.interceptors]):
         handler = functools.partial(intercept, interceptor, handler)
     fetch = task.fetch
@@ -498,6 +589,9 @@ def _job_type(
         else task.lost_leases_max,
         read_number=read_number,
         sends_logs=worker._send_logs,
+        gate=gate,
+        circuit=None if task.circuit_breaker is None else Circuit(task.circuit_breaker, name, gate),
+        on_failure=worker._failure_hook,
         steps=StepRules(
             task.handler,
             is_strict=worker._has_strict_steps,

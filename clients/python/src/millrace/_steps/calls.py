@@ -15,7 +15,7 @@ from millrace._names import names
 from millrace._steps.entries import remaining_ms
 from millrace._time import checked_ms, epoch_ms
 from millrace.errors import MillraceError, NonRetryableError
-from millrace.jobs import JobCommands, JobOptions, definition_of, options_to_wire
+from millrace.jobs import JobCommands, JobOptions, definition_of, keys_of, options_to_wire
 from millrace.steps import CallOptions
 
 if TYPE_CHECKING:
@@ -28,7 +28,8 @@ _CONCURRENCY_MAX = 1_000
 _KEEP_ID = 86_400.0
 """How long a repeat of the step of `enqueue` starts no second run, in seconds."""
 _OF_LEVEL_3 = ("attempts", "backoff", "priority")
-_ONLY_OF_ENQUEUE = frozenset({"id", "keep_id", "sequence", "if_exists", "debounce"})
+_OF_DEFINITION = ("on_exhausted", "queue", "keep_completed", "keep_failed")
+_ONLY_OF_ENQUEUE = frozenset({"id", "keep_id", "sequence", "if_exists", "debounce", "max_debounce"})
 
 
 def call_of(
@@ -59,7 +60,8 @@ def call_of(
             f"Expected a job of the caller's tenant {tenant_id!r}, "
             f"but {called.type!r} is defined for {called.tenant_id!r}"
         )
-    call = _of_level_4(given)
+    defaults = {name: one for name in _OF_DEFINITION if (one := getattr(called, name)) is not None}
+    call = _of_level_4(defaults | given)
     # An older gateway would ignore those fields. Without a target it refuses the call.
     setattr(call, "newer_job_type" if call.ListFields() else "job_type", called.type)
     if (tries := options_to_wire(called)) is not None:
@@ -118,11 +120,13 @@ def once(job: NewJob, step_id: str, tenant_id: str) -> NewJob:
     """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
     chosen = definition_of(job.job, job)
     job = replace(job, tenant_id=chosen.tenant_id or tenant_id)
-    if job.id is not None or chosen.debounce is not None:
+    if any(one is not None for one in (job.id, job.sequence, job.if_exists, chosen.debounce)):
         return job
     # A hash has a fixed length, and does not show the step's key.
     digest = base64.urlsafe_b64encode(hashlib.sha256(step_id.encode()).digest())
-    return replace(job, id=f"step:{digest.decode().rstrip('=')}", keep_id=_KEEP_ID)
+    return replace(
+        job, id=f"step:{digest.decode().rstrip('=')}", keep_id=_KEEP_ID, if_exists="keep"
+    )
 
 
 async def enqueue_for(held: HeldJob, job: NewJob) -> int:
@@ -131,7 +135,9 @@ async def enqueue_for(held: HeldJob, job: NewJob) -> int:
     commands._connection = held.runner._connection
     try:
         if held.codec is not None:
-            job = replace(job, variables=await held.codec.encode(job.variables or {}, job.id))
+            job = replace(
+                job, variables=await held.codec.encode(job.variables or {}, *keys_of(job))
+            )
         return (await commands._enqueue_one(commands._request_of(job))).key
     except MillraceError as error:
         if error.code == "INVALID_ARGUMENT":

@@ -27,6 +27,7 @@ from millrace._steps.source_values import (
     member_of,
     value_of,
 )
+from millrace._worker.parameters import parameters_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -53,13 +54,14 @@ class _Event(Enum):
     YIELD = auto()
 
 
-def unguarded_clean_up(handler: object) -> str | None:
+def unguarded_clean_up(handler: Any) -> str | None:
     """Return the place of such a clean-up. A function without source has none."""
     reader, function = _Reader(), value_of(handler)
     function = function if isinstance(function, Function) else member_of(function, "__call__")
     if isinstance(function, Function):
+        arguments = [None if model else Mark.JOB for model in parameters_of(handler).models]
         with contextlib.suppress(RecursionError):
-            reader.follow(function.given(Mark.JOB))
+            reader.follow(function.given(*arguments))
     return reader.found
 
 

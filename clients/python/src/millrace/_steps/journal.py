@@ -177,7 +177,7 @@ class Journal:
         held, rules = self._held, self._held.job_type.steps
         # A time-out or an interceptor would see one long run in place of many short ones.
         is_unseen = self._is_run and rules.timeout == math.inf and not rules.has_interceptors
-        can_stay = held.renews and not held.runner.is_draining
+        can_stay = held.renews and not (held.runner.is_draining or held.job_type.gate.is_closed)
         if len(self.settled) < _STAY_ENTRIES_MIN or not (
             can_stay and (rules.is_strict or is_unseen)
         ):

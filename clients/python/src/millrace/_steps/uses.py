@@ -231,7 +231,8 @@ class Uses:
         self, named: _Named, job: Any, inputs: Iterable[Any], most: int, options: Mapping[str, Any]
     ) -> list[Any]:
         with checked():
-            options = {**options, "on_exhausted": options.get("on_exhausted") or "fail"}
+            end = options.get("on_exhausted") or getattr(job, "on_exhausted", None)
+            options = {**options, "on_exhausted": end or "fail"}
             call = calls.call_of(job, None, self._tenant_id, options)
             packed = map(self._pack, inputs)
             asked = calls.call_all_of(call, packed, most, has_digest=not self._has_codec)

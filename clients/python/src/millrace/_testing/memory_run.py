@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import copy
 import time
-from typing import TYPE_CHECKING, Any
+from datetime import datetime, timezone
+from typing import TYPE_CHECKING, Any, get_args
 
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import attempts_pb2, jobs_pb2
@@ -16,9 +17,9 @@ from millrace._steps.rules import StepRules
 from millrace._testing.answers import end_ms, missing_answer, unanswered
 from millrace._testing.delivery import headers_of, outcome_of
 from millrace._worker.attempt import attempts
-from millrace._worker.outcome import Completed, ErrorThrown, Failed
+from millrace._worker.outcome import Completed, ErrorThrown, Failed, HandedOver
 from millrace.errors import BpmnError, NonRetryableError, invalid_argument
-from millrace.jobs import NewJob
+from millrace.jobs import IfExists, NewJob
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -49,15 +50,17 @@ class MemoryRun:
     async def result_of(self, handler: Callable[..., Any], *, is_strict: bool) -> dict[str, Any]:
         """Deliver the job until it has ended."""
         rules = StepRules(handler, is_strict=is_strict, replays_each_step=True)
-        attempt = attempts(handler, None)
+        attempt, enqueued_ms = attempts(handler, None), self._now_ms
         for _ in range(_DELIVERIES_MAX):
             wire = ActivatedJob(key=1, type="test", retries=1, jobLeaseToken="test")
+            wire.bpmnProcessId, wire.elementId = "job.test", "job"
+            wire.runEnqueuedAt, wire.runAttempts = enqueued_ms, 1
             wire.variables = self._variables
             wire.customHeaders = headers_of(self._journal, {JOB_ID_HEADER: str(self._job_id)})
             outcome = await outcome_of(self, wire, attempt, rules=rules, read_number=read_exactly)
             if self._end is not None:
                 raise self._end
-            if isinstance(outcome, Completed):
+            if isinstance(outcome, Completed | HandedOver):
                 return load_variables(outcome.variables)
             if isinstance(outcome, Failed | ErrorThrown):
                 self._fail(outcome)
@@ -152,4 +155,15 @@ def _job_of(request: jobs_pb2.EnqueueJobRequest) -> NewJob:
         debounce=request.debounce_ms / 1_000 or None,
         keep_id=request.keep_id_ms / 1_000 if request.HasField("keep_id_ms") else None,
         tenant_id=request.tenant_id or None,
+        on_exhausted="fail" if tries.fail_when_exhausted else None,
+        if_exists=(None, *get_args(IfExists))[request.if_exists],
+        max_debounce=request.debounce_max_ms / 1_000 or None,
+        keep_completed=tries.keep_completed_ms / 1_000
+        if tries.HasField("keep_completed_ms")
+        else None,
+        keep_failed=tries.keep_failed_ms / 1_000 if tries.HasField("keep_failed_ms") else None,
+        queue=request.queue or None,
+        at=datetime.fromtimestamp(request.at_ms / 1_000, timezone.utc) if request.at_ms else None,
+        tags=tuple(request.tags.values),
+        sequence=request.sequence or None,
     )

@@ -17,6 +17,7 @@ from millrace._worker.failures import deciding
 from millrace._worker.handlers import is_async, resolved
 from millrace._worker.held import Phase
 from millrace._worker.outcome import Failed
+from millrace._worker.parameters import load_stored, parameters_of
 from millrace._worker.reporter import Reporter
 from millrace._worker.threads import in_thread
 from millrace.errors import BpmnError, MillraceError
@@ -286,10 +287,15 @@ def attempts(
 ) -> Callable[[Job[Any]], Awaitable[Any]]:
     """Return the innermost step of a job type: each call of it is one attempt."""
     is_plain = not is_async(handler)
+    parameters = parameters_of(handler)
+    call = (lambda job: handler(*parameters.arguments(job))) if any(parameters.models) else handler
+    needed = parameters.variables
 
     async def run(job: Job[Any]) -> Any:
         held: HeldJob = job._lease  # type: ignore[assignment]
         held.has_finished = False
+        if needed and held.codec is not None:
+            await load_stored(job, needed)
         if held.blocking is not None:
             await asyncio.wait((held.blocking,))
         if held.lost is not None or held.phase is not Phase.WORKING:
@@ -302,7 +308,7 @@ def attempts(
         else:
             own = copy.copy(job)
             own._lease = attempt
-        return await attempt.run(handler, own, is_plain=is_plain)
+        return await attempt.run(call, own, is_plain=is_plain)
 
     return run
 

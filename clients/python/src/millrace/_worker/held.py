@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
 from millrace._loops import in_loop
 from millrace._steps.rules import StepRules
+from millrace._worker.gate import Gate
 from millrace._worker.outcome import default_backoff
 
 if TYPE_CHECKING:
@@ -22,7 +23,9 @@ if TYPE_CHECKING:
     from millrace._time import Duration
     from millrace._worker.attempt import Attempt
     from millrace._worker.checkpoints import Checkpoints
+    from millrace._worker.circuit import Circuit
     from millrace._worker.credit import JobTypeCredits
+    from millrace._worker.failure_hook import OnFailure
     from millrace._worker.log import FailureLimit
     from millrace._worker.metrics import TypeMetrics
     from millrace._worker.outcome import BackoffPolicy, Outcome
@@ -54,6 +57,16 @@ class JobType:
     sends_logs: bool = True
     has_codec: bool = False
     steps: StepRules = field(default_factory=StepRules)
+    gate: Gate = field(default_factory=Gate)
+    circuit: Circuit | None = None
+    on_failure: OnFailure | None = None
+
+    def admits(self, held: HeldJob) -> bool:
+        """Return whether a job may begin now, perhaps as the trial of the circuit."""
+        is_open = not self.gate.is_closed
+        if is_open and self.circuit is not None:
+            self.circuit.began(held)
+        return is_open
 
     @property
     def attempt_rules(self) -> tuple[tuple[str, str], ...]:
@@ -126,7 +139,7 @@ class HeldJob:
         self.has_finished = False
         """Whether that run has a result or a BPMN error, and was not told to stop."""
         self.blocking: asyncio.Future[Any] | None = None
-        """An abandoned thread that keeps the credit of the job."""
+        """An abandoned thread, or `on_failure`. It keeps the credit of the job."""
         self.stayed = 0.0
         """For how long its handler has stayed since it last lent its slot."""
         self.set_lease(arrived, job_type.lease)

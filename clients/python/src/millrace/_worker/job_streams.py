@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._time import Backoff
@@ -96,16 +97,16 @@ async def _run_stream(
     pool = StreamPool(stream, first.pool) if is_pooled else None
     subscriptions = [_Subscription(context, stream, job_type, pool) for job_type in job_types]
 
-    def close() -> None:
-        for subscription in subscriptions:
-            subscription.close()
-
-    context.runner.streams.append(stream)
-    try:
-        with context.stop.calling(close):
-            return await stream.run()
-    finally:
-        context.runner.streams.remove(stream)
+    with contextlib.ExitStack() as stack:
+        context.runner.streams.append(stream)
+        stack.callback(context.runner.streams.remove, stream)
+        if pool is not None:
+            stack.callback(pool.close)
+            stack.enter_context(context.stop.calling(pool.close))
+        for job_type, subscription in zip(job_types, subscriptions, strict=True):
+            stack.enter_context(context.stop.calling(subscription.adjust))
+            stack.enter_context(job_type.gate.watched(subscription.adjust))
+        return await stream.run()
 
 
 class _Subscription:
@@ -139,14 +140,22 @@ class _Subscription:
         self._backoff = Backoff()
         self._credits: StreamCredits | None = None
         self._window: Window | None = None
+        self._state: Literal["opening", "open", "closing", "closed"] = "opening"
+        # Also a paused type begins so: a stream without any answer counts as broken.
         self._number = stream.subscribe(self)
 
+    @property
+    def _is_wanted(self) -> bool:
+        return not (self._context.stop.is_set or self._job_type.gate.is_closed)
+
     def opened(self, answer: pb.Subscribed) -> None:
-        self.was_open = True
+        self.was_open, self._state = True, "open"
         self._context.health.succeeded()
         if self._is_probe:
             self._stream.end()
-        elif not self._context.stop.is_set:
+        elif not self._is_wanted:
+            self.adjust()
+        else:
             self._context.health.unserved.pop(self._job_type.name, None)
             self._backoff.reset()
             own = (self._stream, self._number, self._job_type.credits, answer.credits_max)
@@ -170,7 +179,8 @@ class _Subscription:
             status=error.code,
             problem=error.reason,
         )
-        asyncio.get_running_loop().call_later(self._backoff.next(), self._subscribe_again)
+        self._release()
+        asyncio.get_running_loop().call_later(self._backoff.next(), self.adjust)
 
     def deliver(self, jobs: Sequence[ActivatedJob]) -> None:
         if self._credits is None:
@@ -186,22 +196,31 @@ class _Subscription:
             self._credits.returned(count)
 
     def closed(self) -> None:
-        if not self._is_probe:
+        was_asked = self._state == "closing" and self._stream.is_open
+        self._release()
+        if was_asked:
+            self.adjust()
+        elif not self._is_probe:
             self._context.health.unserved[self._job_type.name] = "the job stream has ended"
+
+    def adjust(self) -> None:
+        """Subscribe or unsubscribe, as jobs are wanted. Those on their way still arrive."""
+        if self._is_wanted:
+            if self._state == "closed" and self._stream.is_open:
+                self._state, self._number = "opening", self._stream.subscribe(self)
+            return
+        self._context.health.unserved.pop(self._job_type.name, None)
+        if self._state == "open":
+            self._state = "closing"
+            if self._window is not None:
+                self._window.close()
+            if self._credits is not None and self._pool is None:
+                self._credits.close()
+            self._stream.unsubscribe(self._number)
+
+    def _release(self) -> None:
         if self._window is not None:
             self._window.close()
         if self._credits is not None:
             (self._pool or self._credits).leave()
-
-    def close(self) -> None:
-        """Ask for no more jobs. Those that are on their way still arrive."""
-        if self._window is not None:
-            self._window.close()
-        if self._credits is not None:
-            self._credits.demand.close()
-        if self.was_open:
-            self._stream.unsubscribe(self._number)
-
-    def _subscribe_again(self) -> None:
-        if not self._context.stop.is_set and self._stream.is_open:
-            self._number = self._stream.subscribe(self)
+        self._state, self._window, self._credits = "closed", None, None

@@ -40,6 +40,8 @@ class TypeMetrics:
     """Abandoned threads that kept their credit, because the worker had `max_jobs` of them."""
     handler_seconds: float = 0.0
     """Sum of the times that handlers took."""
+    later: int = 0
+    """Jobs that were left to another program with `CompleteLater`."""
 
 
 @dataclass(frozen=True)

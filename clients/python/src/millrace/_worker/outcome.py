@@ -12,8 +12,9 @@ from millrace._json import dump_variables
 from millrace._time import milliseconds
 from millrace._values import is_record
 from millrace._worker.failures import deciding, members
-from millrace.client import COMPLETE_JOB
+from millrace.client import COMPLETE_JOB, FAIL_JOB, THROW_ERROR
 from millrace.errors import BpmnError, MillraceError, RetryableError
+from millrace.job import CompleteLater
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -25,10 +26,6 @@ if TYPE_CHECKING:
 
     BackoffPolicy = Callable[[int], Duration]
 
-_FAIL_JOB = Method(gateway, "Gateway", "FailJob", gateway.FailJobRequest, gateway.FailJobResponse)
-_THROW_ERROR = Method(
-    gateway, "Gateway", "ThrowError", gateway.ThrowErrorRequest, gateway.ThrowErrorResponse
-)
 _UPDATE_TIMEOUT = Method(
     gateway,
     "Gateway",
@@ -137,7 +134,7 @@ class Failed:
         message.fail.stack_trace = self.stack_trace
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
-        return _FAIL_JOB, gateway.FailJobRequest(
+        return FAIL_JOB, gateway.FailJobRequest(
             jobKey=job.key,
             retries=self.retries,
             errorMessage=self.message,
@@ -163,7 +160,7 @@ class ErrorThrown:
         message.throw_error.variables = self.variables
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
-        return _THROW_ERROR, gateway.ThrowErrorRequest(
+        return THROW_ERROR, gateway.ThrowErrorRequest(
             jobKey=job.key,
             errorCode=self.code,
             errorMessage=self.message,
@@ -183,7 +180,7 @@ class GivenBack:
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
         # Zeebe has no such command. A failure that leaves the retries as they are does the same.
-        return _FAIL_JOB, gateway.FailJobRequest(
+        return FAIL_JOB, gateway.FailJobRequest(
             jobKey=job.key, retries=job.retries, errorMessage="given back by the worker"
         )
 
@@ -207,6 +204,12 @@ class Extended:
         return _UPDATE_TIMEOUT, request
 
 
+class HandedOver(Extended):
+    """Another program will end the job, and has this lease for it."""
+
+    metric: ClassVar[str] = "later"
+
+
 def _checked(outcome: Outcome) -> Outcome:
     """Raise here what would be raised in the stream that all jobs share, such as an overflow."""
     outcome.write(pb.Outcome())
@@ -224,7 +227,7 @@ def without_variables(outcome: Outcome, reason: str) -> Failed | None:
     The job is still ours, and only this outcome is impossible. None: there is nothing to leave out.
     """
     reason = f"The broker refused the outcome: {reason}"
-    if isinstance(outcome, Completed | ErrorThrown):
+    if isinstance(outcome, Completed | ErrorThrown | HandedOver):
         return Failed(reason)
     if not isinstance(outcome, Failed) or not outcome.variables:
         return None
@@ -240,9 +243,19 @@ def default_backoff(retries_left: int) -> float:
     return {1: 120.0, 2: 10.0}.get(retries_left, 1.0)
 
 
+def named(result: object, job: ActivatedJob) -> object:
+    """Name a result that is no object. That of a run joins no variables, so any name will do."""
+    if result is None or type(result) is dict or isinstance(result, CompleteLater):
+        return result
+    is_run = job.elementId == "job" and job.bpmnProcessId.startswith("job.")
+    return {"value": result} if is_run and not is_record(result) else result
+
+
 def of_result(result: object) -> Outcome:
     """Return the outcome of what a handler returned."""
     if result is not None and type(result) is not dict and not is_record(result):
+        if isinstance(result, CompleteLater):
+            return HandedOver(result.within)
         kind = type(result).__name__
         return Failed(
             f"Expected the handler to return a mapping of variables, but it returned {kind}"

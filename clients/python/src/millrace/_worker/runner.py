@@ -15,6 +15,7 @@ from millrace._unopened import MEMBER, without_envelopes
 from millrace._worker import checkpoints
 from millrace._worker.abandoned import Abandoned, give_up
 from millrace._worker.attempt import STOP_MAX
+from millrace._worker.failure_hook import call_on_failure
 from millrace._worker.health import UNREACHED_WAIT_MAX
 from millrace._worker.held import HeldJob, Phase
 from millrace._worker.log import event
@@ -25,7 +26,9 @@ from millrace._worker.outcome import (
     Extended,
     Failed,
     GivenBack,
+    HandedOver,
     is_refusal,
+    named,
     of_error,
     of_result,
     redacted,
@@ -60,6 +63,7 @@ _ATTEMPTS_REMEMBERED_MAX = 10_000
 _CHECKS_PER_LEASE = 20
 """How often leases are looked at, in the time of the shortest one."""
 
+_RESULTS = (Completed, ErrorThrown, HandedOver)
 _NOT_WRITTEN = frozenset({"RESOURCE_EXHAUSTED", "UNAUTHENTICATED"})
 
 
@@ -274,7 +278,7 @@ class Runner:
     async def _settle(self, held: HeldJob, outcome: Outcome | None) -> None:
         """Send what the end of the attempt asks for. `outcome`: that of the handler, if any."""
         held.phase = Phase.SAVING
-        is_result = isinstance(outcome, Completed | ErrorThrown)
+        is_result = isinstance(outcome, _RESULTS)
         if held.lost is not None and not (is_result and held.has_finished):
             outcome = GivenBack() if held.lost == "closing" else None
         if held.checkpoints or held.reporter or held.journal:
@@ -296,6 +300,8 @@ class Runner:
             return self._finish(held, "gone", f"the lease is lost: {held.lost}")
         if isinstance(outcome, Failed):
             held.job_type.failures.log(held.wire, outcome)
+        while held.is_renewing and isinstance(outcome, HandedOver):
+            await asyncio.sleep(0.01)  # A renewal that came second would shorten the lease.
         if (stream := self._stream_for(outcome)) is not None:
             held.reported = self.now()
             stream.report(held.wire, outcome, held.answered)
@@ -315,7 +321,7 @@ class Runner:
             self.lose(held, "ended")
         if held.lost is not None:
             return None
-        if self.is_draining or not has_slot:
+        if self.is_draining or not has_slot or not job_type.admits(held):
             return GivenBack()
         try:
             variables = load_variables(held.wire.variables, job_type.read_number)
@@ -329,7 +335,7 @@ class Runner:
         held.phase = Phase.WORKING
         try:
             result = await job_type.handler(Job(held.wire, variables, headers, held, attempt))
-            return of_result(result)
+            return of_result(named(result, held.wire))
         except asyncio.CancelledError:
             if held.lost is None:
                 # If the event loop ends, `keep_leases` notes that in this turn.
@@ -368,7 +374,8 @@ class Runner:
                 if not held.wire.jobLeaseToken:
                     # With a token, the answer may be about the earlier activation alone.
                     held.redelivery = None
-                return self._finish(held, "gone", failure.reason, is_likely_done=maybe_written)
+                is_done = maybe_written or isinstance(held.outcome, HandedOver)
+                return self._finish(held, "gone", failure.reason, is_likely_done=is_done)
             if is_refusal(failure):
                 refusal = without_variables(held.outcome, failure.reason)
                 if refusal is None:
@@ -462,7 +469,19 @@ class Runner:
                 del self._attempts[next(iter(self._attempts))]
         elif self._attempts:
             self._attempts.pop(wire.key, None)
-        self._pass_credit(held, None if name in {"completed", "error_thrown"} else held.redelivery)
+        if held.job_type.circuit is not None:
+            held.job_type.circuit.ended(held)
+        again = None if name in {"completed", "error_thrown"} else held.redelivery
+        hook, is_written = held.job_type.on_failure, end is None or is_likely_done
+        if hook is not None and is_written and isinstance(held.outcome, Failed):
+            # The hook keeps the credit, so that slow ones cannot pile up.
+            call = self.spawn(call_on_failure(hook, held, held.outcome))
+            held.blocking = (
+                call
+                if held.blocking is None
+                else asyncio.gather(call, held.blocking, return_exceptions=True)
+            )
+        self._pass_credit(held, again)
         held.current = None
         if end is not None:
             if end == "unknown" and self.is_draining:
@@ -479,7 +498,7 @@ class Runner:
             )
 
     def _pass_credit(self, held: HeldJob, again: tuple[ActivatedJob, float] | None) -> None:
-        """Leave the credit of a settled job to its abandoned thread or its next delivery."""
+        """Leave the credit of a settled job to what still runs for it, or to its next delivery."""
         job_type = held.job_type
 
         def release(_: object = None) -> None:

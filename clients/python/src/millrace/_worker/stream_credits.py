@@ -34,6 +34,12 @@ class StreamCredits:
         self.demand.cancel(count)
         self._has_room.set()
 
+    def close(self) -> None:
+        """Send no more credits, and take none back: the subscription is ending."""
+        self._sending.cancel()
+        self.demand.take_back = None
+        self.demand.close()
+
     def leave(self) -> None:
         """Free all unused credits, because no job can arrive any more."""
         self._sending.cancel()
@@ -58,6 +64,7 @@ class StreamPool:
         self._stream = stream
         self._pool = pool
         self._members = 0
+        self._is_closed = False
         self._credits: StreamCredits | None = None
 
     def join(self, credits_max: int) -> StreamCredits:
@@ -70,10 +77,18 @@ class StreamPool:
         return self._credits
 
     def leave(self) -> None:
-        """Remove a subscription. After the last one no job can arrive."""
+        """Remove a subscription. The broker keeps the credits for those that join later."""
         self._members -= 1
-        if self._members == 0 and self._credits is not None:
-            self._credits.leave()
+        if self._is_closed:
+            self.close()
+
+    def close(self) -> None:
+        """Send no more credits. After the last subscription no job can arrive for them."""
+        self._is_closed = True
+        if self._credits is not None:
+            self._credits.demand.close()
+            if self._members == 0:
+                self._credits.leave()
 
 
 class Window:

@@ -35,7 +35,7 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
             error = RuntimeError(f"The handler called sys.exit({stop.code!r})")
         except BaseException as raised:
             error = raised
-        _close_django_connections()
+        close_django_connections()
         with contextlib.suppress(RuntimeError):  # The event loop is closed.
             if error is None:
                 loop.call_soon_threadsafe(result.set_result, value)
@@ -47,7 +47,7 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
     return result
 
 
-def _close_django_connections() -> None:
+def close_django_connections() -> None:
     """Django opens connections for each thread, and closes them only after a web request."""
     database = sys.modules.get("django.db")
     if database is not None:

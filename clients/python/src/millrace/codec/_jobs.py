@@ -9,7 +9,7 @@ from millrace._json import JOURNAL_HEADER
 from millrace._steps.journal import Journal
 from millrace._values import is_record
 from millrace._worker.failures import deciding
-from millrace._worker.outcome import codec_failure, text_of
+from millrace._worker.outcome import codec_failure, named, text_of
 from millrace.codec._errors import CodecError
 from millrace.errors import BpmnError, MillraceError, RetryableError
 from millrace.job import Job
@@ -39,7 +39,7 @@ def around(
             if JOURNAL_HEADER in held.wire.customHeaders:
                 held.journal = Journal(held)
                 await held.journal.read(session)
-            result = await handler(job)
+            result = named(await handler(job), held.wire)
         except BaseException as error:
             if (encoded := await _encoded(error, session)) is None:
                 raise

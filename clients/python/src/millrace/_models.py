@@ -1,0 +1,193 @@
+"""Makes a Pydantic model or a dataclass of variables. It undoes what `to_plain` does."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import functools
+import typing
+from collections import abc
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from enum import Enum
+from types import NoneType, UnionType
+from typing import Any, Literal, TypeVar, get_args, get_origin
+from uuid import UUID
+
+from millrace._json import dump_variables
+from millrace._numbers import digits_of
+from millrace._time import read_duration_ms
+from millrace._values import LongFloat
+
+M = TypeVar("M")
+
+_CLASSES_MAX = 1_024
+"""Dataclasses whose fields are remembered."""
+_PROBLEMS_MAX = 10
+"""Problems of a Pydantic model that an error names."""
+_COLLECTIONS: dict[object, type] = {
+    **dict.fromkeys((list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable), list),
+    **dict.fromkeys((set, abc.Set), set),
+    frozenset: frozenset,
+    tuple: tuple,
+}
+
+
+class MisfitError(Exception):
+    """Names the places that do not fit, but not their values, which may be secret."""
+
+
+def is_model_class(kind: object) -> bool:
+    """Return whether `to_model` can make one."""
+    return isinstance(kind, type) and (_is_of_pydantic(kind) or dataclasses.is_dataclass(kind))
+
+
+def to_model(kind: type[M], variables: abc.Mapping[str, Any]) -> M:
+    """Check and convert variables. Raise MisfitError."""
+    # Tracing adds this variable, which a model that forbids extra ones would refuse.
+    own = {name: value for name, value in variables.items() if name != "_trace"}
+    model: M = _read(kind, own, kind.__name__)
+    return model
+
+
+def variables_of(kind: Any) -> set[str]:
+    """Return the names of the variables that a model reads."""
+    if dataclasses.is_dataclass(kind):
+        return {field.name for field in dataclasses.fields(kind)}
+    aliases = (field.validation_alias for field in kind.model_fields.values())
+    return {*kind.model_fields, *(alias for alias in aliases if isinstance(alias, str))}
+
+
+def _is_of_pydantic(kind: object) -> bool:
+    return hasattr(kind, "__pydantic_validator__")
+
+
+def _read(kind: Any, value: Any, path: str) -> Any:
+    origin, arguments = get_origin(kind) or kind, get_args(kind)
+    if kind is Any or isinstance(kind, TypeVar) or type(value) is kind:
+        return value
+    # A NewType, or the statement `type`.
+    if named := getattr(kind, "__supertype__", None) or getattr(kind, "__value__", None):
+        return _read(named, value, path)
+    if origin in {typing.Union, UnionType}:
+        return _read_union(arguments, value, path)
+    if _is_of_pydantic(origin):
+        return _validate(origin, value, path)
+    if isinstance(value, dict):
+        if dataclasses.is_dataclass(origin):
+            return _read_dataclass(origin, value, path)
+        if origin in {dict, abc.Mapping, abc.MutableMapping} or typing.is_typeddict(origin):
+            return _read_mapping(kind, value, path)
+    if isinstance(value, list) and origin in _COLLECTIONS:
+        is_fixed = origin is tuple and arguments and arguments[-1] is not ...
+        kinds = arguments if is_fixed else (arguments[:1] or (Any,)) * len(value)
+        if len(kinds) == len(value):
+            items = (_read(kinds[at], item, f"{path}[{at}]") for at, item in enumerate(value))
+            return _COLLECTIONS[origin](items)
+    try:
+        return _read_scalar(kind, value)
+    except (ValueError, TypeError, ArithmeticError):
+        name = kind if arguments else getattr(kind, "__name__", kind)
+        raise MisfitError(f"{path}: this {type(value).__name__} is no {name}") from None
+
+
+def _read_scalar(kind: Any, value: Any) -> object:
+    if get_origin(kind) is Literal:
+        options = get_args(kind)
+        return options[[getattr(one, "value", one) for one in options].index(value)]
+    if issubclass(kind, Enum):
+        return kind(value)
+    if isinstance(value, bool) and kind is not object:
+        raise TypeError
+    if isinstance(value, kind):
+        return value
+    if kind is Decimal and isinstance(value, int | float | str):
+        return Decimal(str(_with_digits(value)))
+    if kind is float and isinstance(value, int):
+        return float(value)
+    if kind is int and isinstance(value, float) and int(value) == Decimal(str(_with_digits(value))):
+        return int(value)
+    if isinstance(value, str):
+        if kind in {datetime, date, time}:
+            return kind.fromisoformat(value.replace("Z", "+00:00"))  # Python 3.10 reads no Z.
+        if kind is UUID:
+            return UUID(value)
+        if kind is timedelta and (ms := read_duration_ms(value.removeprefix("-"))) is not None:
+            return timedelta(milliseconds=-ms if value.startswith("-") else ms)
+    raise TypeError
+
+
+def _read_union(kinds: tuple[Any, ...], value: object, path: str) -> object:
+    if type(value) in kinds:
+        return value
+
+    def dropped(kind: Any) -> int:
+        is_model = is_model_class(kind)
+        return len(value.keys() - variables_of(kind)) if isinstance(value, dict) and is_model else 0
+
+    problems = []
+    for kind in sorted((one for one in kinds if one is not NoneType), key=dropped):
+        try:
+            return _read(kind, value, path)
+        except MisfitError as error:
+            problems.append(str(error))
+    raise MisfitError("; ".join(problems))
+
+
+def _read_mapping(kind: Any, value: dict[str, Any], path: str) -> dict[Any, Any]:
+    key_kind, item_kind = get_args(kind) or (Any, Any)
+    hints = _hints(kind) if typing.is_typeddict(kind) else {}
+    return {
+        _read_key(key_kind, key, path): _read(hints.get(key, item_kind), item, f"{path}[{key!r}]")
+        for key, item in value.items()
+    }
+
+
+def _read_key(kind: Any, key: str, path: str) -> object:
+    """JSON has only texts as keys, also for numbers."""
+    for parse in (str, int, float):
+        with contextlib.suppress(MisfitError, ValueError):
+            return _read(kind, parse(key), path)
+    raise MisfitError(f"{path}: a key is no {getattr(kind, '__name__', kind)}")
+
+
+@functools.lru_cache(maxsize=_CLASSES_MAX)
+def _hints(kind: type) -> dict[str, Any]:
+    try:
+        return typing.get_type_hints(kind)
+    except NameError as error:
+        raise MisfitError(f"in {kind.__name__}, {error}: import it at run time") from None
+
+
+def _read_dataclass(kind: Any, value: dict[str, Any], path: str) -> object:
+    hints = _hints(kind)
+    names = [one.name for one in dataclasses.fields(kind) if one.init and one.name in value]
+    given = {name: _read(hints[name], value[name], f"{path}.{name}") for name in names}
+    try:
+        return kind(**given)
+    except (TypeError, ValueError) as error:  # A field is missing, or `__post_init__` refuses.
+        raise MisfitError(f"{path}: {error}") from None
+
+
+def _validate(kind: Any, value: object, path: str) -> object:
+    from pydantic import ValidationError  # noqa: PLC0415 - only its users have it
+
+    validator = kind.__pydantic_validator__
+    try:
+        # A strict model takes the text of a date only from JSON.
+        if getattr(kind, "model_config", {}).get("strict") and isinstance(value, dict):
+            return validator.validate_json(dump_variables(value))
+        return validator.validate_python(_with_digits(value))
+    except ValidationError as error:
+        found = error.errors()[:_PROBLEMS_MAX]
+    problems = (f"{'.'.join([path, *map(str, one['loc'])])}: {one['msg']}" for one in found)
+    raise MisfitError("; ".join(problems))
+
+
+def _with_digits(value: Any) -> Any:
+    """Let a `Decimal` field get all digits, whatever `exact_numbers` says."""
+    if type(value) is dict:
+        return {name: _with_digits(item) for name, item in value.items()}
+    if type(value) is list:
+        return [_with_digits(item) for item in value]
+    return LongFloat(digits) if type(value) is float and (digits := digits_of(value)) else value

@@ -1,0 +1,125 @@
+"""The program of a child process. It runs the jobs of one handler, one after the other."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import importlib
+import inspect
+import multiprocessing
+import os
+import pickle
+import signal
+import sys
+import threading
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+from millrace._processes.messages import LENGTH, frame, parse, parts_of
+from millrace._worker.handlers import resolved
+from millrace._worker.parameters import parameters_of
+from millrace._worker.threads import close_django_connections
+from millrace.errors import NonRetryableError
+from millrace.job import Job
+
+if TYPE_CHECKING:
+    import socket
+
+    from millrace.job import LostReason
+
+
+class _RemoteLease:
+    """Passes the calls of one job to the worker. Any thread may use it."""
+
+    def __init__(self, channel: socket.socket) -> None:
+        self.lost: LostReason | None = None
+        self._channel = channel
+        self._lock = threading.Lock()
+
+    async def extend(self, duration: float) -> None:
+        self._send(frame("extend", duration))
+
+    def progress(self, variables: object) -> None:
+        self._send(frame("progress", variables))
+
+    def report(self, done: int, of: int | None, message: str) -> None:
+        self._send(frame("report", done, of, message))
+
+    def add_line(self, level: int, text: str) -> None:
+        self._send(frame("add_line", level, text))
+
+    def uses(self, job: Job[Any]) -> NoReturn:
+        raise NonRetryableError(
+            f"Expected no durable steps in {job.type!r}, because it runs in a process. "
+            "Put them into another handler, which runs this one with job.call"
+        )
+
+    def end(self, outcome: bytes) -> None:
+        """Send the last message. A thread that is left must not speak for the next job."""
+        with self._lock:
+            self.lost = "ended"
+            self._channel.sendall(outcome)
+
+    def _send(self, message: bytes) -> None:
+        with self._lock:
+            if self.lost is None:
+                self._channel.sendall(message)
+
+
+def serve(channel: socket.socket, pickled_handler: bytes, uses_django: bool) -> None:
+    """Run jobs until the worker ends."""
+    _isolate(channel)
+    if uses_django:
+        importlib.import_module("django").setup()
+    handler = pickle.loads(pickled_handler)
+    parameters, loop = parameters_of(handler), asyncio.new_event_loop()
+    channel.sendall(frame("ready"))
+    incoming = channel.makefile("rb")
+    while length := incoming.read(LENGTH.size):
+        wire, variables, headers, attempt = parse(incoming.read(*LENGTH.unpack(length)))
+        lease = _RemoteLease(channel)
+        job = Job(ActivatedJob.FromString(wire), variables, headers, lease, attempt)
+        try:
+            result = handler(*parameters.arguments(job))
+            if inspect.isawaitable(result) or hasattr(result, "add_done_callback"):
+                result = loop.run_until_complete(resolved(lambda promise: promise, result))
+            outcome = frame("returned", result)
+        except BaseException as error:
+            outcome = frame("raised", *parts_of(error))
+        close_django_connections()
+        with contextlib.suppress(Exception):  # The process ends by a kill, which flushes nothing.
+            sys.stdout.flush()
+        lease.end(outcome)
+
+
+def kill_group(pid: int) -> None:
+    """End a child with the programs that it has started, where the system has groups."""
+    if hasattr(os, "killpg"):
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(pid, signal.SIGKILL)
+
+
+def _isolate(channel: socket.socket) -> None:
+    """Leave it to the worker alone to end this process, so that a drain lets its job finish."""
+    channel.setblocking(True)
+    channel.set_inheritable(False)
+    # SIG_IGN would be inherited by the programs that the handler starts.
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    if hasattr(os, "setsid"):
+        os.setsid()
+
+        def reset_fork() -> None:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+            # The worker learns of a crash by the end of the channel.
+            if (descriptor := channel.detach()) >= 0:
+                os.close(descriptor)
+
+        os.register_at_fork(after_in_child=reset_fork)
+    threading.Thread(target=_end_with_worker, daemon=True).start()
+
+
+def _end_with_worker() -> None:
+    if (worker := multiprocessing.parent_process()) is not None:
+        worker.join()
+        kill_group(os.getpid())
+        os._exit(1)

@@ -1,0 +1,105 @@
+"""The circuit breaker: jobs keep their attempts while their handler keeps failing."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import deque
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Literal
+
+from millrace._time import Duration, seconds
+from millrace._worker.log import event, logger
+from millrace._worker.outcome import Failed, GivenBack
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from millrace._worker.gate import Gate
+    from millrace._worker.held import HeldJob
+
+CircuitState = Literal["closed", "open", "half-open"]
+"""`closed`: all jobs run; `open`: none; `half-open`: one, as a trial."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class CircuitBreaker:
+    """When a worker stops taking the jobs of a type because too many fail.
+
+    Each job type has its own circuit. A `BpmnError` is no failure. Raises ValueError for a number
+    out of range.
+    """
+
+    failure_ratio: float = 0.5
+    """Share of failures that opens the circuit: above 0, up to 1."""
+    window: int = 20
+    """How many of the latest jobs count."""
+    volume: int = 10
+    """Jobs that must have ended before it can open. At most `window`."""
+    open_for: Duration = 30.0
+    """Time until one job runs as a trial, whose success closes the circuit."""
+    on_change: Callable[[CircuitState, str], object] | None = None
+    """Called in the event loop with the new state and the job type. It is not awaited."""
+
+    def __post_init__(self) -> None:
+        if not 0 < self.failure_ratio <= 1:
+            raise ValueError(f"Expected a failure_ratio above 0, up to 1, not {self.failure_ratio}")
+        if not 1 <= self.volume <= self.window:
+            raise ValueError(
+                f"Expected a volume from 1 to the window of {self.window}, not {self.volume}"
+            )
+        if not isinstance(time := seconds(self.open_for), int | float) or not time > 0:
+            raise ValueError(f"Expected open_for as seconds above 0 or a timedelta, not {time!r}")
+
+
+class Circuit:
+    """The circuit of one job type."""
+
+    def __init__(self, options: CircuitBreaker, job_type: str, gate: Gate) -> None:
+        self._options, self._type, self._gate = options, job_type, gate
+        self._state: CircuitState = "closed"
+        self._failures: deque[bool] = deque(maxlen=options.window)
+        self._trial: HeldJob | None = None
+        self._timer: asyncio.TimerHandle | None = None
+
+    def began(self, held: HeldJob) -> None:
+        """Note that a job has passed the gate. Those behind a trial are given back."""
+        if self._state == "half-open":
+            self._trial = held
+            self._gate.set("circuit", holds=True)
+
+    def ended(self, held: HeldJob) -> None:
+        """Count a settled job."""
+        has_failed = isinstance(held.outcome, Failed)
+        counts = held.outcome is not None and not isinstance(held.outcome, GivenBack)
+        if held is self._trial:
+            self._trial = None
+            if counts:
+                self._change("open" if has_failed else "closed")
+            else:
+                self._gate.set("circuit", holds=False)
+        elif counts and self._state == "closed":
+            self._failures.append(has_failed)
+            jobs, options = len(self._failures), self._options
+            if jobs >= options.volume and sum(self._failures) / jobs >= options.failure_ratio:
+                self._change("open")
+
+    def stop(self) -> None:
+        """Begin no further trial."""
+        if self._timer is not None:
+            self._timer.cancel()
+
+    def _change(self, state: CircuitState) -> None:
+        loop, options = asyncio.get_running_loop(), self._options
+        self._state = state
+        self._failures.clear()
+        self._gate.set("circuit", holds=state == "open")
+        if state == "open":
+            self._timer = loop.call_later(seconds(options.open_for), self._change, "half-open")
+        level = logging.WARNING if state == "open" else logging.INFO
+        event(level, "worker-circuit", "circuit changed", type=self._type, state=state)
+        if options.on_change is not None:
+            try:
+                options.on_change(state, self._type)
+            except Exception:  # It must not keep a job from being settled.
+                logger.exception("on_change of the circuit breaker has raised")

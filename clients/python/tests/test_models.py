@@ -1,0 +1,136 @@
+"""Handlers that ask for a Pydantic model or a dataclass."""
+
+from __future__ import annotations
+
+import functools
+from dataclasses import dataclass, field
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from enum import Enum
+from typing import Any, Literal
+from uuid import UUID
+
+import pytest
+from pydantic import BaseModel, ConfigDict, Field
+
+from millrace import Job, NonRetryableError
+from millrace._worker.parameters import parameters_of
+from millrace.testing import run_handler
+
+LONG = Decimal("0.12345678901234567890123")
+
+
+class Size(Enum):
+    """An enum."""
+
+    SMALL = 1
+
+
+class Line(BaseModel):
+    """A model with an alias."""
+
+    model_config = ConfigDict(extra="forbid")
+    unit_price: Decimal = Field(alias="unitPrice")
+
+
+class Strict(BaseModel):
+    """It takes no text for a date, except in JSON."""
+
+    model_config = ConfigDict(strict=True)
+    day: date
+
+
+@dataclass
+class Order:
+    """All that can be sent."""
+
+    count: int
+    total: Decimal = LONG
+    lines: list[Line] = field(default_factory=list)
+    sizes: dict[int, Size] = field(default_factory=dict)
+    span: tuple[datetime, timedelta] | None = None
+    id: UUID | None = None
+    state: Literal["new", "paid"] = "new"
+    before: Order | Strict | None = None
+
+
+async def count(order: Order) -> int:
+    return order.count
+
+
+async def test_a_dataclass_arrives_as_it_was_sent() -> None:
+    span = (datetime(2030, 1, 2, tzinfo=timezone.utc), -timedelta(days=3, microseconds=5))
+    before = Order(1, before=Strict(day=date(2030, 1, 2)))
+    sent = Order(
+        2, LONG, [Line(unitPrice=LONG)], {7: Size.SMALL}, span, UUID(int=5), "paid", before
+    )
+    seen = []
+
+    def handler(job: Job[Any], order: Order) -> None:
+        seen.append((order, job.variables["count"]))
+
+    await run_handler(handler, sent)
+    assert seen == [(sent, 2)]
+
+
+async def test_a_model_works_beside_steps_and_tracing() -> None:
+    async def handler(line: Line, job: Job[Any]) -> str:
+        await job.sleep("rest", 5)
+        return str(line.unit_price)
+
+    assert await run_handler(handler, {"unitPrice": LONG, "_trace": {}}) == {"value": str(LONG)}
+
+
+@pytest.mark.parametrize(
+    ("variables", "problem"),
+    [
+        ({}, "missing 1 required .* 'count'"),
+        ({"count": "secret"}, "Order.count: this str is no int"),
+        ({"count": 1.5}, "Order.count"),
+        ({"count": True}, "Order.count"),
+        ({"count": 1, "state": "secret"}, "Order.state"),
+        ({"count": 1, "span": ["secret"]}, "Order.span"),
+        ({"count": 1, "lines": [{"unitPrice": "secret"}]}, r"Order.lines\[0\].unitPrice: Input"),
+    ],
+)
+async def test_a_misfit_is_named_without_its_value(variables: dict[str, Any], problem: str) -> None:
+    with pytest.raises(NonRetryableError, match=problem) as raised:
+        await run_handler(count, variables)
+    assert "secret" not in str(raised.value)
+
+
+async def test_decorators_get_what_they_expect() -> None:
+    def with_job(job: Job[Any], order: Order) -> int:
+        return order.count
+
+    def decorated(function: Any, **injected: object) -> Any:
+        return functools.wraps(function)(lambda *given: function(*given, **injected))
+
+    for handler in (
+        decorated(count),
+        decorated(with_job, order=Order(3)),
+        functools.wraps(count)(lambda order: count(Order(**order.variables))),
+    ):
+        assert await run_handler(handler, {"count": 3}) == {"value": 3}
+
+
+async def test_the_type_argument_of_a_job_converts_nothing() -> None:
+    def handler(job: Job[Order]) -> str:  # type: ignore[type-var]
+        return type(job.variables).__name__
+
+    assert await run_handler(handler, {"count": 3}) == {"value": "dict"}
+    assert "add a parameter of the type Order" in str(parameters_of(handler).doubt)
+
+
+async def test_clean_ups_are_checked_when_the_job_comes_second() -> None:
+    released: list[int] = []
+
+    async def handler(order: Order, job: Job[Any]) -> None:
+        try:
+            await job.step("reserve", lambda: 1)
+            await job.sleep("rest", 5)
+        finally:
+            released.append(order.count)
+
+    with pytest.raises(NonRetryableError, match="is_parked"):
+        await run_handler(handler, {"count": 3})

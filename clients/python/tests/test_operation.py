@@ -1,0 +1,211 @@
+"""Pauses, the circuit breaker, `on_failure`, completion from elsewhere, and processes."""
+
+from __future__ import annotations
+
+import asyncio
+import multiprocessing
+import os
+import traceback
+from datetime import datetime, timezone
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+
+import pytest
+from process_handlers import act
+from runner_setup import until
+
+from millrace import (
+    CircuitBreaker,
+    Client,
+    CompleteLater,
+    Job,
+    JobDefinition,
+    JobRun,
+    MillraceError,
+    NewJob,
+    Worker,
+)
+
+if TYPE_CHECKING:
+    from millrace._worker.sources import Source
+    from millrace.testing import TestBroker
+
+pytestmark = pytest.mark.asyncio(loop_scope="module")
+
+
+@pytest.mark.parametrize("source", ["job-stream", "push", "poll"])
+async def test_a_paused_type_waits_while_others_run(broker: TestBroker, source: Source) -> None:
+    client, worker, seen = broker.client, Worker(broker.client, source=source), list[Job[Any]]()
+    paused, other = f"paused-{source}", f"other-{source}"
+    worker.task(paused, max_jobs=2)(seen.append)
+    worker.task(other)(lambda _: None)
+    worker.pause(paused)
+    async with worker:
+        run = await client.enqueue(paused)
+        await client.result(await client.enqueue(other))
+        assert worker.metrics().types[paused].received == 0
+        assert worker.health().ready or source == "poll"
+        await asyncio.to_thread(worker.resume)
+        await client.result(run)
+        # This one finds the source open.
+        worker.pause(paused)
+        run = await client.enqueue(other)
+        await client.result(run)
+        if source == "job-stream":
+            run = await client.enqueue(paused)
+            await client.result(await client.enqueue(other))
+            assert worker.metrics().types[paused].received == 1
+            worker.resume(paused)
+            await client.result(run)
+    assert {job.attempt for job in seen} == {1}
+    with pytest.raises(ValueError, match=r"one of the job types .* but got 'typo'"):
+        worker.pause("typo")
+
+
+@pytest.mark.parametrize("max_jobs", [2, 4], ids=["own-credits", "pool"])
+async def test_pauses_neither_lose_nor_add_credits(broker: TestBroker, max_jobs: int) -> None:
+    client, worker, name = broker.client, Worker(broker.client, max_jobs=4), f"lone-{max_jobs}"
+    release = asyncio.Event()
+
+    @worker.task(name, max_jobs=max_jobs)
+    async def wait(_: Job[Any]) -> None:
+        await release.wait()
+
+    async with worker:
+        for _ in range(5):
+            await until(lambda: worker.metrics().requested == max_jobs)
+            worker.pause()
+            worker.resume()
+            worker.pause()
+            await client.topology()
+            worker.resume()
+        runs = [await client.enqueue(name) for _ in range(8)]
+        await until(lambda: worker.metrics().held == max_jobs)
+        release.set()
+        await asyncio.gather(*map(client.result, runs))
+        assert worker.metrics().types[name].surplus == 0
+
+
+async def test_an_open_circuit_lets_one_trial_through(broker: TestBroker) -> None:
+    client, events = broker.client, list[str]()
+    breaker = CircuitBreaker(volume=2, open_for=0.05, on_change=lambda to, _: events.append(to))
+    worker = Worker(client, circuit_breaker=breaker)
+
+    @worker.task("bank")
+    async def bank(_: Job[Any]) -> None:
+        events.append("job")
+        if events.count("job") <= 3:
+            raise ConnectionError
+
+    async with worker:
+        for _ in range(2):
+            await client.enqueue("bank", attempts=1)
+        await until(lambda: "open" in events)
+        await client.enqueue_all([NewJob("bank", attempts=1)] * 5)
+        await until(lambda: worker.metrics().types["bank"].completed == 4)
+    assert " ".join(events) == "job job open half-open job open half-open job closed job job job"
+
+
+async def test_on_failure_sees_each_attempt(
+    broker: TestBroker, caplog: pytest.LogCaptureFixture
+) -> None:
+    seen = {}
+
+    def note(job: Job[Any], error: BaseException, final: bool) -> None:
+        seen[job.attempt] = (job.variables, type(error), final)
+        raise RuntimeError
+
+    worker = Worker(broker.client, on_failure=note, max_jobs=1)
+    worker.task("divide", backoff=0)(lambda job: 1 / job.variables.pop("by"))
+    divide = JobDefinition[Any, Any]("divide", attempts=2, on_exhausted="fail")
+    async with worker:
+        with pytest.raises(MillraceError) as raised:
+            await broker.client.result(await broker.client.enqueue(divide, {"by": 0}))
+    assert raised.value.failure_message == "division by zero"
+    assert seen == {n: ({"by": 0}, ZeroDivisionError, n == 2) for n in (1, 2)}
+    assert caplog.text.count("on_failure has raised (type=divide") == 2
+
+
+async def test_another_program_ends_jobs(broker: TestBroker) -> None:
+    client, worker, keys = broker.client, Worker(broker.client, max_jobs=1), list[int]()
+
+    @worker.task("sign")
+    async def sign(job: Job[Any]) -> CompleteLater:
+        keys.append(job.key)
+        return CompleteLater(within=3_600)
+
+    async with worker:
+        runs = [await client.enqueue("sign") for _ in range(3)]
+        await until(lambda: worker.metrics().types["sign"].later == 3)
+    await client.complete_job(keys[0], {"signed": True})
+    await client.fail_job(keys[1], "no ink", retries=0)
+    await client.throw_error(keys[2], "DECLINED")
+    assert await client.result(runs[0]) == {"signed": True}
+    for run, text in zip(runs[1:], ("no ink", "DECLINED"), strict=True):
+        with pytest.raises(MillraceError, match=text):
+            await client.result(run)
+
+
+async def test_options_of_runs_reach_the_broker(broker: TestBroker) -> None:
+    client, worker, seen = broker.client, Worker(broker.client), list[Job[Any]]()
+    worker.task("note")(seen.append)
+    async with worker:
+        late = await client.enqueue("note", id="a", at=datetime(2200, 1, 1, tzinfo=timezone.utc))
+        with pytest.raises(MillraceError, match="ALREADY_EXISTS"):
+            await client.enqueue("note", id="a", if_exists="fail")
+        run = await client.enqueue("note", id="a", if_exists="replace", tags=["vip"], attempts=4)
+        await client.result(run)
+        with pytest.raises(MillraceError, match="ABORTED"):
+            await client.result(late)
+        row = [NewJob("note", {"n": n}, sequence="row", priority=n, queue="q") for n in range(3)]
+        *_, last = await client.enqueue_all(row)
+        assert isinstance(last, JobRun)
+        await client.result(last)
+    assert (own := seen[0].run) is not None
+    assert (own.id, own.attempts, own.tags) == ("a", 4, ("vip",))
+    assert [job.variables["n"] for job in seen[1:]] == [0, 1, 2]
+
+
+async def test_a_process_serves_jobs_until_it_dies(broker: TestBroker) -> None:
+    client, errors = Client(broker.address, exact_numbers=True), list[BaseException]()
+    worker = Worker(
+        client, exact_numbers=False, on_failure=lambda _, error, __: errors.append(error)
+    )
+    worker.task("apart", process=True, max_jobs=1, backoff=0)(act)
+    given = {"long": Decimal("0.12345678901234567890123"), "large": "x" * 400_000}
+
+    async def result(what: str, attempts: int = 1) -> dict[str, Any]:
+        run = await client.enqueue(
+            "apart", {"act": what, **given}, attempts=attempts
+        )
+        return await client.result(run, timeout=120)
+
+    async with client, worker:
+        with pytest.raises(MillraceError, match="process of the handler has ended"):
+            await result("die")
+        first = await result("raise", attempts=2)
+        assert (first["page"], str(first["long"])) == (2, str(given["long"]))
+        for what, text in (("refuse", "code 'REFUSED'"), ("step", "no durable steps")):
+            with pytest.raises(MillraceError, match=text):
+                await result(what)
+        assert (await result("return"))["pid"] == first["pid"] != os.getpid()
+    assert multiprocessing.active_children() == []
+    assert isinstance(errors[1], ValueError)
+    assert "process_handlers.py" in "".join(traceback.format_exception(errors[1]))
+
+
+async def test_a_time_out_ends_the_process(broker: TestBroker) -> None:
+    client, worker = broker.client, Worker(broker.client)
+    worker.task("hang", process=True, timeout=0.1)(act)
+    async with worker:
+        run = await client.enqueue("hang", {"act": "hang"}, attempts=1)
+        with pytest.raises(MillraceError, match="took longer"):
+            await client.result(run, timeout=120)
+        await until(lambda: not multiprocessing.active_children())
+
+
+async def test_a_process_needs_a_handler_that_it_can_import(broker: TestBroker) -> None:
+    worker = Worker(broker.client)
+    worker.task("local", process=True)(lambda _: None)
+    with pytest.raises(ValueError, match="top of a module"):
+        await worker.serve()
