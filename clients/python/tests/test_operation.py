@@ -116,11 +116,14 @@ async def test_on_failure_sees_each_attempt(
         raise RuntimeError
 
     worker = Worker(broker.client, on_failure=note, max_jobs=1)
-    worker.task("divide", backoff=0)(lambda job: 1 / job.variables.pop("by"))
+    worker.task("divide")(lambda job: 1 / job.variables.pop("by"))
     divide = JobDefinition[Any, Any]("divide", attempts=2, on_exhausted="fail")
     async with worker:
+        run = await broker.client.enqueue(divide, {"by": 0})
+        await until(lambda: seen)
+        await broker.advance(10)
         with pytest.raises(MillraceError) as raised:
-            await broker.client.result(await broker.client.enqueue(divide, {"by": 0}))
+            await broker.client.result(run)
     assert raised.value.failure_message == "division by zero"
     assert seen == {n: ({"by": 0}, ZeroDivisionError, n == 2) for n in (1, 2)}
     assert caplog.text.count("on_failure has raised (type=divide") == 2
@@ -129,7 +132,7 @@ async def test_on_failure_sees_each_attempt(
 async def test_another_program_ends_jobs(broker: TestBroker) -> None:
     client, worker, keys = broker.client, Worker(broker.client, max_jobs=1), list[int]()
 
-    @worker.task("sign")
+    @worker.task("sign", max_lost_leases=1)
     async def sign(job: Job[Any]) -> CompleteLater:
         keys.append(job.key)
         return CompleteLater(within=3_600)
@@ -137,6 +140,8 @@ async def test_another_program_ends_jobs(broker: TestBroker) -> None:
     async with worker:
         runs = [await client.enqueue("sign") for _ in range(3)]
         await until(lambda: worker.metrics().types["sign"].later == 3)
+        await broker.advance(3_700)
+        await until(lambda: worker.metrics().types["sign"].later == 6)
     await client.complete_job(keys[0], {"signed": True})
     await client.fail_job(keys[1], "no ink", retries=0)
     await client.throw_error(keys[2], "DECLINED")
@@ -171,13 +176,14 @@ async def test_a_process_serves_jobs_until_it_dies(broker: TestBroker) -> None:
     worker = Worker(
         client, exact_numbers=False, on_failure=lambda _, error, __: errors.append(error)
     )
-    worker.task("apart", process=True, max_jobs=1, backoff=0)(act)
+    worker.task("apart", process=True, max_jobs=1)(act)
     given = {"long": Decimal("0.12345678901234567890123"), "large": "x" * 400_000}
 
     async def result(what: str, attempts: int = 1) -> dict[str, Any]:
-        run = await client.enqueue(
-            "apart", {"act": what, **given}, attempts=attempts
-        )
+        run = await client.enqueue("apart", {"act": what, **given}, attempts=attempts)
+        if attempts > 1:
+            await until(lambda: len(errors) == 2)
+            await broker.advance(10)
         return await client.result(run, timeout=120)
 
     async with client, worker:

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
-from millrace._connection import Connection, Method
-from millrace._contract.millrace.v1 import suspensions_pb2 as pb
+if TYPE_CHECKING:
+    from millrace._caller import Caller
 
 
 class SuspensionCommands:
     """The part of `Client` for suspensions. Only Millrace has them, from feature level 2."""
 
-    _connection: Connection
+    _caller: Caller
 
     async def suspend_instance(self, key: int, *, reason: str = "") -> None:
         """Suspend a process instance and all that it has called.
@@ -20,14 +20,11 @@ class SuspensionCommands:
         who see the suspension see the `reason`, of at most 1,000 characters. Raises NOT_FOUND if
         the instance does not run, and FAILED_PRECONDITION if it is suspended already.
         """
-        request = pb.SuspendProcessInstanceRequest(process_instance_key=key, reason=reason)
-        # A repeat would be refused although the first call has succeeded.
-        await self._connection.call(_method("SuspendProcessInstance"), request)
+        await self._caller.api.suspend_process_instance(key, reason=reason)
 
     async def resume_instance(self, key: int) -> None:
         """End the suspension of an instance. Raises FAILED_PRECONDITION without one of its own."""
-        request = pb.ResumeProcessInstanceRequest(process_instance_key=key)
-        await self._connection.call(_method("ResumeProcessInstance"), request)
+        await self._caller.api.resume_process_instance(key)
 
     async def suspend_process(
         self, process_id: str, *, reason: str = "", tenant_id: str | None = None
@@ -36,29 +33,20 @@ class SuspensionCommands:
 
         Return False if it was suspended already. Raises NOT_FOUND if it is not deployed.
         """
-        return await self._change("SuspendProcess", tenant_id, process_id=process_id, reason=reason)
+        calls = self._caller.api
+        return (await calls.suspend_process(process_id, reason=reason, tenant_id=tenant_id)).changed
 
     async def resume_process(self, process_id: str, *, tenant_id: str | None = None) -> bool:
         """End the suspension of a process. Return False if it had none."""
-        return await self._change("ResumeProcess", tenant_id, process_id=process_id)
+        return (await self._caller.api.resume_process(process_id, tenant_id=tenant_id)).changed
 
     async def suspend_job_type(
         self, job_type: str, *, reason: str = "", tenant_id: str | None = None
     ) -> bool:
         """Stop the activation of the jobs of a type. Return False if it was suspended already."""
-        return await self._change("SuspendJobType", tenant_id, job_type=job_type, reason=reason)
+        calls = self._caller.api
+        return (await calls.suspend_job_type(job_type, reason=reason, tenant_id=tenant_id)).changed
 
     async def resume_job_type(self, job_type: str, *, tenant_id: str | None = None) -> bool:
         """End the suspension of a job type. Return False if it had none."""
-        return await self._change("ResumeJobType", tenant_id, job_type=job_type)
-
-    async def _change(self, name: str, tenant_id: str | None, **fields: str) -> bool:
-        method = _method(name)
-        tenant = self._connection.settings.tenant_id if tenant_id is None else tenant_id
-        request = method.request(tenant_id=tenant, **fields)
-        return bool((await self._connection.call(method, request, is_idempotent=True)).changed)
-
-
-def _method(name: str) -> Method[Any, Any]:
-    request, answer = getattr(pb, f"{name}Request"), getattr(pb, f"{name}Response")
-    return Method(pb, "Suspensions", name, request, answer)
+        return (await self._caller.api.resume_job_type(job_type, tenant_id=tenant_id)).changed

@@ -8,14 +8,15 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from millrace._caller import Caller
 from millrace._connection import Connection, Method
 from millrace._contract.gateway import gateway_pb2 as pb
-from millrace._contract.millrace.v1 import commands_pb2 as own
-from millrace._json import decoded, dump_variables, encoded, load_variables
+from millrace._json import dump_variables, encoded
+from millrace._lazy import api
 from millrace._names import names
 from millrace._program import reader_for
 from millrace._suspensions import SuspensionCommands
-from millrace._time import Duration, checked_ms, milliseconds, seconds
+from millrace._time import Duration, milliseconds, seconds
 from millrace.errors import invalid_argument
 from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
 
     from millrace._oauth import OAuth
     from millrace._values import Record
+    from millrace.api import Api
     from millrace.codec import Codec
 
 Variables = dict[str, Any]
@@ -155,6 +157,12 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         self._codec = codec
         self._exact_numbers = exact_numbers
         self._read_number = reader_for(exact_numbers)
+        self._caller = Caller(self._connection, self._read_number, codec)
+
+    @functools.cached_property
+    def api(self) -> Api:
+        """All calls of the contract, such as searches, batch operations and user tasks."""
+        return self._caller.api
 
     @functools.cached_property
     def schedules(self) -> Schedules:
@@ -163,7 +171,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
 
     @functools.cached_property
     def runs(self) -> Runs:
-        """Sends messages to enqueued, scheduled and called jobs, and cancels them."""
+        """Finds, retries and cancels runs, and sends them messages."""
         return Runs(self)
 
     async def __aenter__(self) -> Client:
@@ -178,18 +186,19 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
 
     async def topology(self) -> Topology:
         """Return the brokers of the cluster."""
-        answer = await self._connection.call(_TOPOLOGY, pb.TopologyRequest(), is_idempotent=True)
-        roles = pb.Partition.PartitionBrokerRole
+        answer = await self._caller.api.topology()
         brokers = tuple(
             Broker(
-                broker.nodeId,
+                broker.node_id,
                 f"{broker.host}:{broker.port}",
                 broker.version,
-                {one.partitionId: roles.Name(one.role).lower() for one in broker.partitions},
+                {one.partition_id: one.role for one in broker.partitions},
             )
             for broker in answer.brokers
         )
-        return Topology(brokers, answer.clusterSize, answer.partitionsCount, answer.gatewayVersion)
+        return Topology(
+            brokers, answer.cluster_size, answer.partitions_count, answer.gateway_version
+        )
 
     async def deploy(
         self, *files: str | Path | tuple[str, bytes], tenant_id: str | None = None
@@ -199,11 +208,9 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         Each is the path of a file, or its name and its content. A file that has not changed makes
         no new version.
         """
-        request = pb.DeployResourceRequest(tenantId=self._tenant(tenant_id))
-        for file in files:
-            name, content = file if isinstance(file, tuple) else _read(file)
-            request.resources.add(name=name, content=content)
-        answer = await self._connection.call(_DEPLOY, request, is_idempotent=True)
+        contents = (file if isinstance(file, tuple) else _read(file) for file in files)
+        resources = [api.Resource(name=name, content=content) for name, content in contents]
+        answer = await self._caller.api.deploy_resource(resources, tenant_id=tenant_id)
         return Deployment(
             answer.key,
             tuple(_deployed(deployment) for deployment in answer.deployments),
@@ -224,28 +231,14 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         With a `request_id` that you choose, the command is safe to repeat: Millrace answers a
         second one with the first instance.
         """
-        request = await self._creation(process_id, variables, version, tenant_id, request_id)
-        if request_id is not None:
-            answer = await self._connection.call(
-                _CREATE_ONCE,
-                own.CreateProcessInstanceRequest(instance=request, request_id=request_id),
-                is_idempotent=True,
-            )
-            return ProcessInstance(
-                answer.process_instance_key,
-                answer.bpmn_process_id,
-                answer.version,
-                answer.process_definition_key,
-                answer.tenant_id,
-            )
-        created = await self._connection.call(_CREATE, request)
-        return ProcessInstance(
-            created.processInstanceKey,
-            created.bpmnProcessId,
-            created.version,
-            created.processDefinitionKey,
-            created.tenantId,
+        instance = api.CreateProcessInstanceRequest(
+            bpmn_process_id=process_id, version=version, variables=variables, tenant_id=tenant_id
         )
+        calls = self._caller.api
+        if request_id is None:
+            return ProcessInstance(*_started(await calls.create_process_instance(**vars(instance))))
+        answer = await calls.create_process_instance_once(instance, request_id=request_id)
+        return ProcessInstance(*_started(answer))
 
     async def run_instance(
         self,
@@ -262,25 +255,17 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         Raises DEADLINE_EXCEEDED when it takes longer than `timeout`; the instance continues.
         `fetch` names the variables to return; default: all.
         """
-        request = pb.CreateProcessInstanceWithResultRequest(
-            request=await self._creation(process_id, variables, version, tenant_id),
-            requestTimeout=milliseconds(timeout),
-            fetchVariables=names("fetch", fetch),
+        instance = api.CreateProcessInstanceRequest(
+            bpmn_process_id=process_id, version=version, variables=variables, tenant_id=tenant_id
         )
-        answer = await self._connection.call(_RUN, request, wait=seconds(timeout))
-        return CompletedInstance(
-            answer.processInstanceKey,
-            answer.bpmnProcessId,
-            answer.version,
-            answer.processDefinitionKey,
-            answer.tenantId,
-            await decoded(answer.variables, self._read_number, self._codec),
+        answer = await self._caller.api.create_process_instance_with_result(
+            instance, request_timeout=timeout, fetch_variables=names("fetch", fetch)
         )
+        return CompletedInstance(*_started(answer), answer.variables)
 
     async def cancel_instance(self, key: int) -> None:
         """Cancel a process instance. Raises NOT_FOUND when it has ended."""
-        request = pb.CancelProcessInstanceRequest(processInstanceKey=key)
-        await self._connection.call(_CANCEL, request, is_idempotent=True)
+        await self._caller.api.cancel_process_instance(key)
 
     async def set_variables(
         self, element_instance_key: int, variables: Record, *, local: bool = False
@@ -289,12 +274,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
 
         `local`: only there. Otherwise a variable is set in the scope that has it.
         """
-        request = pb.SetVariablesRequest(
-            elementInstanceKey=element_instance_key,
-            variables=await self._text(variables),
-            local=local,
-        )
-        await self._connection.call(SET_VARIABLES, request, is_idempotent=True)
+        await self._caller.api.set_variables(element_instance_key, variables, local=local)
 
     async def publish_message(
         self,
@@ -319,6 +299,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             variables=await self._text(variables, tenant_id, name, correlation_key, message_id),
             tenantId=self._tenant(tenant_id),
         )
+        # The contract cannot say that only some requests are safe to repeat.
         is_kept = message_id != "" and request.timeToLive > 0
         answer = await self._connection.call(_PUBLISH, request, is_idempotent=is_kept)
         return answer.key
@@ -331,12 +312,10 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         tenant_id: str | None = None,
     ) -> int:
         """Broadcast a signal to everything that waits for it, and return its key."""
-        request = pb.BroadcastSignalRequest(
-            signalName=name,
-            variables=await self._text(variables, tenant_id, name),
-            tenantId=self._tenant(tenant_id),
+        answer = await self._caller.api.broadcast_signal(
+            name, variables=variables, tenant_id=tenant_id
         )
-        return (await self._connection.call(_SIGNAL, request)).key
+        return answer.key
 
     async def evaluate_decision(
         self,
@@ -346,34 +325,27 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         tenant_id: str | None = None,
     ) -> Any:
         """Evaluate the latest version of a decision, and return its output."""
-        request = pb.EvaluateDecisionRequest(
-            decisionId=decision_id,
-            variables=dump_variables(variables),
-            tenantId=self._tenant(tenant_id),
+        answer = await self._caller.api.evaluate_decision(
+            decision_id=decision_id, variables=variables, tenant_id=tenant_id
         )
-        answer = await self._connection.call(_EVALUATE, request, is_idempotent=True)
-        if answer.failedDecisionId:
+        if answer.failed_decision_id:
             raise invalid_argument(
-                f"Expected decision {answer.failedDecisionId!r} to have a result, "
-                f"but {answer.failureMessage}"
+                f"Expected decision {answer.failed_decision_id!r} to have a result, "
+                f"but {answer.failure_message}"
             )
-        text = f'{{"output":{answer.decisionOutput or "null"}}}'
-        return load_variables(text, self._read_number)["output"]
+        return answer.decision_output
 
     async def resolve_incident(self, key: int) -> None:
         """Try a step again that has an incident. Raises NOT_FOUND when it is resolved already."""
-        request = pb.ResolveIncidentRequest(incidentKey=key)
-        await self._connection.call(_RESOLVE, request, is_idempotent=True)
+        await self._caller.api.resolve_incident(key)
 
     async def update_retries(self, job_key: int, retries: int) -> None:
         """Set how often a job can still be tried. An incident must be resolved afterwards."""
-        request = pb.UpdateJobRetriesRequest(jobKey=job_key, retries=retries)
-        await self._connection.call(_UPDATE_RETRIES, request, is_idempotent=True)
+        await self._caller.api.update_job_retries(job_key, retries)
 
     async def complete_job(self, job_key: int, variables: Record | None = None) -> None:
         """Complete a job that a handler has left to another program."""
-        request = pb.CompleteJobRequest(jobKey=job_key, variables=await self._text(variables))
-        await self._connection.call(COMPLETE_JOB, request, is_idempotent=True)
+        await self._caller.api.complete_job(job_key, variables=variables)
 
     async def fail_job(
         self,
@@ -389,31 +361,21 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         `retries`: the attempts that are left, usually `job.retries - 1`; with 0 it fails for good.
         `backoff`: the wait before the next one. Default: that of an enqueued job, else none.
         """
-        request = pb.FailJobRequest(
-            jobKey=job_key,
-            errorMessage=message,
-            retries=retries,
-            retryBackOff=checked_ms("backoff", backoff),
-            variables=await self._text(variables),
+        await self._caller.api.fail_job(
+            job_key, retries, error_message=message, retry_back_off=backoff, variables=variables
         )
-        await self._connection.call(FAIL_JOB, request)
 
     async def throw_error(
         self, job_key: int, code: str, message: str = "", *, variables: Record | None = None
     ) -> None:
         """End a job as its handler would with a `BpmnError`. Raises NOT_FOUND if it has ended."""
-        request = pb.ThrowErrorRequest(
-            jobKey=job_key,
-            errorCode=code,
-            errorMessage=message,
-            variables=await self._text(variables, None, code),
+        await self._caller.api.throw_error(
+            job_key, code, error_message=message, variables=variables
         )
-        await self._connection.call(THROW_ERROR, request, is_idempotent=True)
 
     async def delete_resource(self, key: int) -> None:
         """Delete a deployed process, decision or form."""
-        request = pb.DeleteResourceRequest(resourceKey=key)
-        await self._connection.call(_DELETE, request, is_idempotent=True)
+        await self._caller.api.delete_resource(key)
 
     def _tenant(self, tenant_id: str | None) -> str:
         return self._connection.settings.tenant_id if tenant_id is None else tenant_id
@@ -425,20 +387,14 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             await encoded(variables, self._codec, self._connection, tenant_id, *keys)
         )
 
-    async def _creation(
-        self,
-        process_id: str,
-        variables: Record | None,
-        version: int,
-        tenant_id: str | None,
-        request_id: str | None = None,
-    ) -> pb.CreateProcessInstanceRequest:
-        return pb.CreateProcessInstanceRequest(
-            bpmnProcessId=process_id,
-            version=version,
-            variables=await self._text(variables, tenant_id, request_id),
-            tenantId=self._tenant(tenant_id),
-        )
+
+def _started(
+    one: api.CreateProcessInstanceResponse
+    | api.CreateProcessInstanceOnceResponse
+    | api.CreateProcessInstanceWithResultResponse,
+) -> tuple[int, str, int, int, str]:
+    key, definition_key = one.process_instance_key, one.process_definition_key
+    return key, one.bpmn_process_id, one.version, definition_key, one.tenant_id
 
 
 def _read(path: str | Path) -> tuple[str, bytes]:
@@ -448,84 +404,25 @@ def _read(path: str | Path) -> tuple[str, bytes]:
         raise invalid_argument(f"Expected a readable file, but {error}") from error
 
 
-def _deployed(deployment: pb.Deployment) -> DeployedResource:
-    kind = deployment.WhichOneof("Metadata")
-    if kind == "process":
-        process = deployment.process
-        return DeployedResource(
-            kind, process.bpmnProcessId, process.version, process.processDefinitionKey
-        )
-    if kind == "decision":
-        decision = deployment.decision
-        return DeployedResource(
-            kind, decision.dmnDecisionId, decision.version, decision.decisionKey
-        )
-    if kind == "form":
-        return DeployedResource(
-            kind, deployment.form.formId, deployment.form.version, deployment.form.formKey
-        )
-    graph = deployment.decisionRequirements
-    return DeployedResource(
-        "decisionRequirements",
-        graph.dmnDecisionRequirementsId,
-        graph.version,
-        graph.decisionRequirementsKey,
-    )
+def _deployed(one: api.Deployment) -> DeployedResource:
+    if process := one.process:
+        key = process.process_definition_key
+        return DeployedResource("process", process.bpmn_process_id, process.version, key)
+    if decision := one.decision:
+        key = decision.decision_key
+        return DeployedResource("decision", decision.dmn_decision_id, decision.version, key)
+    if form := one.form:
+        return DeployedResource("form", form.form_id, form.version, form.form_key)
+    if graph := one.decision_requirements:
+        id, key = graph.dmn_decision_requirements_id, graph.decision_requirements_key
+        return DeployedResource("decisionRequirements", id, graph.version, key)
+    return DeployedResource("decisionRequirements", "", 0, 0)
 
 
-_TOPOLOGY = Method(pb, "Gateway", "Topology", pb.TopologyRequest, pb.TopologyResponse)
-_DEPLOY = Method(
-    pb, "Gateway", "DeployResource", pb.DeployResourceRequest, pb.DeployResourceResponse
-)
-_CREATE = Method(
-    pb,
-    "Gateway",
-    "CreateProcessInstance",
-    pb.CreateProcessInstanceRequest,
-    pb.CreateProcessInstanceResponse,
-)
-_CREATE_ONCE = Method(
-    own,
-    "Commands",
-    "CreateProcessInstance",
-    own.CreateProcessInstanceRequest,
-    own.CreateProcessInstanceResponse,
-)
-_RUN = Method(
-    pb,
-    "Gateway",
-    "CreateProcessInstanceWithResult",
-    pb.CreateProcessInstanceWithResultRequest,
-    pb.CreateProcessInstanceWithResultResponse,
-)
-_CANCEL = Method(
-    pb,
-    "Gateway",
-    "CancelProcessInstance",
-    pb.CancelProcessInstanceRequest,
-    pb.CancelProcessInstanceResponse,
-)
 SET_VARIABLES = Method(
     pb, "Gateway", "SetVariables", pb.SetVariablesRequest, pb.SetVariablesResponse
 )
 _PUBLISH = Method(
     pb, "Gateway", "PublishMessage", pb.PublishMessageRequest, pb.PublishMessageResponse
 )
-_SIGNAL = Method(
-    pb, "Gateway", "BroadcastSignal", pb.BroadcastSignalRequest, pb.BroadcastSignalResponse
-)
-_EVALUATE = Method(
-    pb, "Gateway", "EvaluateDecision", pb.EvaluateDecisionRequest, pb.EvaluateDecisionResponse
-)
-_RESOLVE = Method(
-    pb, "Gateway", "ResolveIncident", pb.ResolveIncidentRequest, pb.ResolveIncidentResponse
-)
-_UPDATE_RETRIES = Method(
-    pb, "Gateway", "UpdateJobRetries", pb.UpdateJobRetriesRequest, pb.UpdateJobRetriesResponse
-)
-_DELETE = Method(
-    pb, "Gateway", "DeleteResource", pb.DeleteResourceRequest, pb.DeleteResourceResponse
-)
-FAIL_JOB = Method(pb, "Gateway", "FailJob", pb.FailJobRequest, pb.FailJobResponse)
-THROW_ERROR = Method(pb, "Gateway", "ThrowError", pb.ThrowErrorRequest, pb.ThrowErrorResponse)
 COMPLETE_JOB = Method(pb, "Gateway", "CompleteJob", pb.CompleteJobRequest, pb.CompleteJobResponse)

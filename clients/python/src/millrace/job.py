@@ -44,7 +44,7 @@ class CompleteLater:
     """Returned by a handler: another program will end the job, and the worker is free at once.
 
     That program passes `job.key` to `Client.complete_job`, `fail_job` or `throw_error`. Unless it
-    does so `within` this time, the lease is lost, and a worker gets the job again.
+    does so `within` this time, a worker gets the job again, with the same retries.
     """
 
     def __init__(self, within: Duration) -> None:

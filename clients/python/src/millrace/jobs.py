@@ -324,7 +324,7 @@ def definition_of(job: str | JobDefinition[Any, Any], own: JobOptions) -> JobDef
 
 def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
     """Return how a job is tried; None if all has its default. Raise INVALID_ARGUMENT."""
-    _check_word("on_exhausted", OnExhausted, job.on_exhausted)
+    check_word("on_exhausted", OnExhausted, job.on_exhausted)
     fails: Any = job.on_exhausted == "fail" or None
     given = (job.attempts, job.priority, job.backoff, fails, job.keep_completed, job.keep_failed)
     if all(one is None for one in given):
@@ -355,7 +355,7 @@ def keys_of(new: NewJob) -> tuple[object, ...]:
 
 def _of_level_4(new: NewJob, job: JobOptions) -> dict[str, Any]:
     rule = new.if_exists if new.id is None else job.if_exists
-    _check_word("if_exists", IfExists, rule)
+    check_word("if_exists", IfExists, rule)
     tags, longest = names("tags", new.tags), (job if job.debounce else new).max_debounce
     return {
         "if_exists": None if rule is None or rule == "keep" else f"IF_EXISTS_{rule.upper()}",
@@ -367,7 +367,8 @@ def _of_level_4(new: NewJob, job: JobOptions) -> dict[str, Any]:
     }
 
 
-def _check_word(name: str, kind: object, word: str | None) -> None:
+def check_word(name: str, kind: object, word: str | None) -> None:
+    """Raise INVALID_ARGUMENT for a word that a `Literal` type lacks."""
     if word is not None and word not in (words := get_args(kind)):
         raise invalid_argument(f"Expected {name} to be one of {', '.join(words)}, but got {word!r}")
 

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from datetime import timedelta
+from typing import TYPE_CHECKING
 
-from millrace._connection import Connection, Method
-from millrace._contract.millrace.v1 import limits_pb2 as pb
-from millrace._time import read_duration_ms
+from millrace._lazy import api
+from millrace._time import milliseconds, read_duration_ms
 from millrace.errors import invalid_argument
+
+if TYPE_CHECKING:
+    from millrace._caller import Caller
 
 _INT32_MAX = 2**31 - 1
 _UNITS_MS = {"d": 86_400_000, "h": 3_600_000, "m": 60_000, "s": 1_000, "ms": 1}
@@ -57,7 +61,7 @@ class JobLimits:
 class LimitCommands:
     """The part of `Client` for limits. Only Millrace has them, from feature level 2."""
 
-    _connection: Connection
+    _caller: Caller
 
     async def set_job_limit(
         self,
@@ -86,24 +90,22 @@ class LimitCommands:
                 f"Expected a concurrency from 1 to 1000000, but got {concurrency!r}"
             )
         count, period_ms = (0, 0) if rate is None else _parse_rate(rate)
-        limit = pb.JobLimit(
+        limit = api.JobLimit(
             type=job_type,
-            concurrency=concurrency,
+            concurrency=concurrency or 0,
             rate_count=count,
-            rate_period_ms=period_ms,
-            by=by,
+            rate_period=timedelta(milliseconds=period_ms),
+            by=by or "",
         )
-        await self._connection.call(_SET, pb.SetJobLimitRequest(limit=limit), is_idempotent=True)
+        await self._caller.api.set_job_limit(limit)
 
     async def remove_job_limit(self, job_type: str) -> bool:
         """Remove the limit of a job type. Return whether it had one."""
-        request = pb.RemoveJobLimitRequest(type=job_type)
-        return (await self._connection.call(_REMOVE, request, is_idempotent=True)).removed
+        return (await self._caller.api.remove_job_limit(job_type)).removed
 
     async def list_job_limits(self, job_type: str | None = None) -> JobLimits:
         """Return all limits with their use, or that of one job type with its keys."""
-        request = pb.ListJobLimitsRequest(type=job_type)
-        answer = await self._connection.call(_LIST, request, is_idempotent=True)
+        answer = await self._caller.api.list_job_limits(type=job_type)
         return JobLimits(tuple(_limit_of(use) for use in answer.limits), answer.is_incomplete)
 
 
@@ -129,23 +131,16 @@ def _rate_text(count: int, period_ms: int) -> str:
     return f"{count}/{'' if length == 1 else length}{unit}"
 
 
-def _limit_of(use: pb.JobLimitUse) -> JobLimit:
-    limit = use.limit
+def _limit_of(use: api.JobLimitUse) -> JobLimit:
+    limit, period_ms = use.limit, milliseconds(use.limit.rate_period)
     return JobLimit(
         type=limit.type,
         concurrency=limit.concurrency or None,
-        rate=_rate_text(limit.rate_count, limit.rate_period_ms) if limit.rate_count else None,
+        rate=_rate_text(limit.rate_count, period_ms) if limit.rate_count else None,
         by=limit.by or None,
         running=use.running,
         waiting=use.waiting,
         keys=tuple(JobKeyUse(one.key, one.running, one.waiting) for one in use.keys),
-        awaited_partitions=tuple(use.awaited_partitions),
+        awaited_partitions=use.awaited_partitions,
         differs_between_clusters=use.differs_between_clusters,
     )
-
-
-_SET = Method(pb, "Limits", "SetJobLimit", pb.SetJobLimitRequest, pb.SetJobLimitResponse)
-_REMOVE = Method(
-    pb, "Limits", "RemoveJobLimit", pb.RemoveJobLimitRequest, pb.RemoveJobLimitResponse
-)
-_LIST = Method(pb, "Limits", "ListJobLimits", pb.ListJobLimitsRequest, pb.ListJobLimitsResponse)

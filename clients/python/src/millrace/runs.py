@@ -1,4 +1,4 @@
-"""Messages for runs, and their cancellation. They need Millrace at feature level 4."""
+"""Runs by their key or id. They need Millrace at feature level 4."""
 
 from __future__ import annotations
 
@@ -8,10 +8,13 @@ from typing import TYPE_CHECKING, Any
 
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import runs_pb2 as pb
+from millrace._lazy import api
 from millrace.errors import invalid_argument
 from millrace.jobs import JobOptions, JobRun, NewJob, definition_of
 
 if TYPE_CHECKING:
+    from collections.abc import AsyncIterator, Sequence
+
     from millrace._values import Record
     from millrace.client import Client
     from millrace.jobs import JobDefinition
@@ -45,6 +48,37 @@ class Runs:
 
     def __init__(self, client: Client) -> None:
         self._client = client
+
+    async def get(self, run: JobRun[Any] | RunId | int) -> api.Run | None:
+        """Return a run with its state, input and result, or None if there is none."""
+        return (await self._client._caller.api.get_run(self._named(run))).run
+
+    def list(
+        self,
+        job: str | JobDefinition[Any, Any] | None = None,
+        *,
+        state: api.RunState | None = None,
+        tags: Sequence[str] = (),
+    ) -> AsyncIterator[api.Run]:
+        """Iterate over runs, the newest first, without their inputs and results.
+
+        `Client.api` has further filters, and counts, retries and cancels by them.
+        """
+        chosen = definition_of(job or "", JobOptions())
+        wanted = api.RunFilter(
+            types=[] if job is None else [chosen.type],
+            states=[] if state is None else [state],
+            tags=tags,
+            tenant_id=chosen.tenant_id,
+        )
+        return self._client._caller.api.iter_runs(filter=wanted)
+
+    async def retry(self, run: JobRun[Any] | RunId | int, *, from_step: str = "") -> api.Run:
+        """Start a failed or ended run again, or a delayed one now. See `Api.retry_run`.
+
+        A failed one goes on behind its finished steps, or at `from_step`. Raises NOT_FOUND.
+        """
+        return (await self._client._caller.api.retry_run(self._named(run), from_step=from_step)).run
 
     async def send(
         self,
@@ -83,6 +117,10 @@ class Runs:
         # A repeat could hit a later run with the id, or end this one without its undos.
         request = pb.CancelRunRequest(ref=self._ref_of(run))
         return (await self._client._connection.call(_CANCEL, request)).HasField("run")
+
+    def _named(self, run: JobRun[Any] | RunId | int) -> api.RunRef:
+        ref = self._ref_of(run)
+        return api.RunRef(key=ref.key, type=ref.type, id=ref.id, tenant_id=ref.tenant_id)
 
     def _ref_of(self, run: JobRun[Any] | RunId | int) -> pb.RunRef:
         try:

@@ -2,32 +2,28 @@
 
 from __future__ import annotations
 
-import uuid
-from dataclasses import dataclass, replace
-from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, Literal, get_args
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any, Literal, cast
 
-from millrace._connection import Connection, Method
-from millrace._contract.millrace.v1 import schedules_pb2 as pb
-from millrace._json import decoded, dump_variables, encoded, load_variables
+from millrace._caller import Caller
+from millrace._lazy import api
 from millrace._time import Duration, checked_ms, epoch_ms
 from millrace.errors import invalid_argument
-from millrace.jobs import JobDefinition, JobOptions, definition_of, options_to_wire
+from millrace.jobs import JobDefinition, JobOptions, check_word, definition_of, options_to_wire
 
 if TYPE_CHECKING:
+    from millrace._connection import Connection
     from millrace._numbers import ReadNumber
     from millrace._values import Record
     from millrace.codec import Codec
 
-# The words are in the order of the contract.
 Overlap = Literal["skip", "allow", "queue", "replace"]
 """What a time does while the run before has not ended."""
 Missed = Literal["once", "skip", "all"]
 """Which times start after an outage or a pause: the latest, none, or the latest 100."""
-_STATES = ("unknown", "running", "incident", "completed", "canceled", "not_started")
 
 _PAGE_SIZE = 500
-_EPOCH = datetime.fromtimestamp(0, timezone.utc)
 
 
 @dataclass(frozen=True)
@@ -119,9 +115,7 @@ class Schedules:
     def __init__(
         self, connection: Connection, read_number: ReadNumber, codec: Codec | None = None
     ) -> None:
-        self._codec = codec
-        self._connection = connection
-        self._read_number = read_number
+        self._caller = Caller(connection, read_number, codec)
 
     async def set(
         self,
@@ -164,27 +158,28 @@ class Schedules:
         """
         own = JobOptions(attempts=attempts, backoff=backoff, priority=priority, tenant_id=tenant_id)
         definition = definition_of(job or "", own)
-        settings = {
-            "job_type": definition.type,
-            "job_options": options_to_wire(definition),
-            "queue": definition.queue,
-            "process_id": process,
-            "cron": cron,
-            "time_zone": time_zone,
-            "every_ms": checked_ms("every", every or 0),
-            "variables": dump_variables(
-                await encoded(variables, self._codec, self._connection, definition.tenant_id, id)
-            ),
-            "overlap": _number_of("overlap", Overlap, overlap),
-            "missed": _number_of("missed", Missed, missed),
-            "jitter_ms": checked_ms("jitter", jitter),
-        }
-        answer = await self._call("SetSchedule", definition.tenant_id, id=id, settings=settings)
-        return await self._opened(answer.schedule, changed=answer.changed)
+        check_word("overlap", Overlap, overlap)
+        check_word("missed", Missed, missed)
+        settings = api.ScheduleSettings(
+            job_type=definition.type,
+            job_options=_options_of(definition),
+            queue=definition.queue,
+            process_id=process or "",
+            cron=cron or "",
+            time_zone=time_zone or "",
+            every=_checked("every", every or 0),
+            variables=cast("dict[str, Any]", variables),
+            overlap=overlap,
+            missed=missed,
+            jitter=_checked("jitter", jitter),
+        )
+        answer = await self._caller.api.set_schedule(id, settings, tenant_id=definition.tenant_id)
+        return _schedule_of(answer.schedule, changed=answer.changed, has_variables=True)
 
     async def get(self, id: str, *, tenant_id: str | None = None) -> Schedule:
         """Return a schedule with its next time and its last run."""
-        return await self._opened((await self._call("GetSchedule", tenant_id, id=id)).schedule)
+        answer = await self._caller.api.get_schedule(id, tenant_id=tenant_id)
+        return _schedule_of(answer.schedule, has_variables=True)
 
     async def list(
         self, *, failing: bool = False, limit: int | None = None, tenant_id: str | None = None
@@ -201,10 +196,10 @@ class Schedules:
         token = ""
         while True:
             size = _PAGE_SIZE if limit is None else min(_PAGE_SIZE, limit - len(schedules))
-            page = await self._call(
-                "ListSchedules", tenant_id, only_failing=failing, page_size=size, page_token=token
+            page = await self._caller.api.list_schedules(
+                tenant_id=tenant_id, only_failing=failing, page_size=size, page_token=token
             )
-            schedules += map(self._read, page.schedules)
+            schedules += map(_schedule_of, page.schedules)
             timers += map(_timer_of, page.start_timers)
             gaps.update(dict.fromkeys(page.gaps))
             token = page.next_page_token
@@ -213,24 +208,22 @@ class Schedules:
 
     async def pause(self, id: str, *, tenant_id: str | None = None) -> Schedule:
         """Stop the times of a schedule, and drop those that wait. Runs go on."""
-        answer = await self._call("PauseSchedule", tenant_id, id=id)
-        return self._read(answer.schedule, changed=answer.changed)
+        answer = await self._caller.api.pause_schedule(id, tenant_id=tenant_id)
+        return _schedule_of(answer.schedule, changed=answer.changed)
 
     async def resume(self, id: str, *, tenant_id: str | None = None) -> Schedule:
         """End a pause. `missed` decides about the times that have passed in it."""
-        answer = await self._call("ResumeSchedule", tenant_id, id=id)
-        return self._read(answer.schedule, changed=answer.changed)
+        answer = await self._caller.api.resume_schedule(id, tenant_id=tenant_id)
+        return _schedule_of(answer.schedule, changed=answer.changed)
 
     async def run(self, id: str, *, tenant_id: str | None = None) -> ScheduleRun:
         """Start a run now, also in a pause. One that waits for the run before has no `key`.
 
         Raises FAILED_PRECONDITION if it cannot start, or would be skipped.
         """
-        answer = await self._call("RunSchedule", tenant_id, id=id, request_id=str(uuid.uuid4()))
+        answer = await self._caller.api.run_schedule(id, tenant_id=tenant_id)
         key = answer.process_instance_key or None
-        return ScheduleRun(
-            _time_of(answer.scheduled_at_ms), key, "running" if key else "not_started"
-        )
+        return ScheduleRun(answer.scheduled_at, key, "running" if key else "not_started")
 
     async def backfill(
         self, id: str, start: datetime, end: datetime, *, tenant_id: str | None = None
@@ -239,77 +232,68 @@ class Schedules:
 
         Both need a time zone. Raises INVALID_ARGUMENT for more than 1,000 times.
         """
-        span = {"from_ms": epoch_ms("start", start), "to_ms": epoch_ms("end", end)}
-        answer = await self._call("BackfillSchedule", tenant_id, id=id, **span)
+        epoch_ms("start", start)  # The contract has other names for them.
+        epoch_ms("end", end)
+        answer = await self._caller.api.backfill_schedule(id, start, end, tenant_id=tenant_id)
         return Backfill(answer.added, answer.repeated)
 
     async def remove(self, id: str, *, tenant_id: str | None = None) -> bool:
         """Remove a schedule with the times that wait. Return False if there was none."""
-        return bool((await self._call("RemoveSchedule", tenant_id, id=id)).removed)
-
-    async def _call(self, name: str, tenant_id: str | None, **members: Any) -> Any:
-        request, answer = getattr(pb, f"{name}Request"), getattr(pb, f"{name}Response")
-        tenant = self._connection.settings.tenant_id if tenant_id is None else tenant_id
-        method = Method(pb, "Schedules", name, request, answer)
-        message = request(tenant_id=tenant, **members)
-        return await self._connection.call(method, message, is_idempotent=True)
-
-    async def _opened(self, wire: pb.Schedule, *, changed: bool = False) -> Schedule:
-        schedule, text = self._read(wire, changed=changed), wire.settings.variables
-        if self._codec is None or not text:
-            return schedule
-        return replace(schedule, variables=await decoded(text, self._read_number, self._codec))
-
-    def _read(self, wire: pb.Schedule, *, changed: bool = False) -> Schedule:
-        given, options = wire.settings, wire.settings.job_options
-        has_options = given.HasField("job_options")
-        backoff = (_duration_of(options.backoff_from_ms), _duration_of(options.backoff_to_ms))
-        text = given.variables
-        return Schedule(
-            id=wire.id,
-            tenant_id=wire.tenant_id,
-            job=given.job_type or None,
-            process=given.process_id or None,
-            cron=given.cron or None,
-            time_zone=given.time_zone or None,
-            every=_duration_of(given.every_ms) or None,
-            variables=load_variables(text, self._read_number) if text else None,
-            overlap=get_args(Overlap)[max(0, given.overlap - 1)],
-            missed=get_args(Missed)[max(0, given.missed - 1)],
-            jitter=_duration_of(given.jitter_ms),
-            attempts=options.attempts if has_options else None,
-            backoff=backoff if has_options else None,
-            priority=options.priority if has_options else None,
-            is_paused=wire.is_paused,
-            next_run_at=_time_of(wire.next_run_at_ms) if wire.HasField("next_run_at_ms") else None,
-            last_run=_run_of(wire.last_run) if wire.HasField("last_run") else None,
-            waiting=wire.waiting,
-            skipped=wire.skipped,
-            changed=changed,
-        )
+        return (await self._caller.api.remove_schedule(id, tenant_id=tenant_id)).removed
 
 
-def _number_of(name: str, kind: object, word: str) -> int:
-    words = get_args(kind)
-    if word not in words:
-        raise invalid_argument(f"Expected {name} to be one of {', '.join(words)}, but got {word!r}")
-    return words.index(word) + 1
+def _checked(name: str, duration: Duration) -> timedelta:
+    return timedelta(milliseconds=checked_ms(name, duration))
 
 
-def _duration_of(ms: int) -> timedelta:
-    return timedelta(milliseconds=ms)
+def _options_of(job: JobOptions) -> api.JobOptions | None:
+    if options_to_wire(job) is None:  # It checks them, too.
+        return None
+    times = (*(job.backoff or (None, None)), job.keep_completed, job.keep_failed)
+    first, last, completed, failed = (None if t is None else _checked("a time", t) for t in times)
+    return api.JobOptions(
+        attempts=job.attempts,
+        priority=job.priority or 0,
+        backoff_from=first,
+        backoff_to=last,
+        fail_when_exhausted=job.on_exhausted == "fail" or None,
+        keep_completed=completed,
+        keep_failed=failed,
+    )
 
 
-def _time_of(ms: int) -> datetime:
-    return _EPOCH + _duration_of(ms)
+def _schedule_of(
+    one: api.Schedule, *, changed: bool = False, has_variables: bool = False
+) -> Schedule:
+    given, options, zero = one.settings, one.settings.job_options, timedelta(0)
+    return Schedule(
+        id=one.id,
+        tenant_id=one.tenant_id,
+        job=given.job_type or None,
+        process=given.process_id or None,
+        cron=given.cron or None,
+        time_zone=given.time_zone or None,
+        every=given.every or None,
+        variables=given.variables if has_variables else None,
+        overlap=cast("Overlap", "skip" if given.overlap == "unspecified" else given.overlap),
+        missed=cast("Missed", "once" if given.missed == "unspecified" else given.missed),
+        jitter=given.jitter,
+        attempts=options.attempts or 0 if options else None,
+        backoff=(options.backoff_from or zero, options.backoff_to or zero) if options else None,
+        priority=options.priority if options else None,
+        is_paused=one.is_paused,
+        next_run_at=one.next_run_at,
+        last_run=_run_of(one.last_run) if one.last_run else None,
+        waiting=one.waiting,
+        skipped=one.skipped,
+        changed=changed,
+    )
 
 
-def _run_of(run: pb.ScheduleRun) -> ScheduleRun:
-    state = _STATES[run.state] if run.state < len(_STATES) else "unknown"
-    key = run.process_instance_key or None
-    return ScheduleRun(_time_of(run.scheduled_at_ms), key, state, run.error or None)
+def _run_of(run: api.ScheduleRun) -> ScheduleRun:
+    state = "unknown" if run.state == "unspecified" else run.state
+    return ScheduleRun(run.scheduled_at, run.process_instance_key or None, state, run.error or None)
 
 
-def _timer_of(one: pb.StartTimer) -> StartTimer:
-    due = _time_of(one.next_run_at_ms)
-    return StartTimer(one.process_id, one.tenant_id, one.element_id, one.timer, due)
+def _timer_of(one: api.StartTimer) -> StartTimer:
+    return StartTimer(one.process_id, one.tenant_id, one.element_id, one.timer, one.next_run_at)

@@ -7,20 +7,29 @@ import re
 import time
 from typing import TYPE_CHECKING, Any, TypedDict
 
+from millrace._connection import Method
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
 from millrace._outbox.history import MARGIN_MS, InDoubtError, is_in_history
 from millrace._outbox.row_variables import encoded_variables
 from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options
-from millrace.client import _CREATE_ONCE, _PUBLISH
+from millrace.client import _PUBLISH
 from millrace.errors import MillraceError
 from millrace.jobs import _ONE as _ENQUEUE
 
 if TYPE_CHECKING:
-    from millrace._connection import Connection, Method
+    from millrace._connection import Connection
     from millrace._outbox.table import Row
     from millrace.codec import Codec
+
+_CREATE_ONCE = Method(
+    own,
+    "Commands",
+    "CreateProcessInstance",
+    own.CreateProcessInstanceRequest,
+    own.CreateProcessInstanceResponse,
+)
 
 _REQUEST_ID_TRUSTED_MS = 300_000
 """Half of the time for which the broker remembers a request id. Then the history is asked too."""

@@ -12,7 +12,7 @@ from millrace._json import dump_variables
 from millrace._time import milliseconds
 from millrace._values import is_record
 from millrace._worker.failures import deciding, members
-from millrace.client import COMPLETE_JOB, FAIL_JOB, THROW_ERROR
+from millrace.client import COMPLETE_JOB
 from millrace.errors import BpmnError, MillraceError, RetryableError
 from millrace.job import CompleteLater
 
@@ -26,6 +26,10 @@ if TYPE_CHECKING:
 
     BackoffPolicy = Callable[[int], Duration]
 
+_FAIL_JOB = Method(gateway, "Gateway", "FailJob", gateway.FailJobRequest, gateway.FailJobResponse)
+_THROW_ERROR = Method(
+    gateway, "Gateway", "ThrowError", gateway.ThrowErrorRequest, gateway.ThrowErrorResponse
+)
 _UPDATE_TIMEOUT = Method(
     gateway,
     "Gateway",
@@ -134,7 +138,7 @@ class Failed:
         message.fail.stack_trace = self.stack_trace
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
-        return FAIL_JOB, gateway.FailJobRequest(
+        return _FAIL_JOB, gateway.FailJobRequest(
             jobKey=job.key,
             retries=self.retries,
             errorMessage=self.message,
@@ -160,7 +164,7 @@ class ErrorThrown:
         message.throw_error.variables = self.variables
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
-        return THROW_ERROR, gateway.ThrowErrorRequest(
+        return _THROW_ERROR, gateway.ThrowErrorRequest(
             jobKey=job.key,
             errorCode=self.code,
             errorMessage=self.message,
@@ -180,7 +184,7 @@ class GivenBack:
 
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
         # Zeebe has no such command. A failure that leaves the retries as they are does the same.
-        return FAIL_JOB, gateway.FailJobRequest(
+        return _FAIL_JOB, gateway.FailJobRequest(
             jobKey=job.key, retries=job.retries, errorMessage="given back by the worker"
         )
 

@@ -16,6 +16,7 @@ from millrace._worker import checkpoints
 from millrace._worker.abandoned import Abandoned, give_up
 from millrace._worker.attempt import STOP_MAX
 from millrace._worker.failure_hook import call_on_failure
+from millrace._worker.hand_over import hand_over
 from millrace._worker.health import UNREACHED_WAIT_MAX
 from millrace._worker.held import HeldJob, Phase
 from millrace._worker.log import event
@@ -300,8 +301,8 @@ class Runner:
             return self._finish(held, "gone", f"the lease is lost: {held.lost}")
         if isinstance(outcome, Failed):
             held.job_type.failures.log(held.wire, outcome)
-        while held.is_renewing and isinstance(outcome, HandedOver):
-            await asyncio.sleep(0.01)  # A renewal that came second would shorten the lease.
+        elif isinstance(outcome, HandedOver):
+            await hand_over(self._connection, held)
         if (stream := self._stream_for(outcome)) is not None:
             held.reported = self.now()
             stream.report(held.wire, outcome, held.answered)

@@ -1,0 +1,220 @@
+"""Makes the calls of `millrace.api`, and converts their messages by its generated tables."""
+
+from __future__ import annotations
+
+import functools
+import uuid
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
+from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
+
+from millrace._json import decoded, dump_variables, encoded, load_variables
+from millrace._lazy import api
+from millrace._names import names
+from millrace._time import epoch_ms, milliseconds
+from millrace.errors import MillraceError, invalid_argument
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+
+    from millrace._connection import Connection, Method
+    from millrace._numbers import ReadNumber
+    from millrace.api import Api
+    from millrace.codec import Codec
+
+R = TypeVar("R")
+
+_EPOCH = datetime.fromtimestamp(0, timezone.utc)
+_TIME_MS_MAX = 253_402_300_799_999
+"""The end of the year 9999, behind which Python has no dates."""
+_MATCHED = frozenset(
+    {"id", "business_id", "message_id", "request_id", "correlation_key", "error_code"}
+    | {"name", "signal_name", "sequence", "tags", "values"}
+)
+"""Fields that the broker matches in plain. A codec checks that they have no sealed value."""
+
+
+class Field(NamedTuple):
+    """A field of a message."""
+
+    name: str
+    wire_name: str
+    kind: (
+        Literal["scalar", "tenant", "json", "variables", "duration", "time"]
+        | dict[int, str]
+        | Shape
+    )
+    """A dict has the words of an enum."""
+    form: Literal["plain", "required", "optional", "nonzero", "filter", "list"]
+    """`nonzero`: 0 stands for none. `filter`: when it is left out, it still carries the tenant."""
+
+
+class Shape:
+    """A dataclass, and the fields of its message."""
+
+    def __init__(self, kind: type, *fields: Field) -> None:
+        self.kind, self.fields = kind, fields
+
+
+@dataclass(frozen=True)
+class Call(Generic[R]):
+    """A unary call whose result is an `R`."""
+
+    method: Method[Any, Any]
+    parameters: tuple[Field, ...]
+    result: Shape | None
+    is_idempotent: bool = False
+    request_id: str | None = None
+    """The field that gets a random id if it is empty."""
+    wait: tuple[str, int] | None = None
+    """The field that is added to the deadline, and the milliseconds for which its 0 stands."""
+
+
+@dataclass
+class _Command:
+    """What a codec must know of a request, or of one item of its list."""
+
+    outer: _Command | None = None
+    tenant_id: str | None = None
+    keys: list[object] = field(default_factory=list)
+
+    def tenant(self) -> str | None:
+        return self.outer.tenant() if self.outer and self.tenant_id is None else self.tenant_id
+
+
+class _Request:
+    """Fills a request. Its variables come last, when the tenant and the keys are known."""
+
+    def __init__(self, tenant_id: str) -> None:
+        self._tenant_id = tenant_id
+        self.variables: list[tuple[Any, Field, object, _Command]] = []
+
+    def fill(self, wire: Any, values: Iterable[tuple[Field, Any]], command: _Command) -> None:
+        for one, value in values:
+            try:
+                if one.form != "list":
+                    self._put(wire, one, value, command)
+                    continue
+                for item in names(one.name, value):
+                    is_item = isinstance(one.kind, Shape)
+                    self._put(wire, one, item, _Command(command) if is_item else command)
+            except (TypeError, ValueError, OverflowError) as error:
+                raise invalid_argument(f"Expected a valid {one.name}, but: {error}") from error
+
+    def _put(self, wire: Any, one: Field, value: Any, command: _Command) -> None:
+        kind = one.kind
+        if kind == "tenant":
+            value = command.tenant_id = self._tenant_id if value is None else value
+        elif value is None and one.form == "filter" and isinstance(kind, Shape):
+            value = kind.kind()
+        is_null = kind == "json" and one.form in {"required", "list"}
+        if value is None and not is_null:
+            return
+        if isinstance(kind, Shape):
+            if not isinstance(value, kind.kind):
+                raise TypeError(f"{type(value).__name__} is no millrace.api.{kind.kind.__name__}")
+            inner = getattr(wire, one.wire_name)
+            inner = inner.add() if one.form == "list" else inner
+            inner.SetInParent()
+            self.fill(inner, ((part, getattr(value, part.name)) for part in kind.fields), command)
+        elif kind == "variables":
+            self.variables.append((wire, one, value, command))
+        else:
+            if one.name in _MATCHED:
+                command.keys.append(value)
+            _store(wire, one, _written(one, value))
+
+
+def _store(wire: Any, one: Field, value: object) -> None:
+    if one.form == "list":
+        getattr(wire, one.wire_name).append(value)
+    else:
+        setattr(wire, one.wire_name, value)
+
+
+def _written(one: Field, value: Any) -> object:
+    if isinstance(one.kind, dict):
+        if (number := next((n for n, word in one.kind.items() if word == value), None)) is None:
+            raise ValueError(f"{value!r} is none of {', '.join(one.kind.values())}")
+        return number
+    if one.kind == "duration":
+        if isinstance(value, str):
+            raise TypeError(f"{value!r} is neither seconds nor a timedelta")
+        return milliseconds(value)
+    if one.kind == "json":
+        return dump_variables({one.name: value}).partition(":")[2][:-1]
+    return epoch_ms(one.name, value) if one.kind == "time" else value
+
+
+class Caller:
+    """Calls with the connection, the numbers and the codec of one client."""
+
+    def __init__(
+        self, connection: Connection, read_number: ReadNumber, codec: Codec | None
+    ) -> None:
+        self._connection, self._read_number, self._codec = connection, read_number, codec
+
+    @functools.cached_property
+    def api(self) -> Api:
+        """The typed calls."""
+        return api.Api(self)
+
+    async def call(self, call: Call[R], *values: object) -> R:
+        """Send the values of the parameters, in their order. Raise MillraceError."""
+        connection, wire = self._connection, call.method.request()
+        request = _Request(connection.settings.tenant_id)
+        request.fill(wire, zip(call.parameters, values, strict=True), _Command())
+        for holder, one, value, command in request.variables:
+            coded = await encoded(value, self._codec, connection, command.tenant(), *command.keys)
+            _store(holder, one, dump_variables(coded))
+        if call.request_id is not None and not getattr(wire, call.request_id):
+            setattr(wire, call.request_id, str(uuid.uuid4()))
+        wait_ms = 0 if call.wait is None else getattr(wire, call.wait[0]) or call.wait[1]
+        answer = await connection.call(
+            call.method, wire, is_idempotent=call.is_idempotent, wait=max(0, wait_ms) / 1_000
+        )
+        result: R = await self._read(call.result, answer)
+        return result
+
+    async def _read(self, kind: object, value: Any) -> Any:
+        match kind:
+            case "scalar" | "tenant":
+                return value
+            case Shape():
+                return kind.kind(**{one.name: await self._field(value, one) for one in kind.fields})
+            case dict():
+                return kind.get(value, "unknown")
+            case "variables":
+                return await decoded(value, self._read_number, self._codec)
+            case "json":
+                return load_variables(f'{{"":{value or "null"}}}', self._read_number)[""]
+            case "duration":
+                return timedelta(milliseconds=value)
+            case "time":
+                return _EPOCH + timedelta(milliseconds=min(value, _TIME_MS_MAX))
+        return None
+
+    async def _field(self, wire: Any, one: Field) -> object:
+        value = getattr(wire, one.wire_name)
+        if one.form == "list":
+            return tuple([await self._read(one.kind, item) for item in value])
+        is_unset = one.form == "optional" and not wire.HasField(one.wire_name)
+        if is_unset or (one.form == "nonzero" and not value):
+            return None
+        return await self._read(one.kind, value)
+
+
+async def items_of(
+    fetch: Callable[..., Awaitable[Any]], items: str, token: str, next_token: str
+) -> AsyncIterator[Any]:
+    """Give the items of all pages. The three texts are names of fields."""
+    place = ""
+    while True:
+        page = await fetch(**{token: place})
+        for item in getattr(page, items):
+            yield item
+        before, place = place, getattr(page, next_token)
+        if not place:
+            return
+        if place == before:
+            raise MillraceError("MALFORMED_ANSWER", "Expected the next page, but got the same one")

@@ -1,0 +1,102 @@
+"""The generated calls."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta, timezone
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from millrace import Client, MillraceError, RunId, api
+from millrace._caller import Call
+from millrace._contract.millrace.v1 import runs_pb2
+from millrace.codec import Codec, Encrypt, FolderKeys
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from millrace.testing import TestBroker
+
+pytestmark = pytest.mark.asyncio(loop_scope="module")
+
+
+def answering(client: Client, answer: object = None) -> list[Any]:
+    """Answer all calls in place of a broker. Return their requests."""
+    requests = []
+
+    async def call(method: Any, request: object, **_: object) -> object:
+        requests.append(request)
+        return answer or method.answer()
+
+    client._connection.call = call  # type: ignore[assignment, method-assign]
+    return requests
+
+
+async def test_pages_times_and_enums(broker: TestBroker) -> None:
+    calls, due = broker.client.api, datetime(2200, 1, 1, tzinfo=timezone.utc)
+    options = api.JobOptions(backoff_from=timedelta(seconds=2))
+    for id in "abcde":
+        await calls.enqueue_job("paged", id=id, at=due, options=options)
+    wanted = api.RunFilter(types=["paged"], states=["delayed"])
+    runs = [run async for run in calls.iter_runs(filter=wanted, page_size=2)]
+    assert [(run.id, run.due_at, run.ended_at) for run in runs] == [
+        (id, due, None) for id in "edcba"
+    ]
+    assert (await calls.cancel_runs(wanted)).count == 5
+    assert await broker.client.runs.get(RunId("paged", "z")) is None
+
+
+async def test_nested_variables_pass_the_codec(broker: TestBroker, tmp_path: Path) -> None:
+    encrypt = Encrypt(variables=["iban"], subject="owner", keys=FolderKeys(tmp_path), texts=True)
+    iban = "DE89370400440532013000"
+    given = {"owner": 7, "iban": iban}
+    async with Client(broker.address, codec=Codec(encrypt=encrypt)) as client:
+        await client.api.enqueue_jobs([api.EnqueueJobRequest(type="pay", id="a", variables=given)])
+        ref = api.RunRef(type="pay", id="a")
+        opened, sealed = [(await one.api.get_run(ref)).run for one in (client, broker.client)]
+        assert opened is not None
+        assert opened.input == given
+        assert iban not in repr(sealed)
+        with pytest.raises(MillraceError, match="no sealed value"):
+            await client.api.correlate_message("paid", correlation_key=iban, variables=given)
+
+
+async def test_the_tenant_and_the_request_id_are_filled() -> None:
+    requests = answering(client := Client("127.0.0.1:1", tenant_id="acme"))
+    await client.api.count_runs()
+    await client.api.send_to_run(api.RunRef(key=1, tenant_id="other"), "stop")
+    count, send = requests
+    assert (count.filter.tenant_id, send.ref.tenant_id) == ("acme", "other")
+    assert send.request_id
+    assert not send.HasField("or_enqueue")
+
+
+async def test_a_state_of_a_newer_broker_is_unknown() -> None:
+    answering(client := Client("127.0.0.1:1"), runs_pb2.RetryRunResponse(run={"state": 99}))
+    assert (await client.runs.retry(1)).state == "unknown"
+
+
+async def test_every_call_fits_its_messages() -> None:
+    answering(client := Client("127.0.0.1:1"))
+    calls = [one for one in vars(api).values() if isinstance(one, Call)]
+    assert len(calls) > 60
+    for call in calls:
+        assert all(hasattr(call.method.request(), one.wire_name) for one in call.parameters)
+        await client._caller.call(call, *[None] * len(call.parameters))
+
+
+@pytest.mark.parametrize(
+    ("option", "problem"),
+    [
+        ({"if_exists": "overwrite"}, "if_exists.*'overwrite' is none of .*replace"),
+        ({"delay": "5s"}, "delay.*neither seconds nor a timedelta"),
+        ({"at": datetime(2030, 1, 1)}, "at to be a datetime with a zone"),
+        ({"options": {"attempts": 1}}, r"dict is no millrace\.api\.JobOptions"),
+        ({"id": 7}, "a valid id"),
+    ],
+)
+async def test_a_wrong_argument_is_named(option: dict[str, Any], problem: str) -> None:
+    requests = answering(client := Client("127.0.0.1:1"))
+    with pytest.raises(MillraceError, match=f"INVALID_ARGUMENT.*{problem}"):
+        await client.api.enqueue_job("pay", **option)
+    assert requests == []
