@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any
 
@@ -59,6 +60,19 @@ async def test_nested_variables_pass_the_codec(broker: TestBroker, tmp_path: Pat
         assert iban not in repr(sealed)
         with pytest.raises(MillraceError, match="no sealed value"):
             await client.api.correlate_message("paid", correlation_key=iban, variables=given)
+
+
+async def test_a_search_by_a_variable(broker: TestBroker) -> None:
+    client = broker.client
+    keys = [(await client.create_instance("order", {"city": one})).key for one in ("Ulm", "a:b")]
+    wanted = api.ProcessInstanceFilter(variables=[api.VariableMatch(name="city", value="a:b")])
+
+    async def found() -> list[int]:
+        while not (items := (await client.api.search_process_instances(filter=wanted)).items):
+            await asyncio.sleep(0.05)
+        return [one.process_instance_key for one in items]
+
+    assert await asyncio.wait_for(found(), 30) == keys[1:]
 
 
 async def test_the_tenant_and_the_request_id_are_filled() -> None:

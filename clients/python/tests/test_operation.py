@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import multiprocessing
 import os
 import traceback
@@ -140,7 +141,7 @@ async def test_another_program_ends_jobs(broker: TestBroker) -> None:
     async with worker:
         runs = [await client.enqueue("sign") for _ in range(3)]
         await until(lambda: worker.metrics().types["sign"].later == 3)
-        await broker.advance(3_700)
+        await client.api.advance_clock(3_700)
         await until(lambda: worker.metrics().types["sign"].later == 6)
     await client.complete_job(keys[0], {"signed": True})
     await client.fail_job(keys[1], "no ink", retries=0)
@@ -169,6 +170,23 @@ async def test_options_of_runs_reach_the_broker(broker: TestBroker) -> None:
     assert (own := seen[0].run) is not None
     assert (own.id, own.attempts, own.tags) == ("a", 4, ("vip",))
     assert [job.variables["n"] for job in seen[1:]] == [0, 1, 2]
+
+
+async def test_the_clock_waits_for_each_sleep(broker: TestBroker) -> None:
+    worker, days = Worker(broker.client), list[int]()
+
+    @worker.task("daily")
+    async def daily(job: Job[Any]) -> None:
+        for day in range(3):
+            await job.sleep("night", 86_400, key=day)
+            await job.step("note", functools.partial(days.append, day), key=day)
+
+    async with worker:
+        run = await broker.client.enqueue("daily")
+        await broker.run_for(2.5 * 86_400, awaited=worker.job_types)
+        assert days == [0, 1]
+        await broker.advance(86_400)
+        await broker.client.result(run)
 
 
 async def test_a_process_serves_jobs_until_it_dies(broker: TestBroker) -> None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable
 
 
-def names(option: str, given: Sequence[str]) -> tuple[str, ...]:
+def names(option: str, given: Iterable[str]) -> tuple[str, ...]:
     """Return the names in an option. A string is one name, although it is a sequence of letters."""
     if not isinstance(given, str):
         return tuple(given or ())

@@ -15,12 +15,14 @@ from millrace._time import Duration
 from millrace._values import Record
 from millrace._contract.gateway import gateway_pb2
 from millrace._contract.millrace.v1 import attempts_pb2
+from millrace._contract.millrace.v1 import batch_operations_pb2
 from millrace._contract.millrace.v1 import commands_pb2
 from millrace._contract.millrace.v1 import jobs_pb2
 from millrace._contract.millrace.v1 import limits_pb2
 from millrace._contract.millrace.v1 import progress_pb2
 from millrace._contract.millrace.v1 import runs_pb2
 from millrace._contract.millrace.v1 import schedules_pb2
+from millrace._contract.millrace.v1 import searches_pb2
 from millrace._contract.millrace.v1 import suspensions_pb2
 from millrace._contract.millrace.v1 import workers_pb2
 
@@ -32,8 +34,15 @@ __all__ = [
     "Api",
     "AssignUserTaskResponse",
     "BackfillScheduleResponse",
+    "BatchItemFilter",
+    "BatchItemInfo",
+    "BatchItemState",
     "BatchOperationCreatedResult",
+    "BatchOperationFilter",
+    "BatchOperationInfo",
+    "BatchOperationState",
     "BatchOperationType",
+    "BatchType",
     "BroadcastSignalResponse",
     "BrokerInfo",
     "CancelRunResponse",
@@ -43,6 +52,7 @@ __all__ = [
     "ConnectedWorker",
     "CorrelateMessageResponse",
     "CountRunsResponse",
+    "CreateBatchOperationResponse",
     "CreateProcessInstanceOnceRequest",
     "CreateProcessInstanceOnceResponse",
     "CreateProcessInstanceRequest",
@@ -56,10 +66,14 @@ __all__ = [
     "DeployResourceResponse",
     "Deployment",
     "DeploymentWarning",
+    "ElementInstanceFilter",
+    "ElementInstanceInfo",
+    "ElementMapping",
     "EnqueueJobRequest",
     "EnqueueJobResponse",
     "EnqueueJobsResponse",
     "EnqueueJobsResult",
+    "EntryKind",
     "EvaluateConditionalOnceResponse",
     "EvaluateConditionalRequest",
     "EvaluateConditionalResponse",
@@ -68,20 +82,39 @@ __all__ = [
     "EvaluatedDecisionInput",
     "EvaluatedDecisionOutput",
     "FormMetadata",
+    "GetBatchOperationResponse",
     "GetJobBacklogResponse",
+    "GetProcessInstanceResponse",
     "GetResultResponse",
     "GetRunResponse",
     "GetScheduleResponse",
+    "GetUserTaskResponse",
+    "GetVariablesResponse",
+    "IdleWait",
     "IfExists",
+    "IncidentFilter",
+    "IncidentInfo",
+    "IncidentState",
+    "InstanceState",
     "JobDelivery",
+    "JobFilter",
+    "JobInfo",
     "JobKeyUse",
     "JobLimit",
     "JobLimitUse",
+    "JobLogFilter",
+    "JobLogInfo",
     "JobOptions",
+    "JobPhase",
     "JobProgress",
+    "JobProgressFilter",
+    "JobProgressInfo",
     "JobResult",
     "JobResultActivateElement",
     "JobResultCorrections",
+    "JournalEntryFilter",
+    "JournalEntryInfo",
+    "JournalEntryState",
     "ListJobDeliveriesResponse",
     "ListJobLimitsResponse",
     "ListRunsResponse",
@@ -101,8 +134,12 @@ __all__ = [
     "PauseScheduleResponse",
     "PinClockResponse",
     "PositionToken",
+    "ProcessDefinitionFilter",
+    "ProcessDefinitionInfo",
     "ProcessInstanceCreationRuntimeInstruction",
     "ProcessInstanceCreationStartInstruction",
+    "ProcessInstanceFilter",
+    "ProcessInstanceInfo",
     "ProcessInstanceReference",
     "ProcessMetadata",
     "PublishMessageOnceResponse",
@@ -133,10 +170,22 @@ __all__ = [
     "ScheduleRun",
     "ScheduleRunState",
     "ScheduleSettings",
+    "SearchBatchOperationItemsResponse",
+    "SearchBatchOperationsResponse",
+    "SearchElementInstancesResponse",
+    "SearchIncidentsResponse",
+    "SearchJobLogsResponse",
+    "SearchJobProgressResponse",
+    "SearchJobsResponse",
+    "SearchJournalEntriesResponse",
+    "SearchProcessDefinitionsResponse",
+    "SearchProcessInstancesResponse",
+    "SearchUserTasksResponse",
     "SendToRunResponse",
     "SetScheduleResponse",
     "SetVariablesResponse",
     "SimilarWorker",
+    "SortField",
     "StartTimer",
     "StringList",
     "SuspendJobTypeResponse",
@@ -149,7 +198,11 @@ __all__ = [
     "TopologyResponse",
     "UpdateJobResponse",
     "UpdateUserTaskResponse",
+    "UserTaskFilter",
+    "UserTaskInfo",
+    "UserTaskState",
     "VariableInstruction",
+    "VariableMatch",
     "WorkerSubscription",
 ]
 
@@ -171,6 +224,69 @@ unknown: A value of a newer broker. It cannot be sent.
 BatchOperationType = Literal["add_variable", "cancel_process_instance", "delete_decision_definition", "delete_process_definition", "delete_process_instance", "migrate_process_instance", "modify_process_instance", "resolve_incident", "update_variable", "delete_decision_instance", "unknown"]
 """What a batch operation does. Since 8.9.
 
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+BatchType = Literal["unspecified", "cancel_process_instance", "resolve_incident", "migrate_process_instance", "modify_process_instance", "add_variable", "delete_process_instance", "suspend_process_instance", "resume_process_instance", "unknown"]
+"""What is done with each item.
+
+unspecified: None of the others.
+cancel_process_instance: Cancels running instances.
+resolve_incident: Tries what has failed again.
+migrate_process_instance: Migrates running instances to another process definition.
+modify_process_instance: Moves running instances from some elements to others.
+add_variable: Sets variables of running instances.
+delete_process_instance: Deletes finished instances from the history.
+suspend_process_instance: Suspends active instances.
+resume_process_instance: Resumes suspended instances.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+InstanceState = Literal["unspecified", "active", "completed", "terminated", "suspended", "unknown"]
+"""Where a process instance or an element instance stands.
+
+unspecified: None of the others.
+active: It has not ended.
+completed: It has reached its end.
+terminated: It was canceled or interrupted, or has moved.
+suspended: A process instance that waits to be resumed.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+IncidentState = Literal["unspecified", "active", "resolved", "unknown"]
+"""Where an incident stands.
+
+unspecified: None of the others.
+active: It is open.
+resolved: It was resolved, or its element has ended.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+BatchOperationState = Literal["unspecified", "created", "active", "suspended", "canceled", "completed", "unknown"]
+"""Where a batch operation stands.
+
+unspecified: None of the others.
+created: Its items are still being listed.
+active: The broker works on its items.
+suspended: It is paused.
+canceled: It was stopped for good.
+completed: Each item has completed or failed.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+BatchItemState = Literal["unspecified", "active", "completed", "failed", "canceled", "unknown"]
+"""What became of an item.
+
+unspecified: None of the others.
+active: Its turn has not come.
+completed: It is done.
+failed: Its command was refused.
+canceled: The operation was stopped first.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
@@ -260,6 +376,61 @@ incident: It has failed for good: it has an incident, or `ended_as_failed` is se
 completed: It has completed.
 canceled: It was canceled.
 not_started: It could not start.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+JobPhase = Literal["unspecified", "waiting", "running", "sleeping", "backing_off", "stopped", "unknown"]
+"""What an open job does.
+
+unspecified: None of the others.
+waiting: It waits for a worker.
+running: A worker has it.
+sleeping: It is delayed, or its handler waits for a time, a message or a call.
+backing_off: An attempt has failed, and the next one is not due yet.
+stopped: It has an incident.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+JournalEntryState = Literal["unspecified", "open", "completed", "failed", "timed_out", "withdrawn", "unknown"]
+"""Where an entry of a journal stands.
+
+unspecified: None of the others.
+open: It has not settled.
+completed: It has succeeded.
+failed: It has failed.
+timed_out: Its time was over first.
+withdrawn: Its job has ended first.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+EntryKind = Literal["unspecified", "step", "sleep", "wait", "call", "unknown"]
+"""What has made an entry.
+
+unspecified: No kind.
+step: Code that the worker has run.
+sleep: A sleep.
+wait: A wait for a message.
+call: A call of a job or a process.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+UserTaskState = Literal["unspecified", "creating", "created", "assigning", "updating", "completing", "completed", "canceling", "canceled", "failed", "unknown"]
+"""Where a user task stands.
+
+unspecified: None of the others.
+creating: Listeners of its creation run.
+created: It waits for a person.
+assigning: Listeners of an assignment run.
+updating: Listeners of an update run.
+completing: Listeners of its completion run.
+completed: It is done.
+canceling: Listeners of its cancellation run.
+canceled: Its element was terminated.
+failed: It has failed.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
@@ -804,6 +975,204 @@ class BroadcastSignalResponse:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class VariableMatch:
+    """A variable with a value."""
+
+    name: str
+    """Its name."""
+    value: Any
+    """The value. A value that the codec has sealed or offloaded does not match."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ProcessInstanceFilter:
+    """Selects process instances. All conditions must hold."""
+
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    process_definition_key: int | None = None
+    """Of this version of a process."""
+    state: InstanceState | None = None
+    """In this state."""
+    has_incident: bool | None = None
+    """With or without an open incident."""
+    business_id: str | None = None
+    """With this business id."""
+    parent_process_instance_key: int | None = None
+    """Called by this instance."""
+    tags: Sequence[str] = ()
+    """With all of these tags."""
+    variables: Sequence[VariableMatch] = ()
+    """With all of these variables."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class IncidentFilter:
+    """Selects incidents. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    element_id: str | None = None
+    """At the element with this id."""
+    state: IncidentState | None = None
+    """In this state."""
+    error_type: str | None = None
+    """Of this type, such as JOB_NO_RETRIES."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ElementMapping:
+    """Leads from one element to another."""
+
+    source_element_id: str
+    """The id of the element where an instance is."""
+    target_element_id: str
+    """The id of the element where it goes on."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CreateBatchOperationResponse:
+    """The operation has begun."""
+
+    batch_operation_key: int | None = None
+    """Absent for a preview."""
+    total: int
+    """The number of its items."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class BatchOperationInfo:
+    """An action with many items."""
+
+    batch_operation_key: int
+    """Its key."""
+    batch_operation_type: BatchType
+    """UNSPECIFIED for a move to another cluster."""
+    state: BatchOperationState
+    """Where it stands."""
+    start_date: datetime
+    """When it began."""
+    end_date: datetime | None = None
+    """Absent until it has ended."""
+    actor_id: str | None = None
+    """Who has started it."""
+    operations_total_count: int
+    """All its items."""
+    operations_completed_count: int
+    """Items that are done."""
+    operations_failed_count: int
+    """Items whose command was refused."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class GetBatchOperationResponse:
+    """The batch operation."""
+
+    batch_operation: BatchOperationInfo
+    """As it is now."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class BatchOperationFilter:
+    """Selects batch operations. All conditions must hold."""
+
+    state: BatchOperationState | None = None
+    """In this state."""
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SortField:
+    """One criterion of an order. The first one decides first."""
+
+    field: str
+    """A field of the items by its name in the REST API, such as `startDate`."""
+    descending: bool | None = None
+    """True: the largest value first."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchBatchOperationsResponse:
+    """One page of batch operations."""
+
+    items: tuple[BatchOperationInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class BatchItemFilter:
+    """Selects items of batch operations. All conditions must hold."""
+
+    batch_operation_key: int | None = None
+    """Of this operation."""
+    state: BatchItemState | None = None
+    """In this state."""
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class BatchItemInfo:
+    """One item of a batch operation."""
+
+    batch_operation_key: int
+    """Its operation."""
+    item_key: int
+    """Key of the incident or the process instance."""
+    process_instance_key: int
+    """Its process instance or run."""
+    state: BatchItemState
+    """What became of it."""
+    processed_date: datetime | None = None
+    """When its turn was."""
+    error_message: str | None = None
+    """Why its command was refused."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchBatchOperationItemsResponse:
+    """One page of items of batch operations."""
+
+    items: tuple[BatchItemInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class CreateProcessInstanceOnceRequest:
     """The instance to start."""
 
@@ -993,6 +1362,23 @@ class PinClockResponse:
     """Current time of the clock."""
     positions: tuple[PositionToken, ...]
     """Where the command was written, one for each partition."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class IdleWait:
+    """Workers are idle when nothing is due, and no connected worker has a job or could get one. A job
+    whose type has no worker is waited for during the first 2 s of the call, because its worker may be
+    starting.
+    """
+
+    timeout: Duration | None = None
+    """Limit of each wait in real time, up to 10 minutes. Default (0): 10 s."""
+    ignored_job_types: Sequence[str] = ()
+    """Job types that may be under way: those of paused workers, or of handlers that hang or hand their
+    jobs over.
+    """
+    awaited_job_types: Sequence[str] = ()
+    """Job types whose waiting jobs are waited for, however late their worker connects."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1635,6 +2021,566 @@ class RemoveScheduleResponse:
 
     removed: bool
     """False: there was none."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ProcessInstanceInfo:
+    """A running or finished process instance."""
+
+    process_instance_key: int
+    """Its key."""
+    process_definition_id: str
+    """The id of its process."""
+    process_definition_key: int
+    """The key of its version of the process."""
+    process_definition_version: int
+    """The number of that version."""
+    state: InstanceState
+    """Where it stands."""
+    has_incident: bool
+    """True: it, or an instance that it has called, has an open incident."""
+    start_date: datetime
+    """When it began."""
+    end_date: datetime | None = None
+    """Absent until it has ended."""
+    business_id: str | None = None
+    """Absent if it has none."""
+    tags: tuple[str, ...]
+    """Those of its start."""
+    parent_process_instance_key: int | None = None
+    """The instance that has called it."""
+    moved_to_key: int | None = None
+    """After a move, it runs on with this key."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchProcessInstancesResponse:
+    """One page of process instances."""
+
+    items: tuple[ProcessInstanceInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class GetProcessInstanceResponse:
+    """The process instance."""
+
+    process_instance: ProcessInstanceInfo
+    """As it is now."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ElementInstanceFilter:
+    """Selects element instances. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    element_id: str | None = None
+    """At the element with this id."""
+    state: InstanceState | None = None
+    """In this state."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ElementInstanceInfo:
+    """One execution of an element."""
+
+    element_instance_key: int
+    """Its key."""
+    element_id: str
+    """The id of its element in the model."""
+    element_name: str
+    """The name in the diagram, or else the id."""
+    type: str
+    """Such as SERVICE_TASK."""
+    state: InstanceState
+    """Where it stands."""
+    start_date: datetime
+    """When it began."""
+    end_date: datetime | None = None
+    """Absent until it has ended."""
+    incident_key: int | None = None
+    """Its open incident."""
+    process_instance_key: int
+    """Its process instance or run."""
+    process_definition_id: str
+    """The id of its process."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchElementInstancesResponse:
+    """One page of element instances."""
+
+    items: tuple[ElementInstanceInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class GetVariablesResponse:
+    """The variables of a scope and of those around it."""
+
+    variables: dict[str, Any]
+    """An object. Of several variables with one name, it has the innermost."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class IncidentInfo:
+    """Why an instance cannot go on."""
+
+    incident_key: int
+    """Its key."""
+    state: IncidentState
+    """Where it stands."""
+    error_type: str
+    """Such as JOB_NO_RETRIES."""
+    error_message: str
+    """Text for people."""
+    creation_time: datetime
+    """When it was raised."""
+    resolution_time: datetime | None = None
+    """Absent while it is open."""
+    job_key: int | None = None
+    """The job that has failed."""
+    process_instance_key: int
+    """Its process instance or run."""
+    process_definition_id: str
+    """The id of its process."""
+    element_id: str
+    """The id of its element in the model."""
+    element_instance_key: int
+    """Its element instance."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchIncidentsResponse:
+    """One page of incidents."""
+
+    items: tuple[IncidentInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JobFilter:
+    """Selects jobs. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    type: str | None = None
+    """Of this job type."""
+    phase: JobPhase | None = None
+    """In this phase."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JobInfo:
+    """An open or finished job."""
+
+    job_key: int
+    """Its key."""
+    type: str
+    """The job type."""
+    phase: JobPhase | None = None
+    """Absent after its end."""
+    state: str
+    """Its last event, such as CREATED, FAILED, COMPLETED or CANCELED."""
+    worker: str
+    """The last worker that had it. Empty before the first."""
+    attempt: int
+    """The number of the attempt that runs or has completed it, or else of the next one."""
+    retries: int
+    """Attempts that are left."""
+    error_message: str | None = None
+    """Of its last failure."""
+    error_code: str | None = None
+    """Of the BPMN error that it has thrown."""
+    creation_time: datetime
+    """When it was created."""
+    deadline: datetime | None = None
+    """When the lease of the worker ends."""
+    end_time: datetime | None = None
+    """Absent until it has ended."""
+    process_instance_key: int
+    """Its process instance or run."""
+    process_definition_id: str
+    """The id of its process."""
+    element_id: str
+    """The id of its element in the model."""
+    element_instance_key: int
+    """Its element instance."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchJobsResponse:
+    """One page of jobs."""
+
+    items: tuple[JobInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JobProgressFilter:
+    """Selects progress reports. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    job_key: int | None = None
+    """Of this job."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JobProgressInfo:
+    """The latest progress of a job."""
+
+    job_key: int
+    """Its job."""
+    done: int | None = None
+    """Units that are done."""
+    of: int | None = None
+    """Units in all."""
+    message: str | None = None
+    """Text for people."""
+    report_time: datetime
+    """When the last progress or log line came."""
+    process_instance_key: int
+    """Its process instance or run."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchJobProgressResponse:
+    """One page of progress reports."""
+
+    items: tuple[JobProgressInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JobLogFilter:
+    """Selects log lines. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    job_key: int | None = None
+    """Of this job."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JobLogInfo:
+    """A line that a handler has logged."""
+
+    job_key: int
+    """Its job."""
+    attempt: int
+    """The number of the attempt, from 1."""
+    level: LogLevel
+    """How serious it is."""
+    message: str
+    """Text for people."""
+    time: datetime
+    """When the broker got it."""
+    process_instance_key: int
+    """Its process instance or run."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchJobLogsResponse:
+    """One page of log lines."""
+
+    items: tuple[JobLogInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JournalEntryFilter:
+    """Selects journal entries. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    job_key: int | None = None
+    """Of this job."""
+    state: JournalEntryState | None = None
+    """In this state."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JournalEntryInfo:
+    """A step, sleep, wait or call."""
+
+    job_key: int
+    """Its job."""
+    kind: EntryKind
+    """What has made it."""
+    name: str
+    """The name that the handler gave."""
+    occurrence: int
+    """Counts the uses of this kind and name, from 1."""
+    state: JournalEntryState
+    """Where it stands."""
+    value: str | None = None
+    """Its result as stored: JSON text, or the beginning of it."""
+    is_value_cut: bool
+    """True: `value` is only the beginning."""
+    failure_message: str | None = None
+    """Why it has failed."""
+    start_time: datetime
+    """When it began."""
+    end_time: datetime | None = None
+    """Absent while it is open."""
+    due_date: datetime | None = None
+    """When a sleep ends, or a wait times out."""
+    called_instance_key: int | None = None
+    """What a call has started."""
+    process_instance_key: int
+    """Its process instance or run."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchJournalEntriesResponse:
+    """One page of journal entries."""
+
+    items: tuple[JournalEntryInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class UserTaskFilter:
+    """Selects user tasks. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    element_id: str | None = None
+    """At the element with this id."""
+    state: UserTaskState | None = None
+    """In this state."""
+    assignee: str | None = None
+    """Assigned to this person."""
+    candidate_group: str | None = None
+    """Offered to this group."""
+    candidate_user: str | None = None
+    """Offered to this person."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class UserTaskInfo:
+    """An open or finished user task."""
+
+    user_task_key: int
+    """Its key."""
+    name: str | None = None
+    """The name in the diagram."""
+    state: UserTaskState
+    """Where it stands."""
+    assignee: str | None = None
+    """Absent while nobody has it."""
+    candidate_groups: tuple[str, ...]
+    """The groups that it is offered to."""
+    candidate_users: tuple[str, ...]
+    """The people that it is offered to."""
+    priority: int
+    """From 0 to 100."""
+    creation_date: datetime
+    """When it was created."""
+    due_date: datetime | None = None
+    """When it should be done."""
+    follow_up_date: datetime | None = None
+    """When somebody should look at it again."""
+    completion_date: datetime | None = None
+    """Absent until it has ended."""
+    form_key: int | None = None
+    """Its deployed form."""
+    external_form_reference: str | None = None
+    """Its form in another system."""
+    custom_headers: Any
+    """An object: its headers in the model."""
+    process_instance_key: int
+    """Its process instance or run."""
+    process_definition_id: str
+    """The id of its process."""
+    element_id: str
+    """The id of its element in the model."""
+    element_instance_key: int
+    """Its element instance."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchUserTasksResponse:
+    """One page of user tasks."""
+
+    items: tuple[UserTaskInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class GetUserTaskResponse:
+    """The user task."""
+
+    user_task: UserTaskInfo
+    """As it is now."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ProcessDefinitionFilter:
+    """Selects process definitions. All conditions must hold."""
+
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    is_latest_version: bool | None = None
+    """True: only the latest version of each process."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
+    `$or`.
+    """
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ProcessDefinitionInfo:
+    """One version of a process."""
+
+    process_definition_key: int
+    """Its key."""
+    process_definition_id: str
+    """The id of its process."""
+    name: str | None = None
+    """The name in the diagram."""
+    version: int
+    """Its number, from 1."""
+    version_tag: str | None = None
+    """The tag in the model."""
+    resource_name: str
+    """The name of its file."""
+    deployment_time: datetime
+    """When it was deployed."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchProcessDefinitionsResponse:
+    """One page of process definitions."""
+
+    items: tuple[ProcessDefinitionInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2308,6 +3254,149 @@ class Api:
         """
         return await self._caller.call(_CALL_HAND_OVER_JOB, job_key, lease_token)
 
+    async def create_batch_operation(
+        self,
+        type: BatchType,
+        *,
+        instances: ProcessInstanceFilter | None = None,
+        incidents: IncidentFilter | None = None,
+        limit: int | None = None,
+        is_preview: bool | None = None,
+        rate: int | None = None,
+        retries: int | None = None,
+        target_process_definition_key: int | None = None,
+        mapping_instructions: Sequence[ElementMapping] = (),
+        move_instructions: Sequence[ElementMapping] = (),
+        variables: Record | None = None,
+    ) -> CreateBatchOperationResponse:
+        """Acts on all instances or incidents that match now. It answers when they are listed, and the broker
+        then works on them, also after a restart. For 100,000 or more, raise the deadline.
+
+        Errors: INVALID_ARGUMENT for a filter with no condition but the tenant, or with an empty one.
+
+        Args:
+            type: What is done with each item.
+            instances: Selects running instances; for a deletion, finished ones.
+            incidents: Selects open incidents. Only for RESOLVE_INCIDENT.
+            limit: Only so many items, the oldest first. Default: all.
+            is_preview: True: only counts the items.
+            rate: Most items per second in each cluster. Default: as many as the broker has room for.
+            retries: For RESOLVE_INCIDENT: the retries that a job without any gets. Default: 1.
+            target_process_definition_key: For MIGRATE_PROCESS_INSTANCE: the new definition.
+            mapping_instructions: For MIGRATE_PROCESS_INSTANCE: the elements of the old and the new definition.
+            move_instructions: For MODIFY_PROCESS_INSTANCE: the moves.
+            variables: For ADD_VARIABLE: an object.
+        """
+        return await self._caller.call(_CALL_CREATE_BATCH_OPERATION, type, instances, incidents, limit, is_preview, rate, retries, target_process_definition_key, mapping_instructions, move_instructions, variables)
+
+    async def get_batch_operation(
+        self,
+        batch_operation_key: int,
+    ) -> GetBatchOperationResponse:
+        """Gets a batch operation with its progress.
+
+        Errors: NOT_FOUND.
+
+        Args:
+            batch_operation_key: Its key.
+        """
+        return await self._caller.call(_CALL_GET_BATCH_OPERATION, batch_operation_key)
+
+    async def cancel_batch_operation(
+        self,
+        batch_operation_key: int,
+    ) -> None:
+        """Stops a batch operation for good. What is done stays done.
+
+        Errors: NOT_FOUND when there is none in a state that allows this.
+
+        Args:
+            batch_operation_key: Its key.
+        """
+        return await self._caller.call(_CALL_CANCEL_BATCH_OPERATION, batch_operation_key)
+
+    async def suspend_batch_operation(
+        self,
+        batch_operation_key: int,
+    ) -> None:
+        """Pauses a batch operation.
+
+        Errors: NOT_FOUND when there is none in a state that allows this.
+
+        Args:
+            batch_operation_key: Its key.
+        """
+        return await self._caller.call(_CALL_SUSPEND_BATCH_OPERATION, batch_operation_key)
+
+    async def resume_batch_operation(
+        self,
+        batch_operation_key: int,
+    ) -> None:
+        """Resumes a paused batch operation.
+
+        Errors: NOT_FOUND when there is none in a state that allows this.
+
+        Args:
+            batch_operation_key: Its key.
+        """
+        return await self._caller.call(_CALL_RESUME_BATCH_OPERATION, batch_operation_key)
+
+    async def search_batch_operations(
+        self,
+        *,
+        filter: BatchOperationFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchBatchOperationsResponse:
+        """Searches batch operations.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_BATCH_OPERATIONS, filter, sort, page_size, page_token)
+
+    def iter_search_batch_operations(
+        self,
+        *,
+        filter: BatchOperationFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[BatchOperationInfo]:
+        """Iterates over the `items` of all pages of `search_batch_operations`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_batch_operations, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_batch_operation_items(
+        self,
+        *,
+        filter: BatchItemFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchBatchOperationItemsResponse:
+        """Searches the items of batch operations.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_BATCH_OPERATION_ITEMS, filter, sort, page_size, page_token)
+
+    def iter_search_batch_operation_items(
+        self,
+        *,
+        filter: BatchItemFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[BatchItemInfo]:
+        """Iterates over the `items` of all pages of `search_batch_operation_items`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_batch_operation_items, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
     async def create_process_instance_once(
         self,
         instance: CreateProcessInstanceRequest,
@@ -2545,6 +3634,8 @@ class Api:
     async def advance_clock(
         self,
         duration: Duration,
+        *,
+        when_idle: IdleWait | None = None,
     ) -> AdvanceClockResponse:
         """Moves the clock of all partitions forward. A stopped clock stays stopped. Only with a controlled
         clock.
@@ -2553,8 +3644,11 @@ class Api:
 
         Args:
             duration: The time, 0 or more.
+            when_idle: Waits until the workers are idle: before the move, at each due date on the way, and at the end. Only
+                at a single broker. FAILED_PRECONDITION, with what is still busy, when a wait times out. Default: it
+                moves at once.
         """
-        return await self._caller.call(_CALL_ADVANCE_CLOCK, duration)
+        return await self._caller.call(_CALL_ADVANCE_CLOCK, duration, when_idle)
 
     async def reset_clock(
         self,
@@ -3010,6 +4104,301 @@ class Api:
         """
         return await self._caller.call(_CALL_REMOVE_SCHEDULE, id, tenant_id)
 
+    async def search_process_instances(
+        self,
+        *,
+        filter: ProcessInstanceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchProcessInstancesResponse:
+        """Searches process instances, also by their variables.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_PROCESS_INSTANCES, filter, sort, page_size, page_token)
+
+    def iter_search_process_instances(
+        self,
+        *,
+        filter: ProcessInstanceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[ProcessInstanceInfo]:
+        """Iterates over the `items` of all pages of `search_process_instances`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_process_instances, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def get_process_instance(
+        self,
+        process_instance_key: int,
+    ) -> GetProcessInstanceResponse:
+        """Gets a process instance, also by a key from before a move.
+
+        Errors: NOT_FOUND.
+
+        Args:
+            process_instance_key: Its key.
+        """
+        return await self._caller.call(_CALL_GET_PROCESS_INSTANCE, process_instance_key)
+
+    async def search_element_instances(
+        self,
+        *,
+        filter: ElementInstanceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchElementInstancesResponse:
+        """Searches the elements that instances have reached.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_ELEMENT_INSTANCES, filter, sort, page_size, page_token)
+
+    def iter_search_element_instances(
+        self,
+        *,
+        filter: ElementInstanceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[ElementInstanceInfo]:
+        """Iterates over the `items` of all pages of `search_element_instances`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_element_instances, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def get_variables(
+        self,
+        scope_key: int,
+        *,
+        names: Sequence[str] = (),
+    ) -> GetVariablesResponse:
+        """Gets the variables that a process instance or an element instance sees. For a user task, name its
+        element instance.
+
+        Errors: NOT_FOUND.
+
+        Args:
+            scope_key: Key of a process instance or an element instance.
+            names: Only these variables. Default: all.
+        """
+        return await self._caller.call(_CALL_GET_VARIABLES, scope_key, names)
+
+    async def search_incidents(
+        self,
+        *,
+        filter: IncidentFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchIncidentsResponse:
+        """Searches incidents.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_INCIDENTS, filter, sort, page_size, page_token)
+
+    def iter_search_incidents(
+        self,
+        *,
+        filter: IncidentFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[IncidentInfo]:
+        """Iterates over the `items` of all pages of `search_incidents`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_incidents, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_jobs(
+        self,
+        *,
+        filter: JobFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchJobsResponse:
+        """Searches the jobs of process instances and runs.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_JOBS, filter, sort, page_size, page_token)
+
+    def iter_search_jobs(
+        self,
+        *,
+        filter: JobFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[JobInfo]:
+        """Iterates over the `items` of all pages of `search_jobs`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_jobs, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_job_progress(
+        self,
+        *,
+        filter: JobProgressFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchJobProgressResponse:
+        """Searches the latest progress of jobs. Filter by the job or the instance.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_JOB_PROGRESS, filter, sort, page_size, page_token)
+
+    def iter_search_job_progress(
+        self,
+        *,
+        filter: JobProgressFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[JobProgressInfo]:
+        """Iterates over the `items` of all pages of `search_job_progress`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_job_progress, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_job_logs(
+        self,
+        *,
+        filter: JobLogFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchJobLogsResponse:
+        """Searches what handlers have logged. Filter by the job or the instance.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_JOB_LOGS, filter, sort, page_size, page_token)
+
+    def iter_search_job_logs(
+        self,
+        *,
+        filter: JobLogFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[JobLogInfo]:
+        """Iterates over the `items` of all pages of `search_job_logs`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_job_logs, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_journal_entries(
+        self,
+        *,
+        filter: JournalEntryFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchJournalEntriesResponse:
+        """Searches the steps, sleeps, waits and calls of handlers. Filter by the job or the instance.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_JOURNAL_ENTRIES, filter, sort, page_size, page_token)
+
+    def iter_search_journal_entries(
+        self,
+        *,
+        filter: JournalEntryFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[JournalEntryInfo]:
+        """Iterates over the `items` of all pages of `search_journal_entries`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_journal_entries, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_user_tasks(
+        self,
+        *,
+        filter: UserTaskFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchUserTasksResponse:
+        """Searches user tasks.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_USER_TASKS, filter, sort, page_size, page_token)
+
+    def iter_search_user_tasks(
+        self,
+        *,
+        filter: UserTaskFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[UserTaskInfo]:
+        """Iterates over the `items` of all pages of `search_user_tasks`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_user_tasks, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def get_user_task(
+        self,
+        user_task_key: int,
+    ) -> GetUserTaskResponse:
+        """Gets a user task.
+
+        Errors: NOT_FOUND.
+
+        Args:
+            user_task_key: Its key.
+        """
+        return await self._caller.call(_CALL_GET_USER_TASK, user_task_key)
+
+    async def search_process_definitions(
+        self,
+        *,
+        filter: ProcessDefinitionFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchProcessDefinitionsResponse:
+        """Searches the versions of deployed processes.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_PROCESS_DEFINITIONS, filter, sort, page_size, page_token)
+
+    def iter_search_process_definitions(
+        self,
+        *,
+        filter: ProcessDefinitionFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[ProcessDefinitionInfo]:
+        """Iterates over the `items` of all pages of `search_process_definitions`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_process_definitions, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
     async def suspend_process_instance(
         self,
         process_instance_key: int,
@@ -3177,6 +4566,11 @@ class Api:
 _PARTITION_BROKER_ROLE = {0: "leader", 1: "follower", 2: "inactive"}
 _PARTITION_BROKER_HEALTH = {0: "healthy", 1: "unhealthy", 2: "dead"}
 _BATCH_OPERATION_TYPE = {0: "add_variable", 1: "cancel_process_instance", 2: "delete_decision_definition", 3: "delete_process_definition", 4: "delete_process_instance", 5: "migrate_process_instance", 6: "modify_process_instance", 7: "resolve_incident", 8: "update_variable", 9: "delete_decision_instance"}
+_BATCH_TYPE = {0: "unspecified", 1: "cancel_process_instance", 2: "resolve_incident", 3: "migrate_process_instance", 4: "modify_process_instance", 5: "add_variable", 6: "delete_process_instance", 7: "suspend_process_instance", 8: "resume_process_instance"}
+_INSTANCE_STATE = {0: "unspecified", 1: "active", 2: "completed", 3: "terminated", 4: "suspended"}
+_INCIDENT_STATE = {0: "unspecified", 1: "active", 2: "resolved"}
+_BATCH_OPERATION_STATE = {0: "unspecified", 1: "created", 2: "active", 3: "suspended", 4: "canceled", 5: "completed"}
+_BATCH_ITEM_STATE = {0: "unspecified", 1: "active", 2: "completed", 3: "failed", 4: "canceled"}
 _IF_EXISTS = {0: "unspecified", 1: "keep", 2: "replace", 3: "fail", 4: "after"}
 _RESULT_STATE = {0: "unspecified", 1: "running", 2: "completed", 3: "canceled", 4: "incident", 5: "failed"}
 _LOG_LEVEL = {0: "unspecified", 1: "info", 2: "warn", 3: "error"}
@@ -3184,6 +4578,10 @@ _RUN_STATE = {0: "unspecified", 1: "delayed", 2: "waiting", 3: "running", 4: "sl
 _SCHEDULE_OVERLAP = {0: "unspecified", 1: "skip", 2: "allow", 3: "queue", 4: "replace"}
 _SCHEDULE_MISSED = {0: "unspecified", 1: "once", 2: "skip", 3: "all"}
 _SCHEDULE_RUN_STATE = {0: "unspecified", 1: "running", 2: "incident", 3: "completed", 4: "canceled", 5: "not_started"}
+_JOB_PHASE = {0: "unspecified", 1: "waiting", 2: "running", 3: "sleeping", 4: "backing_off", 5: "stopped"}
+_JOURNAL_ENTRY_STATE = {0: "unspecified", 1: "open", 2: "completed", 3: "failed", 4: "timed_out", 5: "withdrawn"}
+_ENTRY_KIND = {0: "unspecified", 1: "step", 2: "sleep", 3: "wait", 4: "call"}
+_USER_TASK_STATE = {0: "unspecified", 1: "creating", 2: "created", 3: "assigning", 4: "updating", 5: "completing", 6: "completed", 7: "canceling", 8: "canceled", 9: "failed"}
 _SUSPENSION_KIND = {0: "unspecified", 1: "process_instance", 2: "process", 3: "job_type"}
 _STRING_LIST = Shape(
     StringList,
@@ -3474,6 +4872,99 @@ _BROADCAST_SIGNAL_RESPONSE = Shape(
     Field("key", "key", "scalar", "plain"),
     Field("tenant_id", "tenantId", "scalar", "plain"),
 )
+_VARIABLE_MATCH = Shape(
+    VariableMatch,
+    Field("name", "name", "scalar", "required"),
+    Field("value", "value", "json", "required"),
+)
+_PROCESS_INSTANCE_FILTER = Shape(
+    ProcessInstanceFilter,
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("process_definition_key", "process_definition_key", "scalar", "optional"),
+    Field("state", "state", _INSTANCE_STATE, "optional"),
+    Field("has_incident", "has_incident", "scalar", "optional"),
+    Field("business_id", "business_id", "scalar", "optional"),
+    Field("parent_process_instance_key", "parent_process_instance_key", "scalar", "optional"),
+    Field("tags", "tags", "scalar", "list"),
+    Field("variables", "variables", _VARIABLE_MATCH, "list"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_INCIDENT_FILTER = Shape(
+    IncidentFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("element_id", "element_id", "scalar", "optional"),
+    Field("state", "state", _INCIDENT_STATE, "optional"),
+    Field("error_type", "error_type", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_ELEMENT_MAPPING = Shape(
+    ElementMapping,
+    Field("source_element_id", "source_element_id", "scalar", "required"),
+    Field("target_element_id", "target_element_id", "scalar", "required"),
+)
+_CREATE_BATCH_OPERATION_RESPONSE = Shape(
+    CreateBatchOperationResponse,
+    Field("batch_operation_key", "batch_operation_key", "scalar", "optional"),
+    Field("total", "total", "scalar", "plain"),
+)
+_BATCH_OPERATION_INFO = Shape(
+    BatchOperationInfo,
+    Field("batch_operation_key", "batch_operation_key", "scalar", "plain"),
+    Field("batch_operation_type", "batch_operation_type", _BATCH_TYPE, "plain"),
+    Field("state", "state", _BATCH_OPERATION_STATE, "plain"),
+    Field("start_date", "start_date_ms", "time", "plain"),
+    Field("end_date", "end_date_ms", "time", "optional"),
+    Field("actor_id", "actor_id", "scalar", "optional"),
+    Field("operations_total_count", "operations_total_count", "scalar", "plain"),
+    Field("operations_completed_count", "operations_completed_count", "scalar", "plain"),
+    Field("operations_failed_count", "operations_failed_count", "scalar", "plain"),
+)
+_GET_BATCH_OPERATION_RESPONSE = Shape(
+    GetBatchOperationResponse,
+    Field("batch_operation", "batch_operation", _BATCH_OPERATION_INFO, "required"),
+)
+_BATCH_OPERATION_FILTER = Shape(
+    BatchOperationFilter,
+    Field("state", "state", _BATCH_OPERATION_STATE, "optional"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_SORT_FIELD = Shape(
+    SortField,
+    Field("field", "field", "scalar", "required"),
+    Field("descending", "descending", "scalar", "plain"),
+)
+_SEARCH_BATCH_OPERATIONS_RESPONSE = Shape(
+    SearchBatchOperationsResponse,
+    Field("items", "items", _BATCH_OPERATION_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_BATCH_ITEM_FILTER = Shape(
+    BatchItemFilter,
+    Field("batch_operation_key", "batch_operation_key", "scalar", "optional"),
+    Field("state", "state", _BATCH_ITEM_STATE, "optional"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_BATCH_ITEM_INFO = Shape(
+    BatchItemInfo,
+    Field("batch_operation_key", "batch_operation_key", "scalar", "plain"),
+    Field("item_key", "item_key", "scalar", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("state", "state", _BATCH_ITEM_STATE, "plain"),
+    Field("processed_date", "processed_date_ms", "time", "optional"),
+    Field("error_message", "error_message", "scalar", "optional"),
+)
+_SEARCH_BATCH_OPERATION_ITEMS_RESPONSE = Shape(
+    SearchBatchOperationItemsResponse,
+    Field("items", "items", _BATCH_ITEM_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
 _CREATE_PROCESS_INSTANCE_ONCE_REQUEST = Shape(
     CreateProcessInstanceOnceRequest,
     Field("instance", "instance", _CREATE_PROCESS_INSTANCE_REQUEST, "required"),
@@ -3566,6 +5057,12 @@ _PIN_CLOCK_RESPONSE = Shape(
     PinClockResponse,
     Field("time", "time_ms", "time", "plain"),
     Field("positions", "positions", _POSITION_TOKEN, "list"),
+)
+_IDLE_WAIT = Shape(
+    IdleWait,
+    Field("timeout", "timeout_ms", "duration", "plain"),
+    Field("ignored_job_types", "ignored_job_types", "scalar", "list"),
+    Field("awaited_job_types", "awaited_job_types", "scalar", "list"),
 )
 _ADVANCE_CLOCK_RESPONSE = Shape(
     AdvanceClockResponse,
@@ -3870,6 +5367,272 @@ _BACKFILL_SCHEDULE_RESPONSE = Shape(
 _REMOVE_SCHEDULE_RESPONSE = Shape(
     RemoveScheduleResponse,
     Field("removed", "removed", "scalar", "plain"),
+)
+_PROCESS_INSTANCE_INFO = Shape(
+    ProcessInstanceInfo,
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("process_definition_key", "process_definition_key", "scalar", "plain"),
+    Field("process_definition_version", "process_definition_version", "scalar", "plain"),
+    Field("state", "state", _INSTANCE_STATE, "plain"),
+    Field("has_incident", "has_incident", "scalar", "plain"),
+    Field("start_date", "start_date_ms", "time", "plain"),
+    Field("end_date", "end_date_ms", "time", "optional"),
+    Field("business_id", "business_id", "scalar", "optional"),
+    Field("tags", "tags", "scalar", "list"),
+    Field("parent_process_instance_key", "parent_process_instance_key", "scalar", "optional"),
+    Field("moved_to_key", "moved_to_key", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_PROCESS_INSTANCES_RESPONSE = Shape(
+    SearchProcessInstancesResponse,
+    Field("items", "items", _PROCESS_INSTANCE_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_GET_PROCESS_INSTANCE_RESPONSE = Shape(
+    GetProcessInstanceResponse,
+    Field("process_instance", "process_instance", _PROCESS_INSTANCE_INFO, "required"),
+)
+_ELEMENT_INSTANCE_FILTER = Shape(
+    ElementInstanceFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("element_id", "element_id", "scalar", "optional"),
+    Field("state", "state", _INSTANCE_STATE, "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_ELEMENT_INSTANCE_INFO = Shape(
+    ElementInstanceInfo,
+    Field("element_instance_key", "element_instance_key", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("element_name", "element_name", "scalar", "plain"),
+    Field("type", "type", "scalar", "plain"),
+    Field("state", "state", _INSTANCE_STATE, "plain"),
+    Field("start_date", "start_date_ms", "time", "plain"),
+    Field("end_date", "end_date_ms", "time", "optional"),
+    Field("incident_key", "incident_key", "scalar", "optional"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_ELEMENT_INSTANCES_RESPONSE = Shape(
+    SearchElementInstancesResponse,
+    Field("items", "items", _ELEMENT_INSTANCE_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_GET_VARIABLES_RESPONSE = Shape(
+    GetVariablesResponse,
+    Field("variables", "variables", "variables", "plain"),
+)
+_INCIDENT_INFO = Shape(
+    IncidentInfo,
+    Field("incident_key", "incident_key", "scalar", "plain"),
+    Field("state", "state", _INCIDENT_STATE, "plain"),
+    Field("error_type", "error_type", "scalar", "plain"),
+    Field("error_message", "error_message", "scalar", "plain"),
+    Field("creation_time", "creation_time_ms", "time", "plain"),
+    Field("resolution_time", "resolution_time_ms", "time", "optional"),
+    Field("job_key", "job_key", "scalar", "optional"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("element_instance_key", "element_instance_key", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_INCIDENTS_RESPONSE = Shape(
+    SearchIncidentsResponse,
+    Field("items", "items", _INCIDENT_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_JOB_FILTER = Shape(
+    JobFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("type", "type", "scalar", "optional"),
+    Field("phase", "phase", _JOB_PHASE, "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_JOB_INFO = Shape(
+    JobInfo,
+    Field("job_key", "job_key", "scalar", "plain"),
+    Field("type", "type", "scalar", "plain"),
+    Field("phase", "phase", _JOB_PHASE, "optional"),
+    Field("state", "state", "scalar", "plain"),
+    Field("worker", "worker", "scalar", "plain"),
+    Field("attempt", "attempt", "scalar", "plain"),
+    Field("retries", "retries", "scalar", "plain"),
+    Field("error_message", "error_message", "scalar", "optional"),
+    Field("error_code", "error_code", "scalar", "optional"),
+    Field("creation_time", "creation_time_ms", "time", "plain"),
+    Field("deadline", "deadline_ms", "time", "optional"),
+    Field("end_time", "end_time_ms", "time", "optional"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("element_instance_key", "element_instance_key", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_JOBS_RESPONSE = Shape(
+    SearchJobsResponse,
+    Field("items", "items", _JOB_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_JOB_PROGRESS_FILTER = Shape(
+    JobProgressFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("job_key", "job_key", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_JOB_PROGRESS_INFO = Shape(
+    JobProgressInfo,
+    Field("job_key", "job_key", "scalar", "plain"),
+    Field("done", "done", "scalar", "optional"),
+    Field("of", "of", "scalar", "optional"),
+    Field("message", "message", "scalar", "optional"),
+    Field("report_time", "report_time_ms", "time", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+)
+_SEARCH_JOB_PROGRESS_RESPONSE = Shape(
+    SearchJobProgressResponse,
+    Field("items", "items", _JOB_PROGRESS_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_JOB_LOG_FILTER = Shape(
+    JobLogFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("job_key", "job_key", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_JOB_LOG_INFO = Shape(
+    JobLogInfo,
+    Field("job_key", "job_key", "scalar", "plain"),
+    Field("attempt", "attempt", "scalar", "plain"),
+    Field("level", "level", _LOG_LEVEL, "plain"),
+    Field("message", "message", "scalar", "plain"),
+    Field("time", "time_ms", "time", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+)
+_SEARCH_JOB_LOGS_RESPONSE = Shape(
+    SearchJobLogsResponse,
+    Field("items", "items", _JOB_LOG_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_JOURNAL_ENTRY_FILTER = Shape(
+    JournalEntryFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("job_key", "job_key", "scalar", "optional"),
+    Field("state", "state", _JOURNAL_ENTRY_STATE, "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_JOURNAL_ENTRY_INFO = Shape(
+    JournalEntryInfo,
+    Field("job_key", "job_key", "scalar", "plain"),
+    Field("kind", "kind", _ENTRY_KIND, "plain"),
+    Field("name", "name", "scalar", "plain"),
+    Field("occurrence", "occurrence", "scalar", "plain"),
+    Field("state", "state", _JOURNAL_ENTRY_STATE, "plain"),
+    Field("value", "value", "scalar", "optional"),
+    Field("is_value_cut", "is_value_cut", "scalar", "plain"),
+    Field("failure_message", "failure_message", "scalar", "optional"),
+    Field("start_time", "start_time_ms", "time", "plain"),
+    Field("end_time", "end_time_ms", "time", "optional"),
+    Field("due_date", "due_date_ms", "time", "optional"),
+    Field("called_instance_key", "called_instance_key", "scalar", "optional"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+)
+_SEARCH_JOURNAL_ENTRIES_RESPONSE = Shape(
+    SearchJournalEntriesResponse,
+    Field("items", "items", _JOURNAL_ENTRY_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_USER_TASK_FILTER = Shape(
+    UserTaskFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("element_id", "element_id", "scalar", "optional"),
+    Field("state", "state", _USER_TASK_STATE, "optional"),
+    Field("assignee", "assignee", "scalar", "optional"),
+    Field("candidate_group", "candidate_group", "scalar", "optional"),
+    Field("candidate_user", "candidate_user", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_USER_TASK_INFO = Shape(
+    UserTaskInfo,
+    Field("user_task_key", "user_task_key", "scalar", "plain"),
+    Field("name", "name", "scalar", "optional"),
+    Field("state", "state", _USER_TASK_STATE, "plain"),
+    Field("assignee", "assignee", "scalar", "optional"),
+    Field("candidate_groups", "candidate_groups", "scalar", "list"),
+    Field("candidate_users", "candidate_users", "scalar", "list"),
+    Field("priority", "priority", "scalar", "plain"),
+    Field("creation_date", "creation_date_ms", "time", "plain"),
+    Field("due_date", "due_date_ms", "time", "optional"),
+    Field("follow_up_date", "follow_up_date_ms", "time", "optional"),
+    Field("completion_date", "completion_date_ms", "time", "optional"),
+    Field("form_key", "form_key", "scalar", "optional"),
+    Field("external_form_reference", "external_form_reference", "scalar", "optional"),
+    Field("custom_headers", "custom_headers", "json", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("element_instance_key", "element_instance_key", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_USER_TASKS_RESPONSE = Shape(
+    SearchUserTasksResponse,
+    Field("items", "items", _USER_TASK_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_GET_USER_TASK_RESPONSE = Shape(
+    GetUserTaskResponse,
+    Field("user_task", "user_task", _USER_TASK_INFO, "required"),
+)
+_PROCESS_DEFINITION_FILTER = Shape(
+    ProcessDefinitionFilter,
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("is_latest_version", "is_latest_version", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_PROCESS_DEFINITION_INFO = Shape(
+    ProcessDefinitionInfo,
+    Field("process_definition_key", "process_definition_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("name", "name", "scalar", "optional"),
+    Field("version", "version", "scalar", "plain"),
+    Field("version_tag", "version_tag", "scalar", "optional"),
+    Field("resource_name", "resource_name", "scalar", "plain"),
+    Field("deployment_time", "deployment_time_ms", "time", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_PROCESS_DEFINITIONS_RESPONSE = Shape(
+    SearchProcessDefinitionsResponse,
+    Field("items", "items", _PROCESS_DEFINITION_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
 )
 _SUSPEND_PROCESS_INSTANCE_RESPONSE = Shape(
     SuspendProcessInstanceResponse,
@@ -4209,6 +5972,74 @@ _CALL_HAND_OVER_JOB: Call[None] = Call(
     None,
     is_idempotent=True,
 )
+_CALL_CREATE_BATCH_OPERATION: Call[CreateBatchOperationResponse] = Call(
+    Method(batch_operations_pb2, "BatchOperations", "CreateBatchOperation", batch_operations_pb2.CreateBatchOperationRequest, batch_operations_pb2.CreateBatchOperationResponse),
+    (
+        Field("type", "type", _BATCH_TYPE, "required"),
+        Field("instances", "instances", _PROCESS_INSTANCE_FILTER, "optional"),
+        Field("incidents", "incidents", _INCIDENT_FILTER, "optional"),
+        Field("limit", "limit", "scalar", "optional"),
+        Field("is_preview", "is_preview", "scalar", "plain"),
+        Field("rate", "rate", "scalar", "optional"),
+        Field("retries", "retries", "scalar", "optional"),
+        Field("target_process_definition_key", "target_process_definition_key", "scalar", "optional"),
+        Field("mapping_instructions", "mapping_instructions", _ELEMENT_MAPPING, "list"),
+        Field("move_instructions", "move_instructions", _ELEMENT_MAPPING, "list"),
+        Field("variables", "variables", "variables", "plain"),
+    ),
+    _CREATE_BATCH_OPERATION_RESPONSE,
+)
+_CALL_GET_BATCH_OPERATION: Call[GetBatchOperationResponse] = Call(
+    Method(batch_operations_pb2, "BatchOperations", "GetBatchOperation", batch_operations_pb2.GetBatchOperationRequest, batch_operations_pb2.GetBatchOperationResponse),
+    (
+        Field("batch_operation_key", "batch_operation_key", "scalar", "required"),
+    ),
+    _GET_BATCH_OPERATION_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_CANCEL_BATCH_OPERATION: Call[None] = Call(
+    Method(batch_operations_pb2, "BatchOperations", "CancelBatchOperation", batch_operations_pb2.CancelBatchOperationRequest, batch_operations_pb2.CancelBatchOperationResponse),
+    (
+        Field("batch_operation_key", "batch_operation_key", "scalar", "required"),
+    ),
+    None,
+)
+_CALL_SUSPEND_BATCH_OPERATION: Call[None] = Call(
+    Method(batch_operations_pb2, "BatchOperations", "SuspendBatchOperation", batch_operations_pb2.SuspendBatchOperationRequest, batch_operations_pb2.SuspendBatchOperationResponse),
+    (
+        Field("batch_operation_key", "batch_operation_key", "scalar", "required"),
+    ),
+    None,
+)
+_CALL_RESUME_BATCH_OPERATION: Call[None] = Call(
+    Method(batch_operations_pb2, "BatchOperations", "ResumeBatchOperation", batch_operations_pb2.ResumeBatchOperationRequest, batch_operations_pb2.ResumeBatchOperationResponse),
+    (
+        Field("batch_operation_key", "batch_operation_key", "scalar", "required"),
+    ),
+    None,
+)
+_CALL_SEARCH_BATCH_OPERATIONS: Call[SearchBatchOperationsResponse] = Call(
+    Method(batch_operations_pb2, "BatchOperations", "SearchBatchOperations", batch_operations_pb2.SearchBatchOperationsRequest, batch_operations_pb2.SearchBatchOperationsResponse),
+    (
+        Field("filter", "filter", _BATCH_OPERATION_FILTER, "optional"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_BATCH_OPERATIONS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_BATCH_OPERATION_ITEMS: Call[SearchBatchOperationItemsResponse] = Call(
+    Method(batch_operations_pb2, "BatchOperations", "SearchBatchOperationItems", batch_operations_pb2.SearchBatchOperationItemsRequest, batch_operations_pb2.SearchBatchOperationItemsResponse),
+    (
+        Field("filter", "filter", _BATCH_ITEM_FILTER, "optional"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_BATCH_OPERATION_ITEMS_RESPONSE,
+    is_idempotent=True,
+)
 _CALL_CREATE_PROCESS_INSTANCE_ONCE: Call[CreateProcessInstanceOnceResponse] = Call(
     Method(commands_pb2, "Commands", "CreateProcessInstance", commands_pb2.CreateProcessInstanceRequest, commands_pb2.CreateProcessInstanceResponse),
     (
@@ -4339,6 +6170,7 @@ _CALL_ADVANCE_CLOCK: Call[AdvanceClockResponse] = Call(
     Method(commands_pb2, "Commands", "AdvanceClock", commands_pb2.AdvanceClockRequest, commands_pb2.AdvanceClockResponse),
     (
         Field("duration", "duration_ms", "duration", "required"),
+        Field("when_idle", "when_idle", _IDLE_WAIT, "optional"),
     ),
     _ADVANCE_CLOCK_RESPONSE,
 )
@@ -4578,6 +6410,130 @@ _CALL_REMOVE_SCHEDULE: Call[RemoveScheduleResponse] = Call(
         Field("tenant_id", "tenant_id", "tenant", "plain"),
     ),
     _REMOVE_SCHEDULE_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_PROCESS_INSTANCES: Call[SearchProcessInstancesResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchProcessInstances", searches_pb2.SearchProcessInstancesRequest, searches_pb2.SearchProcessInstancesResponse),
+    (
+        Field("filter", "filter", _PROCESS_INSTANCE_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_PROCESS_INSTANCES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_GET_PROCESS_INSTANCE: Call[GetProcessInstanceResponse] = Call(
+    Method(searches_pb2, "Searches", "GetProcessInstance", searches_pb2.GetProcessInstanceRequest, searches_pb2.GetProcessInstanceResponse),
+    (
+        Field("process_instance_key", "process_instance_key", "scalar", "required"),
+    ),
+    _GET_PROCESS_INSTANCE_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_ELEMENT_INSTANCES: Call[SearchElementInstancesResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchElementInstances", searches_pb2.SearchElementInstancesRequest, searches_pb2.SearchElementInstancesResponse),
+    (
+        Field("filter", "filter", _ELEMENT_INSTANCE_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_ELEMENT_INSTANCES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_GET_VARIABLES: Call[GetVariablesResponse] = Call(
+    Method(searches_pb2, "Searches", "GetVariables", searches_pb2.GetVariablesRequest, searches_pb2.GetVariablesResponse),
+    (
+        Field("scope_key", "scope_key", "scalar", "required"),
+        Field("names", "names", "scalar", "list"),
+    ),
+    _GET_VARIABLES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_INCIDENTS: Call[SearchIncidentsResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchIncidents", searches_pb2.SearchIncidentsRequest, searches_pb2.SearchIncidentsResponse),
+    (
+        Field("filter", "filter", _INCIDENT_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_INCIDENTS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_JOBS: Call[SearchJobsResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchJobs", searches_pb2.SearchJobsRequest, searches_pb2.SearchJobsResponse),
+    (
+        Field("filter", "filter", _JOB_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_JOBS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_JOB_PROGRESS: Call[SearchJobProgressResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchJobProgress", searches_pb2.SearchJobProgressRequest, searches_pb2.SearchJobProgressResponse),
+    (
+        Field("filter", "filter", _JOB_PROGRESS_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_JOB_PROGRESS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_JOB_LOGS: Call[SearchJobLogsResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchJobLogs", searches_pb2.SearchJobLogsRequest, searches_pb2.SearchJobLogsResponse),
+    (
+        Field("filter", "filter", _JOB_LOG_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_JOB_LOGS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_JOURNAL_ENTRIES: Call[SearchJournalEntriesResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchJournalEntries", searches_pb2.SearchJournalEntriesRequest, searches_pb2.SearchJournalEntriesResponse),
+    (
+        Field("filter", "filter", _JOURNAL_ENTRY_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_JOURNAL_ENTRIES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_USER_TASKS: Call[SearchUserTasksResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchUserTasks", searches_pb2.SearchUserTasksRequest, searches_pb2.SearchUserTasksResponse),
+    (
+        Field("filter", "filter", _USER_TASK_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_USER_TASKS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_GET_USER_TASK: Call[GetUserTaskResponse] = Call(
+    Method(searches_pb2, "Searches", "GetUserTask", searches_pb2.GetUserTaskRequest, searches_pb2.GetUserTaskResponse),
+    (
+        Field("user_task_key", "user_task_key", "scalar", "required"),
+    ),
+    _GET_USER_TASK_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_PROCESS_DEFINITIONS: Call[SearchProcessDefinitionsResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchProcessDefinitions", searches_pb2.SearchProcessDefinitionsRequest, searches_pb2.SearchProcessDefinitionsResponse),
+    (
+        Field("filter", "filter", _PROCESS_DEFINITION_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_PROCESS_DEFINITIONS_RESPONSE,
     is_idempotent=True,
 )
 _CALL_SUSPEND_PROCESS_INSTANCE: Call[SuspendProcessInstanceResponse] = Call(

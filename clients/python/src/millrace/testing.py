@@ -27,7 +27,7 @@ from millrace._testing.memory_run import MemoryRun
 from millrace._testing.replay_check import open_runs, problem_of
 from millrace._time import Duration, milliseconds, seconds
 from millrace.client import Client
-from millrace.errors import from_rpc
+from millrace.errors import MillraceError, from_rpc
 from millrace.job import Job
 
 if TYPE_CHECKING:
@@ -45,19 +45,17 @@ _START_MAX = 60.0
 _STOP_MAX = 10.0
 """Longest time until the broker has stopped, in seconds."""
 
+_IDLE_WAIT_MAX = 3.0
+"""Longest wait of a plain `advance` for idle workers, in seconds."""
+_ADVANCE_MAX = 600.0
+"""Longest time of all waits of one `advance`, in seconds."""
+
 _ADVANCE = Method(
     commands_pb2,
     "Commands",
     "AdvanceClock",
     commands_pb2.AdvanceClockRequest,
     commands_pb2.AdvanceClockResponse,
-)
-_PIN = Method(
-    commands_pb2,
-    "Commands",
-    "PinClock",
-    commands_pb2.PinClockRequest,
-    commands_pb2.PinClockResponse,
 )
 _FOLLOW = Method(
     records_pb2, "Records", "Follow", records_pb2.FollowRequest, records_pb2.FollowResponse
@@ -234,17 +232,52 @@ class TestBroker:
         await self._stop()
 
     async def advance(self, duration: Duration) -> None:
-        """Move the clock forward. Timers and retries that are due happen.
+        """Wait up to 3 s until the workers are idle, then move the clock forward in one jump.
 
-        Wait first until the instance has reached its timer: see `reached`.
+        Timers and retries that are due happen. For sleeps or retries in a row, see `run_for`.
         """
-        request = commands_pb2.AdvanceClockRequest(duration_ms=milliseconds(duration))
-        await self.client._connection.call(_ADVANCE, request)
+        try:
+            await self.run_for(0, within=_IDLE_WAIT_MAX)
+        except MillraceError as error:
+            # A test may block a handler on purpose, as to let its lease end.
+            if error.code != "FAILED_PRECONDITION":
+                raise
+        await self.client.api.advance_clock(duration)
+
+    async def run_for(
+        self,
+        duration: Duration,
+        *,
+        within: Duration = 30.0,
+        awaited: Iterable[str] = (),
+        ignored: Iterable[str] = (),
+    ) -> None:
+        """Move the clock from one due date to the next, each time when the workers are idle.
+
+        They are idle when it returns, so `run_for(0)` only waits for that.
+
+        Args:
+            duration: how far the clock moves.
+            within: limit of each wait. Then FAILED_PRECONDITION names what is busy.
+            awaited: job types whose worker may take more than 2 s to connect.
+            ignored: job types that may stay busy, such as paused ones.
+
+        """
+        idle = commands_pb2.IdleWait(
+            timeout_ms=milliseconds(within),
+            awaited_job_types=names("awaited", awaited),
+            ignored_job_types=names("ignored", ignored),
+        )
+        request = commands_pb2.AdvanceClockRequest(
+            duration_ms=milliseconds(duration), when_idle=idle
+        )
+        await self.client._connection.call(
+            _ADVANCE, request, deadline=_ADVANCE_MAX, is_repeated=False
+        )
 
     async def pin(self, time: datetime) -> None:
         """Stop the clock at a time. `advance` still moves it."""
-        request = commands_pb2.PinClockRequest(time_ms=round(time.timestamp() * 1_000))
-        await self.client._connection.call(_PIN, request)
+        await self.client.api.pin_clock(time.astimezone())
 
     async def completed(
         self, instance: ProcessInstance | JobRun[Any] | int, *, within: Duration = 10.0

@@ -266,10 +266,22 @@ class PinClockResponse(_message.Message):
     def __init__(self, time_ms: _Optional[int] = ..., positions: _Optional[_Iterable[_Union[_position_pb2.PositionToken, _Mapping]]] = ...) -> None: ...
 
 class AdvanceClockRequest(_message.Message):
-    __slots__ = ("duration_ms",)
+    __slots__ = ("duration_ms", "when_idle")
     DURATION_MS_FIELD_NUMBER: _ClassVar[int]
+    WHEN_IDLE_FIELD_NUMBER: _ClassVar[int]
     duration_ms: int
-    def __init__(self, duration_ms: _Optional[int] = ...) -> None: ...
+    when_idle: IdleWait
+    def __init__(self, duration_ms: _Optional[int] = ..., when_idle: _Optional[_Union[IdleWait, _Mapping]] = ...) -> None: ...
+
+class IdleWait(_message.Message):
+    __slots__ = ("timeout_ms", "ignored_job_types", "awaited_job_types")
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    IGNORED_JOB_TYPES_FIELD_NUMBER: _ClassVar[int]
+    AWAITED_JOB_TYPES_FIELD_NUMBER: _ClassVar[int]
+    timeout_ms: int
+    ignored_job_types: _containers.RepeatedScalarFieldContainer[str]
+    awaited_job_types: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, timeout_ms: _Optional[int] = ..., ignored_job_types: _Optional[_Iterable[str]] = ..., awaited_job_types: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class AdvanceClockResponse(_message.Message):
     __slots__ = ("time_ms", "positions")
