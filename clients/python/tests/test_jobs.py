@@ -230,7 +230,7 @@ async def test_lost_leases_end_in_an_incident(
     async with worker:
         instance = await client.create_instance("order", {"type": f"hang-{source}"})
         await began.wait()
-        await broker.advance(120)
+        await client.api.advance_clock(120)
         with pytest.raises(AssertionError, match=r"incident.*lease"):
             await broker.completed(instance, within=30)
         await worker.drain(0)

@@ -96,8 +96,14 @@ class Circuit:
         self._gate.set("circuit", holds=state == "open")
         if state == "open":
             self._timer = loop.call_later(seconds(options.open_for), self._change, "half-open")
-        level = logging.WARNING if state == "open" else logging.INFO
-        event(level, "worker-circuit", "circuit changed", type=self._type, state=state)
+            event(
+                logging.WARNING,
+                "worker-circuit-open",
+                "circuit open: too many jobs fail",
+                type=self._type,
+            )
+        elif state == "closed":
+            event(logging.INFO, "worker-circuit-closed", "circuit closed", type=self._type)
         if options.on_change is not None:
             try:
                 options.on_change(state, self._type)
