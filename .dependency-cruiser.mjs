@@ -63,6 +63,7 @@ const layers = {
   'api/fleet': ['partition/replica', 'downstream/read-model', 'gateway', 'api/wire', 'api/grpc'],
   'api/v1': ['partition/replica', 'downstream/read-model', 'gateway', 'api/wire', 'api/grpc', 'api/zeebe', 'api/fleet'],
   'api/rest': ['partition/replica', 'downstream/read-model', 'gateway', 'api/wire', 'api/access', 'api/http', 'api/zeebe'],
+  'api/history': ['partition/replica', 'downstream/read-model', 'gateway', 'api/wire', 'api/http', 'api/grpc', 'api/zeebe', 'api/rest'],
   'api/server': ['gateway', 'api'],
   'api/proxy': ['gateway', 'api'],
   'api/testing': ['partition/replica', 'gateway', 'api'],

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { type Client, createClient } from '@millrace/client';
 import { BatchOperationsService as Batches, BatchItemState, BatchOperationState, BatchType } from '@millrace/proto/v1/batch_operations';
+import { CommandsService } from '@millrace/proto/v1/commands';
 import { EntryKind, JournalState } from '@millrace/proto/v1/journal';
 import { LogLevel } from '@millrace/proto/v1/progress';
 import { InstanceState, JobPhase, SearchesService as Searches, UserTaskState } from '@millrace/proto/v1/searches';
@@ -18,7 +19,7 @@ import { type Call, grpcCalls } from './wire-calls.ts';
 const WAIT = { timeout: 50_000 };
 const RULES = [
   { who: ['proxy'], may: ['forward'] },
-  { who: ['owner'], may: ['deploy', 'operate', 'work', 'read'] },
+  { who: ['owner'], may: ['deploy', 'operate', 'work', 'read', 'administer'] },
   { who: ['stranger'], may: ['operate', 'read'], processes: ['other'] },
   { who: ['reader'], may: ['read'] },
 ];
@@ -245,4 +246,8 @@ test('a message starts a run, whose fenced attempt is handed over', async () => 
   const job = await take('cart', {}, { 'millrace-lost-leases-max': '3' });
   expect(job).toMatchObject({ variables: { a: 1 }, customHeaders: { 'millrace:backoff': expect.any(String) } });
   expect(await job.write('hand-over', {})).toMatchObject({ status: 204 });
+});
+
+test('a proxy does not pretend to know that workers are idle', async () => {
+  await expect(call(CommandsService.advanceClock, { whenIdle: {} })).rejects.toThrow('only a single broker');
 });

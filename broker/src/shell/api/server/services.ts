@@ -38,6 +38,8 @@ import { getJobBacklog } from '../../gateway/service/workers/job-backlog.ts';
 import { healthHandlers, healthService } from '../grpc/health.ts';
 import { addReflection } from '../grpc/reflection.ts';
 import { type AnyCommandRpc, commandsOf, handlersOf, type ProxyParts, type Service, service, unary } from '../grpc/service.ts';
+import { batchOperationsService } from '../history/batch-operations.ts';
+import { searchesService } from '../history/searches.ts';
 import { adminService } from '../v1/admin.ts';
 import { commandsService } from '../v1/commands.ts';
 import { fleetService } from '../v1/fleet.ts';
@@ -48,8 +50,6 @@ import { journalService } from '../v1/journal.ts';
 import type { ServiceHost } from '../wire/calls.ts';
 import { gatewayService } from '../zeebe/gateway-service.ts';
 import { rpcs } from '../zeebe/rpc/rpcs.ts';
-import { batchOperationsService } from './history/batch-operations.ts';
-import { searchesService } from './history/searches.ts';
 
 export const zeebeService = service(gatewayService, rpcs, { tellsPosition: true });
 

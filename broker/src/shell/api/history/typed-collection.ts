@@ -1,11 +1,11 @@
 /** Translates between the messages of the contract and a collection of the history, whose fields have the same names. */
 import type { SortField, VariableMatch } from '@millrace/proto/v1/searches';
-import { type CollectionName, collections } from '../../../downstream/read-model/collections.ts';
-import type { ItemField } from '../../../downstream/read-model/field.ts';
-import { invalidRequest } from '../../http/problem-document.ts';
-import type { HistoryContext, RestRequest } from '../../rest/operation.ts';
-import { asker, type Members, readJson, searchOf } from '../../rest/questions/ask.ts';
-import { MESSAGE_BYTES_MAX } from '../../zeebe/job-messages.ts';
+import { type CollectionName, collections } from '../../downstream/read-model/collections.ts';
+import type { ItemField } from '../../downstream/read-model/field.ts';
+import { invalidRequest } from '../http/problem-document.ts';
+import type { HistoryContext, RestRequest } from '../rest/operation.ts';
+import { asker, type Members, readJson, searchOf } from '../rest/questions/ask.ts';
+import { MESSAGE_BYTES_MAX } from '../zeebe/job-messages.ts';
 import { type HistoryMethod, historyCall } from './history-call.ts';
 
 const PAGE_SIZE_DEFAULT = 100;

@@ -2,10 +2,10 @@
 import { EntryKind } from '@millrace/proto/v1/journal';
 import { LogLevel } from '@millrace/proto/v1/progress';
 import * as wire from '@millrace/proto/v1/searches';
-import { documentOf } from '../../../../core/protocol/document.ts';
-import { service } from '../../grpc/service.ts';
-import { type Asker, asker } from '../../rest/questions/ask.ts';
-import { visibleValues } from '../../rest/questions/user-tasks.ts';
+import { documentOf } from '../../../core/protocol/document.ts';
+import { service } from '../grpc/service.ts';
+import { type Asker, asker } from '../rest/questions/ask.ts';
+import { visibleValues } from '../rest/questions/user-tasks.ts';
 import { historyCall } from './history-call.ts';
 import { TypedCollection } from './typed-collection.ts';
 

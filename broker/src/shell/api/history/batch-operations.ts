@@ -1,12 +1,12 @@
 /** The service millrace.v1.BatchOperations. Behind a proxy an operation has parts in several clusters, so each call waits for all. */
 import * as wire from '@millrace/proto/v1/batch_operations';
-import type { BatchControl } from '../../../gateway/service/batch-operations/batch-records.ts';
-import type { OperationName } from '../../../gateway/service/operations.ts';
-import { checkedVariables } from '../../../gateway/service/request-fields.ts';
-import { service } from '../../grpc/service.ts';
-import { accepted, invalidRequest } from '../../http/problem-document.ts';
-import { JsonText, writeJson } from '../../rest/operation.ts';
-import { changeBatch, createBatch } from '../../rest/operations/batch-operations.ts';
+import type { BatchControl } from '../../gateway/service/batch-operations/batch-records.ts';
+import type { OperationName } from '../../gateway/service/operations.ts';
+import { checkedVariables } from '../../gateway/service/request-fields.ts';
+import { service } from '../grpc/service.ts';
+import { accepted, invalidRequest } from '../http/problem-document.ts';
+import { JsonText, writeJson } from '../rest/operation.ts';
+import { changeBatch, createBatch } from '../rest/operations/batch-operations.ts';
 import { type HistoryMethod, historyCall } from './history-call.ts';
 import { incidents, processInstances } from './searches.ts';
 import { TypedCollection, wordOf } from './typed-collection.ts';

@@ -1,16 +1,16 @@
 /** Lets a gRPC method use the queries of the REST API, with their access rules and their way through moves and proxies. */
-import { isProblem } from '../../../../core/protocol/problem.ts';
-import { status } from '../../../../core/protocol/status.ts';
-import type { PositionToken } from '../../../downstream/read-model/questions.ts';
-import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
-import { allPositions, positionOf } from '../../../gateway/service/queries.ts';
-import { type Refusal, refuse } from '../../../gateway/service/refusal.ts';
-import { SilentLeader } from '../../../partition/replica/silent-leader.ts';
-import { unary } from '../../grpc/service.ts';
-import { accepted, RequestError, refusalOfError } from '../../http/problem-document.ts';
-import type { HistoryContext, RestRequest } from '../../rest/operation.ts';
-import { AFTER_HEADER } from '../../rest/questions/ask.ts';
-import type { UnaryHandler } from '../../wire/calls.ts';
+import { isProblem } from '../../../core/protocol/problem.ts';
+import { status } from '../../../core/protocol/status.ts';
+import type { PositionToken } from '../../downstream/read-model/questions.ts';
+import type { ServiceContext } from '../../gateway/service/gateway-context.ts';
+import { allPositions, positionOf } from '../../gateway/service/queries.ts';
+import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import { SilentLeader } from '../../partition/replica/silent-leader.ts';
+import { unary } from '../grpc/service.ts';
+import { accepted, RequestError, refusalOfError } from '../http/problem-document.ts';
+import type { HistoryContext, RestRequest } from '../rest/operation.ts';
+import { AFTER_HEADER } from '../rest/questions/ask.ts';
+import type { UnaryHandler } from '../wire/calls.ts';
 
 type Context = ServiceContext & Pick<HistoryContext, 'otherClusters'>;
 
