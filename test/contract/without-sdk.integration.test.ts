@@ -45,7 +45,7 @@ beforeAll(async () => {
   await client.deploy({ name: 'task.bpmn', content: readFileSync(new URL('../models/user-task-native.bpmn', import.meta.url)) });
   // On a busy machine, the threads of the history start later than a search waits.
   await vi.waitFor(() => call(Searches.searchJobs, {}), WAIT);
-});
+}, 180_000);
 
 afterAll(async () => {
   await client?.close();
