@@ -1,3 +1,4 @@
+/** What a member tells the leader of a partition about the demands of its workers. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ATTEMPTS_LEVEL } from '../../../core/protocol/values/job.ts';
 import { JobDispatch } from '../../partition/replica/jobs/job-dispatch.ts';
