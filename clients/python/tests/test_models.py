@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import sys
 from dataclasses import dataclass, field
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -120,6 +121,14 @@ async def test_the_type_argument_of_a_job_converts_nothing() -> None:
 
     assert await run_handler(handler, {"count": 3}) == {"value": "dict"}
     assert "add a parameter of the type Order" in str(parameters_of(handler).doubt)
+
+
+async def test_the_type_of_the_job_may_exist_only_for_type_checkers() -> None:
+    source = "def handler(order: Order, job: Absent[int]): return order.count + job.attempt"
+    scope: dict[str, Any] = {"Order": Order}
+    # Python 3.14 defers annotations without the import from `__future__`.
+    exec(compile(source, "handler", "exec", dont_inherit=sys.version_info >= (3, 14)), scope)
+    assert await run_handler(scope["handler"], {"count": 3}) == {"value": 4}
 
 
 async def test_clean_ups_are_checked_when_the_job_comes_second() -> None:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import inspect
+import sys
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Annotated, Any, get_args, get_origin
+from typing import TYPE_CHECKING, Annotated, Any, ForwardRef, get_args, get_origin
 
 from millrace._models import MisfitError, is_model_class, to_model, variables_of
 from millrace.errors import NonRetryableError
@@ -12,6 +13,13 @@ from millrace.job import Job
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
+
+_SIGNATURE_OPTIONS: dict[str, Any] = {}
+if sys.version_info >= (3, 14):
+    from annotationlib import Format
+
+    # By default, a name that is imported only for type checkers raises NameError.
+    _SIGNATURE_OPTIONS["annotation_format"] = Format.FORWARDREF
 
 
 @dataclass(frozen=True)
@@ -66,7 +74,8 @@ async def load_stored(job: Job[Any], names: Iterable[str]) -> None:
 
 
 def _required(function: Callable[..., Any], *, follow_wrapped: bool) -> list[inspect.Parameter]:
-    found = inspect.signature(function, follow_wrapped=follow_wrapped).parameters.values()
+    signature = inspect.signature(function, follow_wrapped=follow_wrapped, **_SIGNATURE_OPTIONS)
+    found = signature.parameters.values()
     return [one for one in found if one.kind < one.VAR_POSITIONAL and one.default is one.empty]
 
 
@@ -76,6 +85,7 @@ def _is_input(kind: Any) -> bool:
 
 def _evaluated(annotation: Any, handler: Any) -> Any:
     """Evaluate one annotation. `get_type_hints` fails for all if one is only for type checkers."""
+    annotation = annotation.__forward_arg__ if isinstance(annotation, ForwardRef) else annotation
     if isinstance(annotation, str):
         function = getattr(handler, "func", handler)
         function = function if inspect.isroutine(function) else type(function).__call__
