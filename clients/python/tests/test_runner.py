@@ -127,3 +127,18 @@ async def test_no_job_returns_to_a_call_that_stops() -> None:
         setup.runner.give_back(setup.job_type, [ActivatedJob(key=2)])
         await setup.runner.settled(60)
     assert setup.calls == ["FailJob", "cancel", "FailJob"]
+
+
+@pytest.mark.parametrize("text", ['{"to":"ada"}', '{"to":["ada"]}'])
+async def test_a_handler_cannot_change_the_headers_of_the_next_job(text: str) -> None:
+    seen = []
+
+    async def change(job: Any) -> None:
+        seen.append(repr(job.headers))
+        job.headers["to"] *= 2
+
+    setup = Setup(change)
+    for key in (1, 2):
+        await setup.deliver(key, customHeaders=text)
+        await setup.settled()
+    assert seen[0] == seen[1]

@@ -24,6 +24,10 @@ _PATH_STEPS_MAX = 20
 """Steps of a path that an error shows."""
 _READERS_MAX = 64
 """Decoders that are kept: one for each client and worker."""
+_SHARED_HEADERS_MAX = 256
+"""Different headers that are kept as they were read."""
+_SHARED_LENGTH_MAX = 1_000
+"""Characters of each."""
 
 
 class _UnwritableError(Exception):
@@ -179,6 +183,18 @@ JOURNAL_HEADER = "millrace:journal"
 
 def load_headers(text: str) -> dict[str, Any]:
     """Read the headers of a job without those of the broker. Raise MALFORMED_ANSWER."""
+    shared = _shared_headers(text) if len(text) <= _SHARED_LENGTH_MAX else None
+    return _own_headers(text) if shared is None else shared.copy()
+
+
+@functools.lru_cache(maxsize=_SHARED_HEADERS_MAX)
+def _shared_headers(text: str) -> dict[str, Any] | None:
+    """Most jobs of a type have the same. None if a handler could change a part of them."""
+    headers = _own_headers(text)
+    return headers if all(type(value) in _SIMPLE for value in headers.values()) else None
+
+
+def _own_headers(text: str) -> dict[str, Any]:
     headers = load_variables(text)
     if headers:
         for name in (JOB_ID_HEADER, ATTEMPT_HEADER, BACKOFF_HEADER, JOURNAL_HEADER):

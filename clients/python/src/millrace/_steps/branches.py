@@ -84,12 +84,13 @@ class Branches:
         """Take the current task for that of the handler."""
         if (loop := asyncio.get_running_loop()) not in _observed:
             _observe(loop)
-        self.main = asyncio.current_task()
-        self.add(self.main, _Branch(self))
+        self.main = task = asyncio.current_task(loop)
+        self._tasks[task] = _branches[task] = _Branch(self)
 
     def __exit__(self, *_: object) -> None:
-        for task in list(self._tasks):
-            self.forget(task)
+        for task in self._tasks:
+            _branches.pop(task, None)
+        self._tasks.clear()
 
     @property
     def is_alone(self) -> bool:

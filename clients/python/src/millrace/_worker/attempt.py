@@ -200,15 +200,14 @@ class Attempt:
                 return result
             if self._reason is not None and _drop_promise(result):
                 raise asyncio.CancelledError
-            work = self._in_task(lambda: result)
-        else:
-            work = self._in_task(handler, job)
+            handler = _returning(result)
         if self._timeout is not None and self._reason is None:
-            self._apart = asyncio.create_task(work)
+            self._apart = asyncio.create_task(self._in_task(handler, job))
             return await self._watch(self._apart)
         was_lost = self._held.lost is not None
         try:
-            return await work
+            with self._branches:
+                return await resolved(handler, job)
         finally:
             # The cancellation of the job's task has gone through the handler.
             self._was_told |= not was_lost and self._held.lost is not None
@@ -311,6 +310,10 @@ def attempts(
         return await attempt.run(call, own, is_plain=is_plain)
 
     return run
+
+
+def _returning(result: object) -> Callable[[Job[Any]], object]:
+    return lambda _: result
 
 
 def _drop_promise(result: object) -> bool:

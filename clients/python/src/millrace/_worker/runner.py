@@ -72,7 +72,7 @@ def _start(work: Coroutine[Any, Any, None], loop: asyncio.AbstractEventLoop) -> 
     """Start a task. From Python 3.12 on, its first part runs at once, which costs less."""
     if sys.version_info >= (3, 12):
         return asyncio.Task(work, loop=loop, eager_start=True)
-    return loop.create_task(work)
+    return loop.create_task(work) if loop.get_task_factory() else asyncio.Task(work, loop=loop)
 
 
 class Runner:
@@ -500,17 +500,12 @@ class Runner:
 
     def _pass_credit(self, held: HeldJob, again: tuple[ActivatedJob, float] | None) -> None:
         """Leave the credit of a settled job to what still runs for it, or to its next delivery."""
-        job_type = held.job_type
-
-        def release(_: object = None) -> None:
-            self.slots.leave(held)
-            job_type.credits.release()
-
         if held.blocking is not None and not held.blocking.done():
-            held.blocking.add_done_callback(release)
-            self.give_back(job_type, [] if again is None else again[:1])
-        elif again is None:
-            release()
+            held.blocking.add_done_callback(lambda _: self._pass_credit(held, None))
+            self.give_back(held.job_type, [] if again is None else again[:1])
+            return
+        self.slots.leave(held)
+        if again is None:
+            held.job_type.credits.release()
         else:
-            self.slots.leave(held)
-            self.begin(job_type, *again)
+            self.begin(held.job_type, *again)

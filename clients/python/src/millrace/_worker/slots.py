@@ -7,7 +7,7 @@ have that credit, or have sent a job for it.
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
+from collections import defaultdict
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -29,8 +29,8 @@ class Slots:
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
         self._taken: set[HeldJob] = set()
-        self._running: Counter[JobTypeCredits] = Counter()
-        self._staying: Counter[JobTypeCredits] = Counter()
+        self._running: dict[JobTypeCredits, int] = defaultdict(int)
+        self._staying: dict[JobTypeCredits, int] = defaultdict(int)
         self._stays: dict[HeldJob, tuple[float, asyncio.TimerHandle]] = {}
         self._returning: dict[HeldJob, asyncio.Future[None]] = {}
         """Handlers that go on after a stay. They are served first."""
@@ -51,7 +51,8 @@ class Slots:
 
     def leave(self, held: HeldJob) -> None:
         """Forget a job, before its credit is released."""
-        self._stop_staying(held)
+        if self._stays:
+            self._stop_staying(held)
         self._vacate(held)
 
     def begin_stay(self, held: HeldJob) -> bool:
@@ -96,9 +97,10 @@ class Slots:
             return
         self._taken.remove(held)
         self._running[held.job_type.credits] -= 1
-        for waiting in (*self._returning, *self._arrived):
-            if self.take(waiting):
-                self.dismiss(waiting)
+        if self._returning or self._arrived:
+            for waiting in (*self._returning, *self._arrived):
+                if self.take(waiting):
+                    self.dismiss(waiting)
 
     async def _wait(
         self, held: HeldJob, line: dict[HeldJob, asyncio.Future[None]], limit: float
