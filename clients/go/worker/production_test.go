@@ -18,7 +18,10 @@ func TestProduction(t *testing.T) {
 		for _, source := range []worker.Source{worker.JobStream, worker.Push, worker.Poll} {
 			t.Run(name+"-"+string(source), func(t *testing.T) {
 				r := newRig(t, broker)
-				r.options.Source, r.options.Max = source, 4
+				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+				defer cancel()
+				// A job that comes while a push stream opens is left to the next poll.
+				r.ctx, r.options.Source, r.options.Max, r.options.BacklogPoll = ctx, source, 4, 200*time.Millisecond
 				r.worker = worker.New(r.client, r.options)
 				test(r)
 			})

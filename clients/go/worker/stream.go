@@ -577,6 +577,7 @@ func (o *openStream) leaveSession() {
 // end frees the credits of the stream, and tells those who wait for results.
 func (o *openStream) end() {
 	o.leaveSession()
+	active := 0
 	o.source.mu.Lock()
 	for _, one := range o.source.subscriptions {
 		if one.stream == o || one.left == o {
@@ -584,10 +585,12 @@ func (o *openStream) end() {
 		}
 		if one.stream == o {
 			one.stream = nil
-			o.source.session.count(&o.source.session.arriving, -1)
+			active++
 		}
 	}
 	o.source.mu.Unlock()
+	// The session is locked before the source, when a job frees its credit.
+	o.source.session.count(&o.source.session.arriving, -active)
 	for _, one := range o.source.subscriptions {
 		o.endCredits(one)
 	}
