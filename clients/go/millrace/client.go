@@ -7,7 +7,6 @@ import (
 	"google.golang.org/grpc"
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/internal/cluster"
-	"millrace.dev/clients/go/millracepb"
 )
 
 // Options say where the gateways are, and how calls are made. Environment variables set what is left
@@ -42,7 +41,6 @@ type Options struct {
 type Client struct {
 	connection *connection
 	gateway    gatewaypb.GatewayClient
-	commands   millracepb.CommandsClient
 	cluster    *cluster.Cluster
 }
 
@@ -60,7 +58,6 @@ func New(options Options) (*Client, error) {
 	return &Client{
 		connection: connection,
 		gateway:    gatewaypb.NewGatewayClient(connection),
-		commands:   millracepb.NewCommandsClient(connection),
 		cluster:    cluster.Of(connection, WithoutRetry()),
 	}, nil
 }
@@ -68,9 +65,9 @@ func New(options Options) (*Client, error) {
 // Close ends all calls and closes the connections.
 func (c *Client) Close() error { return c.connection.close() }
 
-// Conn sends calls that have no method here, with the retries and errors of this client:
+// Conn sends calls that [Client.API] lacks, with the retries and errors of this client, but without its codec:
 //
-//	gatewaypb.NewGatewayClient(client.Conn()).MigrateProcessInstance(ctx, request)
+//	millracepb.NewAdminClient(client.Conn()).GetClusterIdentity(ctx, request)
 func (c *Client) Conn() grpc.ClientConnInterface { return c.connection }
 
 // Addresses returns the gateways of the client.

@@ -5,6 +5,7 @@ package millrace
 import (
 	"context"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/internal/variables"
 )
@@ -15,14 +16,13 @@ type Codec interface{ variables.Codec }
 // Codec returns that of the options, or nil.
 func (c *Client) Codec() Codec { return c.connection.options.Codec }
 
-func (c *Client) encode(ctx context.Context, values any, keys ...string) (string, error) {
-	return c.encodeFor(ctx, "", values, keys...)
-}
-
 // encodeFor writes variables. keys go to the broker with them, in plain.
 func (c *Client) encodeFor(ctx context.Context, tenantID string, values any, keys ...string) (text string, err error) {
-	if encoded, isEncoded := values.(hooks.Encoded); isEncoded {
+	switch encoded := values.(type) {
+	case hooks.Encoded:
 		return string(encoded), nil
+	case api.Variables:
+		return encoded.String(), nil
 	}
 	if c.Codec() == nil {
 		text, err = variables.Encode(values)

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/internal/group"
+	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -190,7 +191,7 @@ func (c *Client) enqueueRequest(ctx context.Context, request *EnqueueRequest) (*
 	wire := &millracepb.EnqueueJobRequest{
 		Type: request.Type, Variables: text, TenantId: c.tenant(request.TenantID), Id: request.ID,
 		DelayMs: request.Delay.Milliseconds(), DebounceMs: request.Debounce.Milliseconds(), Options: request.Options.wire(),
-		KeepIdMs: keptMs(request.KeepID), DebounceMaxMs: unlessZero(request.DebounceMax.Milliseconds()),
+		KeepIdMs: millis.Optional(request.KeepID), DebounceMaxMs: unlessZero(request.DebounceMax.Milliseconds()),
 		Sequence: unlessZero(request.Sequence), Queue: unlessZero(request.Queue),
 	}
 	if !request.At.IsZero() {
@@ -215,27 +216,12 @@ func unlessZero[T comparable](value T) *T {
 	return &value
 }
 
-// keptMs returns nil for 0, and 0 for a negative duration. keptFor is its opposite.
-func keptMs(duration time.Duration) *int64 {
-	if duration == 0 {
-		return nil
-	}
-	return proto.Int64(max(0, duration.Milliseconds()))
-}
-
-func keptFor(ms *int64) time.Duration {
-	if ms == nil {
-		return 0
-	}
-	return cmp.Or(time.Duration(*ms)*time.Millisecond, -1)
-}
-
 // wire returns nil if all options have their defaults.
 func (o JobOptions) wire() *millracepb.JobOptions {
 	if o == (JobOptions{}) {
 		return nil
 	}
-	wire := &millracepb.JobOptions{Priority: o.Priority, KeepCompletedMs: keptMs(o.KeepCompleted), KeepFailedMs: keptMs(o.KeepFailed)}
+	wire := &millracepb.JobOptions{Priority: o.Priority, KeepCompletedMs: millis.Optional(o.KeepCompleted), KeepFailedMs: millis.Optional(o.KeepFailed)}
 	if o.OnExhausted == ExhaustedFail {
 		wire.FailWhenExhausted = proto.Bool(true)
 	}

@@ -4,17 +4,13 @@ import (
 	"context"
 	"time"
 
-	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/api"
 )
 
 // CompleteJob completes a job, for example one that a person or another system has worked on. Jobs
 // of a worker are completed when their handler returns.
 func (c *Client) CompleteJob(ctx context.Context, jobKey int64, result any) error {
-	text, err := c.encode(ctx, result)
-	if err != nil {
-		return err
-	}
-	_, err = c.gateway.CompleteJob(ctx, &gatewaypb.CompleteJobRequest{JobKey: jobKey, Variables: text})
+	_, err := c.API().CompleteJob(ctx, api.CompleteJobRequest{JobKey: jobKey, Variables: result})
 	return err
 }
 
@@ -33,34 +29,26 @@ type FailJobRequest struct {
 
 // FailJob reports that an attempt failed.
 func (c *Client) FailJob(ctx context.Context, request FailJobRequest) error {
-	text, err := c.encode(ctx, request.Variables)
-	if err != nil {
-		return err
-	}
-	_, err = c.gateway.FailJob(ctx, &gatewaypb.FailJobRequest{
-		JobKey: request.JobKey, Retries: request.Retries, ErrorMessage: request.Message, RetryBackOff: request.Backoff.Milliseconds(), Variables: text,
+	_, err := c.API().FailJob(ctx, api.FailJobRequest{
+		JobKey: request.JobKey, Retries: request.Retries, ErrorMessage: request.Message, RetryBackOff: request.Backoff, Variables: request.Variables,
 	})
 	return err
 }
 
 // ThrowError throws a BPMN error at the element of a job. An error event in the diagram catches it.
 func (c *Client) ThrowError(ctx context.Context, jobKey int64, code, message string, values any) error {
-	text, err := c.encode(ctx, values, code)
-	if err != nil {
-		return err
-	}
-	_, err = c.gateway.ThrowError(ctx, &gatewaypb.ThrowErrorRequest{JobKey: jobKey, ErrorCode: code, ErrorMessage: message, Variables: text})
+	_, err := c.API().ThrowError(ctx, api.ThrowErrorRequest{JobKey: jobKey, ErrorCode: code, ErrorMessage: message, Variables: values})
 	return err
 }
 
 // UpdateJobRetries sets the attempts that a job has left, at least 1.
 func (c *Client) UpdateJobRetries(ctx context.Context, jobKey int64, retries int32) error {
-	_, err := c.gateway.UpdateJobRetries(ctx, &gatewaypb.UpdateJobRetriesRequest{JobKey: jobKey, Retries: retries})
+	_, err := c.API().UpdateJobRetries(ctx, api.UpdateJobRetriesRequest{JobKey: jobKey, Retries: retries})
 	return err
 }
 
 // UpdateJobTimeout sets the lease of a job to end so long from now.
 func (c *Client) UpdateJobTimeout(ctx context.Context, jobKey int64, lease time.Duration) error {
-	_, err := c.gateway.UpdateJobTimeout(ctx, &gatewaypb.UpdateJobTimeoutRequest{JobKey: jobKey, Timeout: lease.Milliseconds()})
+	_, err := c.API().UpdateJobTimeout(ctx, api.UpdateJobTimeoutRequest{JobKey: jobKey, Timeout: lease})
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/api"
 )
 
 // A JobLimit says how many jobs of a type may run, and how fast they may start, over all workers and
@@ -73,43 +73,39 @@ func (c *Client) SetJobLimit(ctx context.Context, limit JobLimit) error {
 	if rate != (Rate{}) && (!isWhole || rate.Jobs < 1 || rate.Jobs > math.MaxInt32) {
 		return invalid("expected a rate of at least 1 job in whole milliseconds up to 24 hours, but got %d per %v", rate.Jobs, rate.Per)
 	}
-	_, err := millracepb.NewLimitsClient(c.connection).SetJobLimit(ctx, &millracepb.SetJobLimitRequest{Limit: &millracepb.JobLimit{
-		Type:         limit.Type,
-		Concurrency:  int32(limit.Concurrency),
-		RateCount:    int32(rate.Jobs),
-		RatePeriodMs: int32(rate.Per.Milliseconds()),
-		By:           limit.By,
+	_, err := c.API().SetJobLimit(ctx, api.SetJobLimitRequest{Limit: api.JobLimit{
+		Type: limit.Type, Concurrency: int32(limit.Concurrency), RateCount: int32(rate.Jobs), RatePeriod: rate.Per, By: limit.By,
 	}})
 	return err
 }
 
 // RemoveJobLimit removes the limit of a job type, and reports whether it had one.
 func (c *Client) RemoveJobLimit(ctx context.Context, jobType string) (removed bool, err error) {
-	answer, err := millracepb.NewLimitsClient(c.connection).RemoveJobLimit(ctx, &millracepb.RemoveJobLimitRequest{Type: jobType})
-	return answer.GetRemoved(), err
+	answer, err := c.API().RemoveJobLimit(ctx, api.RemoveJobLimitRequest{Type: jobType})
+	return answer.Removed, err
 }
 
 // ListJobLimits lists all limits with their use, or that of jobType with its keys if it is not empty.
 func (c *Client) ListJobLimits(ctx context.Context, jobType string) (JobLimits, error) {
-	answer, err := millracepb.NewLimitsClient(c.connection).ListJobLimits(ctx, &millracepb.ListJobLimitsRequest{Type: jobType})
-	list := JobLimits{Incomplete: answer.GetIsIncomplete()}
-	for _, use := range answer.GetLimits() {
+	answer, err := c.API().ListJobLimits(ctx, api.ListJobLimitsRequest{Type: jobType})
+	list := JobLimits{Incomplete: answer.IsIncomplete}
+	for _, use := range answer.Limits {
 		list.Limits = append(list.Limits, limitUseFrom(use))
 	}
 	return list, err
 }
 
-func limitUseFrom(wire *millracepb.JobLimitUse) JobLimitUse {
-	limit := wire.GetLimit()
+func limitUseFrom(wire api.JobLimitUse) JobLimitUse {
+	limit := wire.Limit
 	use := JobLimitUse{
-		JobLimit:               JobLimit{Type: limit.GetType(), Concurrency: int(limit.GetConcurrency()), By: limit.GetBy()},
+		JobLimit:               JobLimit{Type: limit.Type, Concurrency: int(limit.Concurrency), By: limit.By},
 		Running:                int(wire.Running),
 		Waiting:                int(wire.Waiting),
 		AwaitedPartitions:      wire.AwaitedPartitions,
 		DiffersBetweenClusters: wire.DiffersBetweenClusters,
 	}
-	if limit.GetRateCount() > 0 {
-		use.Rate = Rate{Jobs: int(limit.RateCount), Per: time.Duration(limit.RatePeriodMs) * time.Millisecond}
+	if limit.RateCount > 0 {
+		use.Rate = Rate{Jobs: int(limit.RateCount), Per: limit.RatePeriod}
 	}
 	for _, key := range wire.Keys {
 		use.Keys = append(use.Keys, JobKeyUse{Key: key.Key, Running: int(key.Running), Waiting: int(key.Waiting)})

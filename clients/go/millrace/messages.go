@@ -4,8 +4,7 @@ import (
 	"context"
 	"time"
 
-	"millrace.dev/clients/go/gatewaypb"
-	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/api"
 )
 
 // A PublishMessageRequest is a message for process instances.
@@ -29,32 +28,20 @@ type PublishMessageRequest struct {
 
 // PublishMessage publishes a message and returns its key.
 func (c *Client) PublishMessage(ctx context.Context, request PublishMessageRequest) (key int64, err error) {
-	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, request.Name, request.CorrelationKey, request.MessageID, request.RequestID)
-	if err != nil {
-		return 0, err
-	}
-	wire := &gatewaypb.PublishMessageRequest{
-		Name:           request.Name,
-		CorrelationKey: request.CorrelationKey,
-		TimeToLive:     request.TimeToLive.Milliseconds(),
-		MessageId:      request.MessageID,
-		Variables:      text,
-		TenantId:       c.tenant(request.TenantID),
+	message := api.PublishMessageRequest{
+		Name: request.Name, CorrelationKey: request.CorrelationKey, TimeToLive: request.TimeToLive, MessageID: request.MessageID,
+		Variables: request.Variables, TenantID: request.TenantID,
 	}
 	if request.RequestID != "" {
-		answer, err := c.commands.PublishMessage(ctx, &millracepb.PublishMessageRequest{Message: wire, RequestId: request.RequestID})
-		return answer.GetMessageKey(), err
+		answer, err := c.API().PublishMessageOnce(ctx, api.PublishMessageOnceRequest{Message: message, RequestID: request.RequestID})
+		return answer.MessageKey, err
 	}
-	answer, err := c.gateway.PublishMessage(ctx, wire)
-	return answer.GetKey(), err
+	answer, err := c.API().PublishMessage(ctx, message)
+	return answer.Key, err
 }
 
 // BroadcastSignal sends a signal to all elements that wait for it, and returns its key.
 func (c *Client) BroadcastSignal(ctx context.Context, name string, values any) (key int64, err error) {
-	text, err := c.encode(ctx, values, name)
-	if err != nil {
-		return 0, err
-	}
-	answer, err := c.gateway.BroadcastSignal(ctx, &gatewaypb.BroadcastSignalRequest{SignalName: name, Variables: text, TenantId: c.tenant("")})
-	return answer.GetKey(), err
+	answer, err := c.API().BroadcastSignal(ctx, api.BroadcastSignalRequest{SignalName: name, Variables: values})
+	return answer.Key, err
 }

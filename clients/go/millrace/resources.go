@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/internal/variables"
 )
@@ -65,26 +66,22 @@ func (c *Client) DeployResources(ctx context.Context, resources ...Resource) (*D
 
 // DeleteResource deletes a process definition, a decision requirements graph or a form.
 func (c *Client) DeleteResource(ctx context.Context, key int64) error {
-	_, err := c.gateway.DeleteResource(ctx, &gatewaypb.DeleteResourceRequest{ResourceKey: key})
+	_, err := c.API().DeleteResource(ctx, api.DeleteResourceRequest{ResourceKey: key})
 	return err
 }
 
 // EvaluateDecision evaluates the latest version of a decision, and stores its output in result, a
 // pointer for encoding/json. The output is null when no rule matched.
 func (c *Client) EvaluateDecision(ctx context.Context, decisionID string, values, result any) error {
-	text, err := variables.Encode(values)
-	if err != nil {
-		return invalid("%v", err)
-	}
-	answer, err := c.gateway.EvaluateDecision(ctx, &gatewaypb.EvaluateDecisionRequest{DecisionId: decisionID, Variables: text, TenantId: c.tenant("")})
+	answer, err := c.API().EvaluateDecision(ctx, api.EvaluateDecisionRequest{DecisionID: decisionID, Variables: values})
 	if err != nil {
 		return err
 	}
-	if answer.FailedDecisionId != "" {
+	if answer.FailedDecisionID != "" {
 		return &Error{Code: FailedPrecondition, Method: "EvaluateDecision", Attempts: 1,
-			Reason: "expected a result, but decision " + answer.FailedDecisionId + " failed: " + answer.FailureMessage}
+			Reason: "expected a result, but decision " + answer.FailedDecisionID + " failed: " + answer.FailureMessage}
 	}
-	if err := variables.Decode(answer.DecisionOutput, result); err != nil {
+	if err := variables.Decode(string(answer.DecisionOutput), result); err != nil {
 		return &Error{Code: MalformedAnswer, Method: "EvaluateDecision", Reason: "expected an output that fits the result, but " + err.Error(), cause: err}
 	}
 	return nil

@@ -1,12 +1,13 @@
 package millrace
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/internal/variables"
-	"millrace.dev/clients/go/millracepb"
 )
 
 // resultWait is how long the gateway waits in one call.
@@ -44,33 +45,31 @@ func (e *ResultError) Error() string {
 // encoding/json, or nil. It fails with a [*ResultError] at an incident or a cancellation, and with
 // NotFound if the history has no such instance.
 func (c *Client) Result(ctx context.Context, key int64, result any) error {
-	jobs := millracepb.NewJobsClient(c.connection)
 	for {
-		request := &millracepb.GetResultRequest{ProcessInstanceKey: key, WaitMs: resultWait.Milliseconds()}
-		answer, err := jobs.GetResult(ctx, request, awaiting(resultWait+c.connection.options.Timeout))
+		answer, err := c.API().GetResult(ctx, api.GetResultRequest{ProcessInstanceKey: key, Wait: resultWait})
 		if err != nil {
 			return err
 		}
 		key = answer.ProcessInstanceKey
 		switch answer.State {
-		case millracepb.ResultState_RESULT_STATE_RUNNING:
-		case millracepb.ResultState_RESULT_STATE_COMPLETED:
-			return c.decodeResult(ctx, answer.Result, result)
-		case millracepb.ResultState_RESULT_STATE_CANCELED:
+		case api.ResultStateRunning:
+		case api.ResultStateCompleted:
+			return c.decodeResult(ctx, "GetResult", answer.Result.String(), result)
+		case api.ResultStateCanceled:
 			return &ResultError{Key: key}
-		case millracepb.ResultState_RESULT_STATE_INCIDENT:
-			wire := answer.Incident
+		case api.ResultStateIncident:
+			incident := cmp.Or(answer.Incident, &api.ResultIncident{})
 			return &ResultError{Key: key, Incident: &Incident{
-				Key: wire.GetIncidentKey(), ProcessInstanceKey: wire.GetProcessInstanceKey(), ElementID: wire.GetElementId(),
-				Type: wire.GetErrorType(), Message: wire.GetErrorMessage(),
+				Key: incident.IncidentKey, ProcessInstanceKey: incident.ProcessInstanceKey, ElementID: incident.ElementID,
+				Type: incident.ErrorType, Message: incident.ErrorMessage,
 			}}
 		default:
-			return &Error{Code: MalformedAnswer, Method: "GetResult", Reason: "expected a known state, but got " + answer.State.String()}
+			return &Error{Code: MalformedAnswer, Method: "GetResult", Reason: "expected a known state, but got " + string(answer.State)}
 		}
 	}
 }
 
-func (c *Client) decodeResult(ctx context.Context, text string, result any) error {
+func (c *Client) decodeResult(ctx context.Context, method, text string, result any) error {
 	if result == nil {
 		return nil
 	}
@@ -79,7 +78,7 @@ func (c *Client) decodeResult(ctx context.Context, text string, result any) erro
 		return err
 	}
 	if err := variables.DecodeRunResult(text, result); err != nil {
-		return &Error{Code: MalformedAnswer, Method: "GetResult", Reason: fmt.Sprintf("expected a result that fits %T, but %v", result, err), cause: err}
+		return &Error{Code: MalformedAnswer, Method: method, Reason: fmt.Sprintf("expected a result that fits %T, but %v", result, err), cause: err}
 	}
 	return nil
 }

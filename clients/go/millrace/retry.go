@@ -3,7 +3,7 @@ package millrace
 import (
 	"context"
 	"math/rand/v2"
-	"path"
+	"slices"
 	"time"
 
 	"millrace.dev/clients/go/gatewaypb"
@@ -84,28 +84,22 @@ func withRetries(ctx context.Context, policy callPolicy, isRepeatable bool, atte
 
 // isRepeatable reports whether a command can run twice without harm.
 func isRepeatable(method string, request any) bool {
-	switch path.Base(method) {
-	case "CreateProcessInstanceWithResult", "ModifyProcessInstance", "BroadcastSignal", "EvaluateConditional":
-		return false
-	case "SuspendProcessInstance", "ResumeProcessInstance":
-		// A repeat would be refused although the first call has succeeded.
-		return false
-	}
 	switch request := request.(type) {
-	case *gatewaypb.CreateProcessInstanceRequest:
-		return false
 	case *gatewaypb.PublishMessageRequest:
 		// A second one is refused while the first is kept.
 		return request.MessageId != "" && request.TimeToLive > 0
 	case *millracepb.CreateProcessInstancesRequest:
-		for _, item := range request.Items {
-			if item.RequestId == "" {
-				return false
-			}
-		}
-		return true
-	case interface{ GetRequestId() string }:
-		return request.GetRequestId() != ""
+		return haveRequestIDs(request.Items...)
+	case *millracepb.EnqueueJobsRequest:
+		return haveRequestIDs(request.Items...)
+	case identified:
+		return haveRequestIDs(request)
 	}
-	return true
+	return !slices.Contains(unrepeatable, method)
+}
+
+type identified interface{ GetRequestId() string }
+
+func haveRequestIDs[Request identified](requests ...Request) bool {
+	return !slices.ContainsFunc(requests, func(request Request) bool { return request.GetRequestId() == "" })
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/rand"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -62,6 +63,6 @@ func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64,
 // CancelRun cancels a run and what it has called. Unlike [Client.CancelInstance], it lets a worker undo the steps of the run. It
 // returns false if no such run is open, and needs feature level 4.
 func (c *Client) CancelRun(ctx context.Context, ref RunRef) (canceled bool, err error) {
-	answer, err := millracepb.NewRunsClient(c.connection).CancelRun(ctx, &millracepb.CancelRunRequest{Ref: c.runRef(ref)})
-	return answer.GetRun() != nil, err
+	answer, err := c.API().CancelRun(ctx, api.CancelRunRequest{Ref: api.RunRef{Key: ref.Key, Type: ref.Type, ID: ref.ID, TenantID: ref.TenantID}})
+	return answer.Run != nil, err
 }

@@ -1,12 +1,11 @@
 package millrace
 
 import (
-	"context"
-	"encoding/json"
+	"cmp"
 	"strings"
 	"time"
 
-	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/api"
 )
 
 // Overlap says what happens at a time of a schedule while the run before has not ended.
@@ -93,77 +92,57 @@ type StartTimer struct {
 	NextRunAt time.Time
 }
 
-const (
-	overlapPrefix = "SCHEDULE_OVERLAP_"
-	missedPrefix  = "SCHEDULE_MISSED_"
-)
-
-func (s *ScheduleSettings) wire(ctx context.Context, c *Client, tenantID, id string) (*millracepb.ScheduleSettings, error) {
-	text, err := c.encodeFor(ctx, tenantID, s.Variables, id)
-	if err != nil {
-		return nil, err
+func (s ScheduleSettings) typed() api.ScheduleSettings {
+	settings := api.ScheduleSettings{
+		JobType: s.JobType, ProcessID: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone, Every: s.Every, Variables: s.Variables, Jitter: s.Jitter,
+		Overlap: api.ScheduleOverlap(strings.ToLower(string(s.Overlap))), Missed: api.ScheduleMissed(strings.ToLower(string(s.Missed))),
 	}
-	overlap := millracepb.ScheduleOverlap_value[overlapPrefix+strings.ToUpper(string(s.Overlap))]
-	if overlap == 0 && s.Overlap != "" {
-		return nil, invalid("expected the overlap skip, allow, queue or replace, but got %q", s.Overlap)
+	kept := func(duration time.Duration) *time.Duration {
+		if duration < 0 {
+			return new(time.Duration)
+		}
+		return unlessZero(duration)
 	}
-	missed := millracepb.ScheduleMissed_value[missedPrefix+strings.ToUpper(string(s.Missed))]
-	if missed == 0 && s.Missed != "" {
-		return nil, invalid("expected missed to be once, skip or all, but got %q", s.Missed)
-	}
-	return &millracepb.ScheduleSettings{
-		JobType: s.JobType, JobOptions: s.JobOptions.wire(), ProcessId: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone,
-		EveryMs: s.Every.Milliseconds(), Variables: text, JitterMs: s.Jitter.Milliseconds(),
-		Overlap: millracepb.ScheduleOverlap(overlap), Missed: millracepb.ScheduleMissed(missed),
-	}, nil
-}
-
-// enumWord makes "not-started" of PREFIX_NOT_STARTED, and nothing of PREFIX_UNSPECIFIED.
-func enumWord(name, prefix string) string {
-	return strings.ReplaceAll(strings.ToLower(strings.TrimSuffix(strings.TrimPrefix(name, prefix), "UNSPECIFIED")), "_", "-")
-}
-
-func settingsFrom(wire *millracepb.ScheduleSettings) ScheduleSettings {
-	duration := func(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
-	options := wire.GetJobOptions()
-	settings := ScheduleSettings{
-		JobType: wire.GetJobType(), ProcessID: wire.GetProcessId(), Cron: wire.GetCron(), TimeZone: wire.GetTimeZone(),
-		Every: duration(wire.GetEveryMs()), Jitter: duration(wire.GetJitterMs()),
-		Overlap: Overlap(enumWord(wire.GetOverlap().String(), overlapPrefix)),
-		Missed:  Missed(enumWord(wire.GetMissed().String(), missedPrefix)),
-		JobOptions: JobOptions{
-			Attempts: options.GetAttempts(), Priority: options.GetPriority(),
-			Backoff: Backoff{From: duration(options.GetBackoffFromMs()), To: duration(options.GetBackoffToMs())},
-		},
-	}
-	if options != nil {
-		settings.JobOptions.KeepCompleted, settings.JobOptions.KeepFailed = keptFor(options.KeepCompletedMs), keptFor(options.KeepFailedMs)
-	}
-	if options.GetFailWhenExhausted() {
-		settings.JobOptions.OnExhausted = ExhaustedFail
-	}
-	if text := wire.GetVariables(); text != "" {
-		settings.Variables = json.RawMessage(text)
+	if o := s.JobOptions; o != (JobOptions{}) {
+		settings.JobOptions = &api.JobOptions{
+			Attempts: unlessZero(o.Attempts), BackoffFrom: unlessZero(o.Backoff.From), BackoffTo: unlessZero(o.Backoff.To), Priority: o.Priority,
+			FailWhenExhausted: unlessZero(o.OnExhausted == ExhaustedFail), KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
+		}
 	}
 	return settings
 }
 
-func scheduleFrom(wire *millracepb.Schedule) Schedule {
-	if wire == nil {
-		return Schedule{}
+func valueOf[T any](pointer *T) T { return *cmp.Or(pointer, new(T)) }
+
+func jobOptionsFrom(o api.JobOptions) JobOptions {
+	kept := func(duration *time.Duration) time.Duration {
+		if duration == nil {
+			return 0
+		}
+		return cmp.Or(*duration, -1)
 	}
+	options := JobOptions{
+		Attempts: valueOf(o.Attempts), Priority: o.Priority, Backoff: Backoff{From: valueOf(o.BackoffFrom), To: valueOf(o.BackoffTo)},
+		KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
+	}
+	if valueOf(o.FailWhenExhausted) {
+		options.OnExhausted = ExhaustedFail
+	}
+	return options
+}
+
+// scheduleFrom leaves the variables out.
+func scheduleFrom(wire api.Schedule) Schedule {
+	s := wire.Settings
 	schedule := Schedule{
-		ID: wire.Id, TenantID: wire.TenantId, Settings: settingsFrom(wire.Settings), Paused: wire.IsPaused,
-		Waiting: int(wire.Waiting), Skipped: int(wire.Skipped),
-	}
-	if wire.NextRunAtMs != nil {
-		schedule.NextRunAt = time.UnixMilli(*wire.NextRunAtMs)
+		ID: wire.ID, TenantID: wire.TenantID, Paused: wire.IsPaused, NextRunAt: wire.NextRunAt, Waiting: int(wire.Waiting), Skipped: int(wire.Skipped),
+		Settings: ScheduleSettings{
+			JobType: s.JobType, ProcessID: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone, Every: s.Every, Jitter: s.Jitter,
+			Overlap: Overlap(s.Overlap), Missed: Missed(s.Missed), JobOptions: jobOptionsFrom(valueOf(s.JobOptions)),
+		},
 	}
 	if run := wire.LastRun; run != nil {
-		schedule.LastRun = &ScheduleRun{
-			ScheduledAt: time.UnixMilli(run.ScheduledAtMs), Key: run.GetProcessInstanceKey(),
-			State: enumWord(run.State.String(), "SCHEDULE_RUN_STATE_"), Problem: run.Error,
-		}
+		schedule.LastRun = &ScheduleRun{ScheduledAt: run.ScheduledAt, Key: run.ProcessInstanceKey, State: string(run.State), Problem: run.Error}
 	}
 	return schedule
 }

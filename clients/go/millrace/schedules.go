@@ -2,11 +2,11 @@ package millrace
 
 import (
 	"context"
-	"crypto/rand"
+	"encoding/json"
 	"slices"
 	"time"
 
-	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/api"
 )
 
 // schedulesPerPage is the most that the gateway gives.
@@ -16,7 +16,6 @@ const schedulesPerPage = 500
 // methods but Set, Remove and List fail with NotFound if there is no such schedule.
 type Schedules struct {
 	client   *Client
-	wire     millracepb.SchedulesClient
 	tenantID string
 }
 
@@ -38,7 +37,7 @@ type ScheduleFilter struct {
 
 // Schedules returns the schedules of the client's tenant.
 func (c *Client) Schedules() Schedules {
-	return Schedules{client: c, wire: millracepb.NewSchedulesClient(c.connection), tenantID: c.tenant("")}
+	return Schedules{client: c, tenantID: c.tenant("")}
 }
 
 // OfTenant returns the schedules of another tenant.
@@ -50,40 +49,39 @@ func (s Schedules) OfTenant(tenantID string) Schedules {
 // Set creates a schedule, or replaces its settings. The id has 1 to 200 characters. The same settings
 // change nothing, so a service may set them at each start. A paused schedule stays paused.
 func (s Schedules) Set(ctx context.Context, id string, settings ScheduleSettings) (schedule Schedule, changed bool, err error) {
-	wire, err := settings.wire(ctx, s.client, s.tenantID, id)
-	if err != nil {
-		return Schedule{}, false, err
-	}
-	answer, err := s.wire.SetSchedule(ctx, &millracepb.SetScheduleRequest{Id: id, TenantId: s.tenantID, Settings: wire})
+	answer, err := s.client.API().SetSchedule(ctx, api.SetScheduleRequest{ID: id, TenantID: s.tenantID, Settings: settings.typed()})
 	if err == nil {
-		schedule, err = s.opened(ctx, answer.GetSchedule())
+		schedule, err = s.opened(ctx, answer.Schedule)
 	}
-	return schedule, answer.GetChanged(), err
+	return schedule, answer.Changed, err
 }
 
 // Get returns a schedule.
 func (s Schedules) Get(ctx context.Context, id string) (Schedule, error) {
-	answer, err := s.wire.GetSchedule(ctx, &millracepb.GetScheduleRequest{Id: id, TenantId: s.tenantID})
+	answer, err := s.client.API().GetSchedule(ctx, api.GetScheduleRequest{ID: id, TenantID: s.tenantID})
 	if err != nil {
 		return Schedule{}, err
 	}
-	return s.opened(ctx, answer.GetSchedule())
+	return s.opened(ctx, answer.Schedule)
 }
 
 // opened returns a schedule whose variables cannot be opened without them, and the error.
-func (s Schedules) opened(ctx context.Context, wire *millracepb.Schedule) (schedule Schedule, err error) {
-	if settings := wire.GetSettings(); settings != nil {
-		settings.Variables, err = s.client.opened(ctx, settings.Variables)
+func (s Schedules) opened(ctx context.Context, wire api.Schedule) (schedule Schedule, err error) {
+	schedule = scheduleFrom(wire)
+	stored, _ := wire.Settings.Variables.(api.Variables)
+	text, err := s.client.opened(ctx, stored.String())
+	if text != "" {
+		schedule.Settings.Variables = json.RawMessage(text)
 	}
-	return scheduleFrom(wire), err
+	return schedule, err
 }
 
 // List returns the schedules that the caller may read. Without a tenant, those are of all tenants.
 func (s Schedules) List(ctx context.Context, filter ScheduleFilter) (ScheduleList, error) {
 	var list ScheduleList
-	request := &millracepb.ListSchedulesRequest{TenantId: s.tenantID, OnlyFailing: filter.OnlyFailing, PageSize: schedulesPerPage}
+	request := api.ListSchedulesRequest{TenantID: s.tenantID, OnlyFailing: filter.OnlyFailing, PageSize: schedulesPerPage}
 	for {
-		page, err := s.wire.ListSchedules(ctx, request)
+		page, err := s.client.API().ListSchedules(ctx, request)
 		if err != nil {
 			return ScheduleList{}, err
 		}
@@ -92,7 +90,7 @@ func (s Schedules) List(ctx context.Context, filter ScheduleFilter) (ScheduleLis
 		}
 		for _, timer := range page.StartTimers {
 			list.StartTimers = append(list.StartTimers, StartTimer{
-				ProcessID: timer.ProcessId, TenantID: timer.TenantId, ElementID: timer.ElementId, Timer: timer.Timer, NextRunAt: time.UnixMilli(timer.NextRunAtMs),
+				ProcessID: timer.ProcessID, TenantID: timer.TenantID, ElementID: timer.ElementID, Timer: timer.Timer, NextRunAt: timer.NextRunAt,
 			})
 		}
 		for _, gap := range page.Gaps {
@@ -108,35 +106,32 @@ func (s Schedules) List(ctx context.Context, filter ScheduleFilter) (ScheduleLis
 
 // Pause stops the times of a schedule. Its runs go on. changed is false if it was paused already.
 func (s Schedules) Pause(ctx context.Context, id string) (changed bool, err error) {
-	answer, err := s.wire.PauseSchedule(ctx, &millracepb.PauseScheduleRequest{Id: id, TenantId: s.tenantID})
-	return answer.GetChanged(), err
+	answer, err := s.client.API().PauseSchedule(ctx, api.PauseScheduleRequest{ID: id, TenantID: s.tenantID})
+	return answer.Changed, err
 }
 
 // Resume ends a pause. changed is false if there was none.
 func (s Schedules) Resume(ctx context.Context, id string) (changed bool, err error) {
-	answer, err := s.wire.ResumeSchedule(ctx, &millracepb.ResumeScheduleRequest{Id: id, TenantId: s.tenantID})
-	return answer.GetChanged(), err
+	answer, err := s.client.API().ResumeSchedule(ctx, api.ResumeScheduleRequest{ID: id, TenantID: s.tenantID})
+	return answer.Changed, err
 }
 
 // Run starts a run now, also in a pause. Its Key is 0 if it waits for another run. It fails with
 // FailedPrecondition if the run cannot start, or would be skipped.
 func (s Schedules) Run(ctx context.Context, id string) (ScheduleRun, error) {
-	answer, err := s.wire.RunSchedule(ctx, &millracepb.RunScheduleRequest{Id: id, TenantId: s.tenantID, RequestId: rand.Text()})
-	if err != nil {
-		return ScheduleRun{}, err
-	}
-	return ScheduleRun{ScheduledAt: time.UnixMilli(answer.ScheduledAtMs), Key: answer.GetProcessInstanceKey()}, nil
+	answer, err := s.client.API().RunSchedule(ctx, api.RunScheduleRequest{ID: id, TenantID: s.tenantID})
+	return ScheduleRun{ScheduledAt: answer.ScheduledAt, Key: answer.ProcessInstanceKey}, err
 }
 
 // Backfill starts up to 1,000 past times of a span, both ends included. repeated counts those that had
 // started or were waiting already.
 func (s Schedules) Backfill(ctx context.Context, id string, from, to time.Time) (added, repeated int, err error) {
-	answer, err := s.wire.BackfillSchedule(ctx, &millracepb.BackfillScheduleRequest{Id: id, TenantId: s.tenantID, FromMs: from.UnixMilli(), ToMs: to.UnixMilli()})
-	return int(answer.GetAdded()), int(answer.GetRepeated()), err
+	answer, err := s.client.API().BackfillSchedule(ctx, api.BackfillScheduleRequest{ID: id, TenantID: s.tenantID, From: from, To: to})
+	return int(answer.Added), int(answer.Repeated), err
 }
 
 // Remove removes a schedule. Its runs go on. removed is false if there was none.
 func (s Schedules) Remove(ctx context.Context, id string) (removed bool, err error) {
-	answer, err := s.wire.RemoveSchedule(ctx, &millracepb.RemoveScheduleRequest{Id: id, TenantId: s.tenantID})
-	return answer.GetRemoved(), err
+	answer, err := s.client.API().RemoveSchedule(ctx, api.RemoveScheduleRequest{ID: id, TenantID: s.tenantID})
+	return answer.Removed, err
 }

@@ -3,7 +3,7 @@ package millrace
 import (
 	"context"
 
-	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/api"
 )
 
 // SuspendInstance suspends a process instance and all that it has called. Timers, messages, signals
@@ -11,43 +11,39 @@ import (
 // reason, of at most 1,000 characters. It fails with NotFound if the instance does not run, and with
 // FailedPrecondition if it is suspended already. Only Millrace can suspend, from feature level 2.
 func (c *Client) SuspendInstance(ctx context.Context, key int64, reason string) error {
-	_, err := c.suspensions().SuspendProcessInstance(ctx, &millracepb.SuspendProcessInstanceRequest{ProcessInstanceKey: key, Reason: reason})
+	_, err := c.API().SuspendProcessInstance(ctx, api.SuspendProcessInstanceRequest{ProcessInstanceKey: key, Reason: reason})
 	return err
 }
 
 // ResumeInstance ends the suspension of an instance. It fails with FailedPrecondition if the instance
 // has none of its own.
 func (c *Client) ResumeInstance(ctx context.Context, key int64) error {
-	_, err := c.suspensions().ResumeProcessInstance(ctx, &millracepb.ResumeProcessInstanceRequest{ProcessInstanceKey: key})
+	_, err := c.API().ResumeProcessInstance(ctx, api.ResumeProcessInstanceRequest{ProcessInstanceKey: key})
 	return err
 }
 
 // SuspendProcess suspends the instances of all versions of a process, also those that begin later.
 // changed is false if it was suspended already. It fails with NotFound if the process is not deployed.
 func (c *Client) SuspendProcess(ctx context.Context, processID, reason string) (changed bool, err error) {
-	answer, err := c.suspensions().SuspendProcess(ctx, &millracepb.SuspendProcessRequest{ProcessId: processID, TenantId: c.tenant(""), Reason: reason})
-	return answer.GetChanged(), err
+	answer, err := c.API().SuspendProcess(ctx, api.SuspendProcessRequest{ProcessID: processID, Reason: reason})
+	return answer.Changed, err
 }
 
 // ResumeProcess ends the suspension of a process. changed is false if it had none.
 func (c *Client) ResumeProcess(ctx context.Context, processID string) (changed bool, err error) {
-	answer, err := c.suspensions().ResumeProcess(ctx, &millracepb.ResumeProcessRequest{ProcessId: processID, TenantId: c.tenant("")})
-	return answer.GetChanged(), err
+	answer, err := c.API().ResumeProcess(ctx, api.ResumeProcessRequest{ProcessID: processID})
+	return answer.Changed, err
 }
 
 // SuspendJobType stops the activation of the jobs of a type. Running jobs go on. changed is false if
 // it was suspended already.
 func (c *Client) SuspendJobType(ctx context.Context, jobType, reason string) (changed bool, err error) {
-	answer, err := c.suspensions().SuspendJobType(ctx, &millracepb.SuspendJobTypeRequest{JobType: jobType, TenantId: c.tenant(""), Reason: reason})
-	return answer.GetChanged(), err
+	answer, err := c.API().SuspendJobType(ctx, api.SuspendJobTypeRequest{JobType: jobType, Reason: reason})
+	return answer.Changed, err
 }
 
 // ResumeJobType ends the suspension of a job type. changed is false if it had none.
 func (c *Client) ResumeJobType(ctx context.Context, jobType string) (changed bool, err error) {
-	answer, err := c.suspensions().ResumeJobType(ctx, &millracepb.ResumeJobTypeRequest{JobType: jobType, TenantId: c.tenant("")})
-	return answer.GetChanged(), err
-}
-
-func (c *Client) suspensions() millracepb.SuspensionsClient {
-	return millracepb.NewSuspensionsClient(c.connection)
+	answer, err := c.API().ResumeJobType(ctx, api.ResumeJobTypeRequest{JobType: jobType})
+	return answer.Changed, err
 }

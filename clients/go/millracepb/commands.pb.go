@@ -1702,7 +1702,10 @@ func (x *PinClockResponse) GetPositions() []*PositionToken {
 type AdvanceClockRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The time, ms, 0 or more.
-	DurationMs    int64 `protobuf:"varint,1,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	DurationMs int64 `protobuf:"varint,1,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	// Waits until the workers are idle: before the move, at each due date on the way, and at the end. Only at a
+	// single broker. FAILED_PRECONDITION, with what is still busy, when a wait times out. Default: it moves at once.
+	WhenIdle      *IdleWait `protobuf:"bytes,2,opt,name=when_idle,json=whenIdle,proto3,oneof" json:"when_idle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1744,6 +1747,78 @@ func (x *AdvanceClockRequest) GetDurationMs() int64 {
 	return 0
 }
 
+func (x *AdvanceClockRequest) GetWhenIdle() *IdleWait {
+	if x != nil {
+		return x.WhenIdle
+	}
+	return nil
+}
+
+// Workers are idle when nothing is due, and no connected worker has a job or could get one. A job whose type
+// has no worker is waited for during the first 2 s of the call, because its worker may be starting.
+type IdleWait struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Limit of each wait in real time, ms, up to 10 minutes. Default (0): 10 s.
+	TimeoutMs int64 `protobuf:"varint,1,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	// Job types that may be under way: those of paused workers, or of handlers that hang or hand their jobs over.
+	IgnoredJobTypes []string `protobuf:"bytes,2,rep,name=ignored_job_types,json=ignoredJobTypes,proto3" json:"ignored_job_types,omitempty"`
+	// Job types whose waiting jobs are waited for, however late their worker connects.
+	AwaitedJobTypes []string `protobuf:"bytes,3,rep,name=awaited_job_types,json=awaitedJobTypes,proto3" json:"awaited_job_types,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *IdleWait) Reset() {
+	*x = IdleWait{}
+	mi := &file_millrace_v1_commands_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IdleWait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IdleWait) ProtoMessage() {}
+
+func (x *IdleWait) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_commands_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IdleWait.ProtoReflect.Descriptor instead.
+func (*IdleWait) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_commands_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *IdleWait) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *IdleWait) GetIgnoredJobTypes() []string {
+	if x != nil {
+		return x.IgnoredJobTypes
+	}
+	return nil
+}
+
+func (x *IdleWait) GetAwaitedJobTypes() []string {
+	if x != nil {
+		return x.AwaitedJobTypes
+	}
+	return nil
+}
+
 // The clock was moved.
 type AdvanceClockResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1757,7 +1832,7 @@ type AdvanceClockResponse struct {
 
 func (x *AdvanceClockResponse) Reset() {
 	*x = AdvanceClockResponse{}
-	mi := &file_millrace_v1_commands_proto_msgTypes[27]
+	mi := &file_millrace_v1_commands_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1844,7 @@ func (x *AdvanceClockResponse) String() string {
 func (*AdvanceClockResponse) ProtoMessage() {}
 
 func (x *AdvanceClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_commands_proto_msgTypes[27]
+	mi := &file_millrace_v1_commands_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1857,7 @@ func (x *AdvanceClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceClockResponse.ProtoReflect.Descriptor instead.
 func (*AdvanceClockResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_commands_proto_rawDescGZIP(), []int{27}
+	return file_millrace_v1_commands_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AdvanceClockResponse) GetTimeMs() int64 {
@@ -1808,7 +1883,7 @@ type ResetClockRequest struct {
 
 func (x *ResetClockRequest) Reset() {
 	*x = ResetClockRequest{}
-	mi := &file_millrace_v1_commands_proto_msgTypes[28]
+	mi := &file_millrace_v1_commands_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1895,7 @@ func (x *ResetClockRequest) String() string {
 func (*ResetClockRequest) ProtoMessage() {}
 
 func (x *ResetClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_commands_proto_msgTypes[28]
+	mi := &file_millrace_v1_commands_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +1908,7 @@ func (x *ResetClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetClockRequest.ProtoReflect.Descriptor instead.
 func (*ResetClockRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_commands_proto_rawDescGZIP(), []int{28}
+	return file_millrace_v1_commands_proto_rawDescGZIP(), []int{29}
 }
 
 // The clock runs normally again.
@@ -1849,7 +1924,7 @@ type ResetClockResponse struct {
 
 func (x *ResetClockResponse) Reset() {
 	*x = ResetClockResponse{}
-	mi := &file_millrace_v1_commands_proto_msgTypes[29]
+	mi := &file_millrace_v1_commands_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1936,7 @@ func (x *ResetClockResponse) String() string {
 func (*ResetClockResponse) ProtoMessage() {}
 
 func (x *ResetClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_commands_proto_msgTypes[29]
+	mi := &file_millrace_v1_commands_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1949,7 @@ func (x *ResetClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetClockResponse.ProtoReflect.Descriptor instead.
 func (*ResetClockResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_commands_proto_rawDescGZIP(), []int{29}
+	return file_millrace_v1_commands_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ResetClockResponse) GetTimeMs() int64 {
@@ -2017,10 +2092,18 @@ const file_millrace_v1_commands_proto_rawDesc = "" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\"e\n" +
 	"\x10PinClockResponse\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x128\n" +
-	"\tpositions\x18\x02 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"6\n" +
+	"\tpositions\x18\x02 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"}\n" +
 	"\x13AdvanceClockRequest\x12\x1f\n" +
 	"\vduration_ms\x18\x01 \x01(\x03R\n" +
-	"durationMs\"i\n" +
+	"durationMs\x127\n" +
+	"\twhen_idle\x18\x02 \x01(\v2\x15.millrace.v1.IdleWaitH\x00R\bwhenIdle\x88\x01\x01B\f\n" +
+	"\n" +
+	"_when_idle\"\x81\x01\n" +
+	"\bIdleWait\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x01 \x01(\x03R\ttimeoutMs\x12*\n" +
+	"\x11ignored_job_types\x18\x02 \x03(\tR\x0fignoredJobTypes\x12*\n" +
+	"\x11awaited_job_types\x18\x03 \x03(\tR\x0fawaitedJobTypes\"i\n" +
 	"\x14AdvanceClockResponse\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x128\n" +
 	"\tpositions\x18\x02 \x03(\v2\x1a.millrace.v1.PositionTokenR\tpositions\"\x13\n" +
@@ -2059,7 +2142,7 @@ func file_millrace_v1_commands_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_commands_proto_rawDescData
 }
 
-var file_millrace_v1_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_millrace_v1_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_millrace_v1_commands_proto_goTypes = []any{
 	(*CreateProcessInstanceRequest)(nil),           // 0: millrace.v1.CreateProcessInstanceRequest
 	(*CreateProcessInstanceResponse)(nil),          // 1: millrace.v1.CreateProcessInstanceResponse
@@ -2088,73 +2171,75 @@ var file_millrace_v1_commands_proto_goTypes = []any{
 	(*PinClockRequest)(nil),                        // 24: millrace.v1.PinClockRequest
 	(*PinClockResponse)(nil),                       // 25: millrace.v1.PinClockResponse
 	(*AdvanceClockRequest)(nil),                    // 26: millrace.v1.AdvanceClockRequest
-	(*AdvanceClockResponse)(nil),                   // 27: millrace.v1.AdvanceClockResponse
-	(*ResetClockRequest)(nil),                      // 28: millrace.v1.ResetClockRequest
-	(*ResetClockResponse)(nil),                     // 29: millrace.v1.ResetClockResponse
-	(*gatewaypb.CreateProcessInstanceRequest)(nil), // 30: gateway_protocol.CreateProcessInstanceRequest
-	(*PositionToken)(nil),                          // 31: millrace.v1.PositionToken
-	(*gatewaypb.PublishMessageRequest)(nil),        // 32: gateway_protocol.PublishMessageRequest
-	(*gatewaypb.JobResultCorrections)(nil),         // 33: gateway_protocol.JobResultCorrections
-	(*gatewaypb.EvaluateConditionalRequest)(nil),   // 34: gateway_protocol.EvaluateConditionalRequest
-	(*gatewaypb.ProcessInstanceReference)(nil),     // 35: gateway_protocol.ProcessInstanceReference
+	(*IdleWait)(nil),                               // 27: millrace.v1.IdleWait
+	(*AdvanceClockResponse)(nil),                   // 28: millrace.v1.AdvanceClockResponse
+	(*ResetClockRequest)(nil),                      // 29: millrace.v1.ResetClockRequest
+	(*ResetClockResponse)(nil),                     // 30: millrace.v1.ResetClockResponse
+	(*gatewaypb.CreateProcessInstanceRequest)(nil), // 31: gateway_protocol.CreateProcessInstanceRequest
+	(*PositionToken)(nil),                          // 32: millrace.v1.PositionToken
+	(*gatewaypb.PublishMessageRequest)(nil),        // 33: gateway_protocol.PublishMessageRequest
+	(*gatewaypb.JobResultCorrections)(nil),         // 34: gateway_protocol.JobResultCorrections
+	(*gatewaypb.EvaluateConditionalRequest)(nil),   // 35: gateway_protocol.EvaluateConditionalRequest
+	(*gatewaypb.ProcessInstanceReference)(nil),     // 36: gateway_protocol.ProcessInstanceReference
 }
 var file_millrace_v1_commands_proto_depIdxs = []int32{
-	30, // 0: millrace.v1.CreateProcessInstanceRequest.instance:type_name -> gateway_protocol.CreateProcessInstanceRequest
-	31, // 1: millrace.v1.CreateProcessInstanceResponse.positions:type_name -> millrace.v1.PositionToken
+	31, // 0: millrace.v1.CreateProcessInstanceRequest.instance:type_name -> gateway_protocol.CreateProcessInstanceRequest
+	32, // 1: millrace.v1.CreateProcessInstanceResponse.positions:type_name -> millrace.v1.PositionToken
 	0,  // 2: millrace.v1.CreateProcessInstancesRequest.items:type_name -> millrace.v1.CreateProcessInstanceRequest
 	4,  // 3: millrace.v1.CreateProcessInstancesResponse.results:type_name -> millrace.v1.CreateProcessInstancesResult
-	31, // 4: millrace.v1.CreateProcessInstancesResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 4: millrace.v1.CreateProcessInstancesResponse.positions:type_name -> millrace.v1.PositionToken
 	1,  // 5: millrace.v1.CreateProcessInstancesResult.instance:type_name -> millrace.v1.CreateProcessInstanceResponse
-	32, // 6: millrace.v1.PublishMessageRequest.message:type_name -> gateway_protocol.PublishMessageRequest
-	31, // 7: millrace.v1.PublishMessageResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 8: millrace.v1.CorrelateMessageResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 9: millrace.v1.CompleteUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 10: millrace.v1.AssignUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 11: millrace.v1.ClaimUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
-	33, // 12: millrace.v1.UpdateUserTaskRequest.changes:type_name -> gateway_protocol.JobResultCorrections
-	31, // 13: millrace.v1.UpdateUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
-	34, // 14: millrace.v1.EvaluateConditionalRequest.evaluation:type_name -> gateway_protocol.EvaluateConditionalRequest
-	35, // 15: millrace.v1.EvaluateConditionalResponse.process_instances:type_name -> gateway_protocol.ProcessInstanceReference
-	31, // 16: millrace.v1.EvaluateConditionalResponse.positions:type_name -> millrace.v1.PositionToken
+	33, // 6: millrace.v1.PublishMessageRequest.message:type_name -> gateway_protocol.PublishMessageRequest
+	32, // 7: millrace.v1.PublishMessageResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 8: millrace.v1.CorrelateMessageResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 9: millrace.v1.CompleteUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 10: millrace.v1.AssignUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 11: millrace.v1.ClaimUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
+	34, // 12: millrace.v1.UpdateUserTaskRequest.changes:type_name -> gateway_protocol.JobResultCorrections
+	32, // 13: millrace.v1.UpdateUserTaskResponse.positions:type_name -> millrace.v1.PositionToken
+	35, // 14: millrace.v1.EvaluateConditionalRequest.evaluation:type_name -> gateway_protocol.EvaluateConditionalRequest
+	36, // 15: millrace.v1.EvaluateConditionalResponse.process_instances:type_name -> gateway_protocol.ProcessInstanceReference
+	32, // 16: millrace.v1.EvaluateConditionalResponse.positions:type_name -> millrace.v1.PositionToken
 	20, // 17: millrace.v1.ActivateAdHocElementsRequest.elements:type_name -> millrace.v1.AdHocElement
-	31, // 18: millrace.v1.ActivateAdHocElementsResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 19: millrace.v1.UpdateJobResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 20: millrace.v1.PinClockResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 21: millrace.v1.AdvanceClockResponse.positions:type_name -> millrace.v1.PositionToken
-	31, // 22: millrace.v1.ResetClockResponse.positions:type_name -> millrace.v1.PositionToken
-	0,  // 23: millrace.v1.Commands.CreateProcessInstance:input_type -> millrace.v1.CreateProcessInstanceRequest
-	2,  // 24: millrace.v1.Commands.CreateProcessInstances:input_type -> millrace.v1.CreateProcessInstancesRequest
-	5,  // 25: millrace.v1.Commands.PublishMessage:input_type -> millrace.v1.PublishMessageRequest
-	7,  // 26: millrace.v1.Commands.CorrelateMessage:input_type -> millrace.v1.CorrelateMessageRequest
-	9,  // 27: millrace.v1.Commands.CompleteUserTask:input_type -> millrace.v1.CompleteUserTaskRequest
-	11, // 28: millrace.v1.Commands.AssignUserTask:input_type -> millrace.v1.AssignUserTaskRequest
-	13, // 29: millrace.v1.Commands.ClaimUserTask:input_type -> millrace.v1.ClaimUserTaskRequest
-	15, // 30: millrace.v1.Commands.UpdateUserTask:input_type -> millrace.v1.UpdateUserTaskRequest
-	17, // 31: millrace.v1.Commands.EvaluateConditional:input_type -> millrace.v1.EvaluateConditionalRequest
-	19, // 32: millrace.v1.Commands.ActivateAdHocElements:input_type -> millrace.v1.ActivateAdHocElementsRequest
-	22, // 33: millrace.v1.Commands.UpdateJob:input_type -> millrace.v1.UpdateJobRequest
-	24, // 34: millrace.v1.Commands.PinClock:input_type -> millrace.v1.PinClockRequest
-	26, // 35: millrace.v1.Commands.AdvanceClock:input_type -> millrace.v1.AdvanceClockRequest
-	28, // 36: millrace.v1.Commands.ResetClock:input_type -> millrace.v1.ResetClockRequest
-	1,  // 37: millrace.v1.Commands.CreateProcessInstance:output_type -> millrace.v1.CreateProcessInstanceResponse
-	3,  // 38: millrace.v1.Commands.CreateProcessInstances:output_type -> millrace.v1.CreateProcessInstancesResponse
-	6,  // 39: millrace.v1.Commands.PublishMessage:output_type -> millrace.v1.PublishMessageResponse
-	8,  // 40: millrace.v1.Commands.CorrelateMessage:output_type -> millrace.v1.CorrelateMessageResponse
-	10, // 41: millrace.v1.Commands.CompleteUserTask:output_type -> millrace.v1.CompleteUserTaskResponse
-	12, // 42: millrace.v1.Commands.AssignUserTask:output_type -> millrace.v1.AssignUserTaskResponse
-	14, // 43: millrace.v1.Commands.ClaimUserTask:output_type -> millrace.v1.ClaimUserTaskResponse
-	16, // 44: millrace.v1.Commands.UpdateUserTask:output_type -> millrace.v1.UpdateUserTaskResponse
-	18, // 45: millrace.v1.Commands.EvaluateConditional:output_type -> millrace.v1.EvaluateConditionalResponse
-	21, // 46: millrace.v1.Commands.ActivateAdHocElements:output_type -> millrace.v1.ActivateAdHocElementsResponse
-	23, // 47: millrace.v1.Commands.UpdateJob:output_type -> millrace.v1.UpdateJobResponse
-	25, // 48: millrace.v1.Commands.PinClock:output_type -> millrace.v1.PinClockResponse
-	27, // 49: millrace.v1.Commands.AdvanceClock:output_type -> millrace.v1.AdvanceClockResponse
-	29, // 50: millrace.v1.Commands.ResetClock:output_type -> millrace.v1.ResetClockResponse
-	37, // [37:51] is the sub-list for method output_type
-	23, // [23:37] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	32, // 18: millrace.v1.ActivateAdHocElementsResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 19: millrace.v1.UpdateJobResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 20: millrace.v1.PinClockResponse.positions:type_name -> millrace.v1.PositionToken
+	27, // 21: millrace.v1.AdvanceClockRequest.when_idle:type_name -> millrace.v1.IdleWait
+	32, // 22: millrace.v1.AdvanceClockResponse.positions:type_name -> millrace.v1.PositionToken
+	32, // 23: millrace.v1.ResetClockResponse.positions:type_name -> millrace.v1.PositionToken
+	0,  // 24: millrace.v1.Commands.CreateProcessInstance:input_type -> millrace.v1.CreateProcessInstanceRequest
+	2,  // 25: millrace.v1.Commands.CreateProcessInstances:input_type -> millrace.v1.CreateProcessInstancesRequest
+	5,  // 26: millrace.v1.Commands.PublishMessage:input_type -> millrace.v1.PublishMessageRequest
+	7,  // 27: millrace.v1.Commands.CorrelateMessage:input_type -> millrace.v1.CorrelateMessageRequest
+	9,  // 28: millrace.v1.Commands.CompleteUserTask:input_type -> millrace.v1.CompleteUserTaskRequest
+	11, // 29: millrace.v1.Commands.AssignUserTask:input_type -> millrace.v1.AssignUserTaskRequest
+	13, // 30: millrace.v1.Commands.ClaimUserTask:input_type -> millrace.v1.ClaimUserTaskRequest
+	15, // 31: millrace.v1.Commands.UpdateUserTask:input_type -> millrace.v1.UpdateUserTaskRequest
+	17, // 32: millrace.v1.Commands.EvaluateConditional:input_type -> millrace.v1.EvaluateConditionalRequest
+	19, // 33: millrace.v1.Commands.ActivateAdHocElements:input_type -> millrace.v1.ActivateAdHocElementsRequest
+	22, // 34: millrace.v1.Commands.UpdateJob:input_type -> millrace.v1.UpdateJobRequest
+	24, // 35: millrace.v1.Commands.PinClock:input_type -> millrace.v1.PinClockRequest
+	26, // 36: millrace.v1.Commands.AdvanceClock:input_type -> millrace.v1.AdvanceClockRequest
+	29, // 37: millrace.v1.Commands.ResetClock:input_type -> millrace.v1.ResetClockRequest
+	1,  // 38: millrace.v1.Commands.CreateProcessInstance:output_type -> millrace.v1.CreateProcessInstanceResponse
+	3,  // 39: millrace.v1.Commands.CreateProcessInstances:output_type -> millrace.v1.CreateProcessInstancesResponse
+	6,  // 40: millrace.v1.Commands.PublishMessage:output_type -> millrace.v1.PublishMessageResponse
+	8,  // 41: millrace.v1.Commands.CorrelateMessage:output_type -> millrace.v1.CorrelateMessageResponse
+	10, // 42: millrace.v1.Commands.CompleteUserTask:output_type -> millrace.v1.CompleteUserTaskResponse
+	12, // 43: millrace.v1.Commands.AssignUserTask:output_type -> millrace.v1.AssignUserTaskResponse
+	14, // 44: millrace.v1.Commands.ClaimUserTask:output_type -> millrace.v1.ClaimUserTaskResponse
+	16, // 45: millrace.v1.Commands.UpdateUserTask:output_type -> millrace.v1.UpdateUserTaskResponse
+	18, // 46: millrace.v1.Commands.EvaluateConditional:output_type -> millrace.v1.EvaluateConditionalResponse
+	21, // 47: millrace.v1.Commands.ActivateAdHocElements:output_type -> millrace.v1.ActivateAdHocElementsResponse
+	23, // 48: millrace.v1.Commands.UpdateJob:output_type -> millrace.v1.UpdateJobResponse
+	25, // 49: millrace.v1.Commands.PinClock:output_type -> millrace.v1.PinClockResponse
+	28, // 50: millrace.v1.Commands.AdvanceClock:output_type -> millrace.v1.AdvanceClockResponse
+	30, // 51: millrace.v1.Commands.ResetClock:output_type -> millrace.v1.ResetClockResponse
+	38, // [38:52] is the sub-list for method output_type
+	24, // [24:38] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_commands_proto_init() }
@@ -2166,6 +2251,7 @@ func file_millrace_v1_commands_proto_init() {
 	file_millrace_v1_commands_proto_msgTypes[4].OneofWrappers = []any{}
 	file_millrace_v1_commands_proto_msgTypes[11].OneofWrappers = []any{}
 	file_millrace_v1_commands_proto_msgTypes[22].OneofWrappers = []any{}
+	file_millrace_v1_commands_proto_msgTypes[26].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -2174,7 +2260,7 @@ func file_millrace_v1_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_commands_proto_rawDesc), len(file_millrace_v1_commands_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

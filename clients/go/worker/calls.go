@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"millrace.dev/clients/go/internal/hooks"
+	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
 )
@@ -34,8 +35,8 @@ type CallOptions struct {
 
 func (o CallOptions) entry(jobType string, job millrace.JobOptions) *millracepb.CallEntry {
 	entry := &millracepb.CallEntry{
-		TimeoutMs: optionalMs(o.Timeout), DelayMs: optionalMs(o.Delay),
-		KeepCompletedMs: optionalMs(cmp.Or(o.KeepCompleted, job.KeepCompleted)), KeepFailedMs: optionalMs(cmp.Or(o.KeepFailed, job.KeepFailed)),
+		TimeoutMs: millis.Optional(o.Timeout), DelayMs: millis.Optional(o.Delay),
+		KeepCompletedMs: millis.Optional(cmp.Or(o.KeepCompleted, job.KeepCompleted)), KeepFailedMs: millis.Optional(cmp.Or(o.KeepFailed, job.KeepFailed)),
 	}
 	if !o.At.IsZero() {
 		entry.AtMs = proto.Int64(max(0, o.At.UnixMilli()))

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -31,7 +32,7 @@ func Receive[T any](ctx context.Context, timeout time.Duration, names ...string)
 	if len(names) == 0 || len(names) > receiveNamesMax || names[0] == "" {
 		return message, false, refuseIn(ctx, fmt.Errorf("expected 1 to %d names to receive, none empty, but got %q", receiveNamesMax, names))
 	}
-	entry := &millracepb.NewEntry{Receive: &millracepb.ReceiveEntry{Names: names, TimeoutMs: optionalMs(timeout)}}
+	entry := &millracepb.NewEntry{Receive: &millracepb.ReceiveEntry{Names: names, TimeoutMs: millis.Optional(timeout)}}
 	return awaitEntry[Message[T]](ctx, waitKind, "receive:"+strings.Join(names, ","), &use{entry: entry, role: receiveRole})
 }
 

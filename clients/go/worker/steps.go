@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
@@ -134,16 +135,8 @@ func WaitFor[T any](ctx context.Context, name string, wait Wait) (message T, arr
 	if wait.CorrelationKey == "" {
 		return message, false, refuseIn(ctx, fmt.Errorf("expected a correlation key for the wait %q, but it is empty", name))
 	}
-	entry := &millracepb.WaitEntry{MessageName: wait.Message, CorrelationKey: wait.CorrelationKey, TimeoutMs: optionalMs(wait.Timeout)}
+	entry := &millracepb.WaitEntry{MessageName: wait.Message, CorrelationKey: wait.CorrelationKey, TimeoutMs: millis.Optional(wait.Timeout)}
 	return awaitEntry[T](ctx, waitKind, name, &use{entry: &millracepb.NewEntry{Kind: &millracepb.NewEntry_Wait{Wait: entry}}})
-}
-
-// optionalMs returns nil for 0, and 0 for a negative duration.
-func optionalMs(duration time.Duration) *int64 {
-	if duration == 0 {
-		return nil
-	}
-	return proto.Int64(max(0, duration.Milliseconds()))
 }
 
 // awaitEntry returns the value of a use that has no code.

@@ -2,6 +2,7 @@
 package hooks
 
 import (
+	"context"
 	"time"
 
 	"google.golang.org/grpc"
@@ -21,3 +22,16 @@ type Encoded string
 
 // Later is the result of a handler whose job another program completes.
 type Later struct{}
+
+// A Transport is what package api needs of a client. Its errors are of the type *millrace.Error.
+type Transport interface {
+	// Call has the retries of the client. wait is how long the gateway may hold it.
+	Call(ctx context.Context, path string, request, answer any, wait time.Duration) error
+	// Tenant returns that of the client for an empty id.
+	Tenant(id string) string
+	// Encode writes variables, which go to the broker with these keys in plain.
+	Encode(ctx context.Context, tenantID string, values any, keys []string) (string, error)
+	Decode(ctx context.Context, text string, target any) error
+	// Invalid returns the error for a request that cannot be written.
+	Invalid(err error) error
+}

@@ -1,0 +1,95 @@
+/** Writes Go's package `api`. Its hand-written part is clients/go/api/client.go and convert.go. */
+import type { Call, Emitter, Enum, Message, OutputFile } from '../model.ts';
+import { camel, GENERATED } from '../text.ts';
+import { enumTable, reader, writer } from './go/conversions.ts';
+import { typeOf } from './go/fields.ts';
+import { block, comment, docComment, exported, spaced, wireField, wireType } from './go/names.ts';
+
+const IMPORTS = [
+  ['context', 'crypto/rand', 'encoding/json', 'iter', 'time'],
+  ['millrace.dev/clients/go/gatewaypb', 'millrace.dev/clients/go/millracepb'],
+];
+
+export const emitter: Emitter = {
+  methodName: (call) => exported(call.name),
+  emit: ({ calls, messages, enums }) => [
+    file(
+      'api/calls.gen.go',
+      calls.flatMap((call) => [method(call), ...iterator(call)]),
+    ),
+    file('api/types.gen.go', [...enums.map(enumType), ...messages.map(struct)]),
+    file('api/wire.gen.go', [
+      ...enums.map(enumTable),
+      ...messages.filter(({ isSent }) => isSent).map(writer),
+      ...messages.filter(({ isReceived }) => isReceived).map(reader),
+    ]),
+    file('millrace/unrepeatable.gen.go', [unrepeatable(calls)]),
+  ],
+};
+
+function file(path: string, declarations: readonly (readonly string[])[]): OutputFile {
+  const code = declarations.flat().filter((line) => !line.trim().startsWith('//'));
+  const isUsed = (name: string) => new RegExp(`\\b${name.split('/').at(-1)}\\.[A-Z]`).test(code.join('\n'));
+  const groups = IMPORTS.map((names) => names.filter(isUsed).map((name) => `"${name}"`)).filter((names) => names.length > 0);
+  const imports = groups.length > 0 ? [block('import (', spaced(groups), ')')] : [];
+  return { path, content: `${spaced([[`// ${GENERATED}`], [`package ${path.split('/')[0]}`], ...imports, ...declarations]).join('\n')}\n` };
+}
+
+function method({ name, doc, path, request, response, requestId, wait }: Call): string[] {
+  const result = exported(response.name);
+  const id = requestId && wireField(requestId.wireName);
+  const waited = wait ? `waitOf(w.Get${wireField(wait.field.wireName)}(), ${wait.defaultMs})` : '0';
+  return [
+    ...docComment(exported(name), doc, true),
+    ...block(`func (client Client) ${exported(name)}(ctx context.Context, request ${exported(request.name)}) (${result}, error) {`, [
+      'c := client.converter(ctx)',
+      `w, answer := request.toWire(c), &${wireType(response.wire)}{}`,
+      ...(id ? block(`if w.Get${id}() == "" {`, [`w.${id} = ${requestId.hasPresence ? 'Ptr(rand.Text())' : 'rand.Text()'}`]) : []),
+      ...block(`if err := c.call("${path}", w, answer, ${waited}); err != nil {`, [`return ${result}{}, err`]),
+      `return ${camel(response.name)}From(c, answer), nil`,
+    ]),
+  ];
+}
+
+function iterator({ name, request, response, pages }: Call): string[][] {
+  if (pages === undefined) return [];
+  const [single, items, token] = [exported(name), typeOf(pages.items, response), exported(pages.token.name)];
+  const parameters = `ctx context.Context, request ${exported(request.name)}`;
+  const fetch = [
+    'next := request',
+    `next.${token} = token`,
+    `page, err := client.${single}(ctx, next)`,
+    `return page.${exported(pages.items.name)}, page.${exported(pages.nextToken.name)}, err`,
+  ];
+  return [
+    [
+      `// ${single}All iterates over all pages of [Client.${single}], and fetches each when it is needed. An error ends it.`,
+      ...block(
+        `func (client Client) ${single}All(${parameters}) iter.Seq2[${items.slice(2)}, error] {`,
+        block(`return allPages(request.${token}, func(token string) (${items}, string, error) {`, fetch, '})'),
+      ),
+    ],
+  ];
+}
+
+function struct(message: Message): string[] {
+  const fields = message.fields.map((field) => {
+    const isUnsaid = field.isRequired && message.isSent && !field.doc.join().includes('Required');
+    return [...comment([...field.doc, ...(isUnsaid ? ['Required.'] : [])]), `${exported(field.name)} ${typeOf(field, message)}`];
+  });
+  const name = exported(message.name);
+  return [...docComment(name, message.doc), ...block(`type ${name} struct {`, spaced([['_ extensible'], ...fields]))];
+}
+
+function enumType({ name, doc, values }: Enum): string[] {
+  const type = exported(name);
+  const constants = values
+    .filter((value) => value.name !== 'unspecified')
+    .map((value) => [...comment(value.doc), `${type}${exported(value.name)} ${type} = "${value.name.replaceAll('_', '-')}"`]);
+  return [...docComment(type, doc), `type ${type} string`, '', ...block('const (', spaced(constants), ')')];
+}
+
+function unrepeatable(calls: readonly Call[]): string[] {
+  const paths = calls.filter(({ idempotent }) => !idempotent).map(({ path }) => `"${path}",`);
+  return ['// unrepeatable are the calls that the contract does not mark as idempotent.', ...block('var unrepeatable = []string{', paths)];
+}
