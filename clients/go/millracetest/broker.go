@@ -8,14 +8,13 @@
 //		// The reminder was sent.
 //	}
 //
-// The broker is the program `millrace` of the npm package @millrace/broker, so the machine needs
+// [InMemory] is enough for jobs and steps. The broker of [Start] is the program `millrace` of the npm package @millrace/broker, so the machine needs
 // Node. The environment variable MILLRACE_BROKER names the command that starts it, such as
 // "node /src/millrace/broker/bin/millrace.js". Default: "npx --no-install millrace".
 package millracetest
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"io"
 	"os"
@@ -29,7 +28,6 @@ import (
 	"time"
 
 	"millrace.dev/clients/go/millrace"
-	"millrace.dev/clients/go/millracepb"
 )
 
 const (
@@ -51,6 +49,9 @@ type Broker struct {
 	// process is the running program; ended is closed when it has ended.
 	process *exec.Cmd
 	ended   chan struct{}
+	// isServed: Serve runs workers, with these job types.
+	isServed bool
+	jobTypes []string
 }
 
 // Start starts a broker with a data folder of its own.
@@ -58,35 +59,30 @@ func Start(t testing.TB) *Broker {
 	t.Helper()
 	b := &Broker{test: t, folder: t.TempDir()}
 	b.run("0")
+	t.Cleanup(func() { b.stop(syscall.SIGTERM) })
+	b.connect()
+	return b
+}
+
+func (b *Broker) connect() {
+	b.test.Helper()
 	client, err := millrace.New(millrace.Options{Addresses: []string{"grpc://" + b.Address}, Auth: millrace.NoAuth()})
 	if err != nil {
-		t.Fatal(err)
+		b.test.Fatal(err)
 	}
 	b.client = client
-	t.Cleanup(func() {
-		_ = client.Close()
-		b.stop(syscall.SIGTERM)
-	})
-	return b
+	b.test.Cleanup(func() { _ = client.Close() })
 }
 
 // Client returns a client of this broker. It is closed when the test ends.
 func (b *Broker) Client() *millrace.Client { return b.client }
 
-// Advance moves the clock of the broker. Timers that are due by then fire.
-func (b *Broker) Advance(duration time.Duration) {
-	b.test.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
-	defer cancel()
-	commands := millracepb.NewCommandsClient(b.client.Conn())
-	if _, err := commands.AdvanceClock(ctx, &millracepb.AdvanceClockRequest{DurationMs: duration.Milliseconds()}); err != nil {
-		b.test.Fatal(err)
-	}
-}
-
 // Restart kills the broker, as a crash does, and starts it again at the same address with its data.
 func (b *Broker) Restart() {
 	b.test.Helper()
+	if b.folder == "" {
+		b.test.Fatal("expected a broker that keeps its data, but this one is in memory. Use millracetest.Start")
+	}
 	b.stop(syscall.SIGKILL)
 	_, port, _ := strings.Cut(b.Address, ":")
 	b.run(port)

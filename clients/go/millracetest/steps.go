@@ -4,10 +4,13 @@ package millracetest
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/worker"
 )
 
 const (
@@ -19,6 +22,12 @@ const (
 // Serve runs a worker until the test ends. Between two steps it gives each job back, as a shutdown does, so a handler that does not
 // survive a replay fails in the test.
 func (b *Broker) Serve(w interface{ Run(context.Context) error }) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.isServed = true
+	if own, hasTypes := w.(interface{ Metrics() worker.Metrics }); hasTypes {
+		b.jobTypes = slices.AppendSeq(b.jobTypes, maps.Keys(own.Metrics().Types))
+	}
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
@@ -29,7 +38,7 @@ func (b *Broker) Serve(w interface{ Run(context.Context) error }) {
 	b.test.Cleanup(func() { <-stopped })
 }
 
-// AwaitSleeping waits until a run is parked in a sleep, wait or call, so that [Broker.Advance] counts for it. The test fails if the
+// AwaitSleeping waits until a run is parked in a sleep, wait or call. The test fails if the
 // run ends or fails first, and after a minute.
 func (b *Broker) AwaitSleeping(key int64) {
 	b.test.Helper()

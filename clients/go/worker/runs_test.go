@@ -10,6 +10,7 @@ import (
 
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/millracetest"
 	"millrace.dev/clients/go/worker"
 )
 
@@ -146,6 +147,8 @@ func testCheckReplay(r *rig) {
 
 func testReplayAfterEachStep(r *rig) {
 	var runs atomic.Int32
+	// Serve would make the shared broker wait in each Advance.
+	r = newRig(r.T, millracetest.InMemory(r.T))
 	w := worker.New(r.broker.Client(), r.options)
 	w.Handle(r.Name(), func(ctx context.Context, _ *worker.Job) (any, error) {
 		return is(runs.Add(1)), errors.Join(r.step(ctx, "a", nil), r.step(ctx, "b", nil), r.step(ctx, "c", nil))

@@ -1,0 +1,76 @@
+// The runs that a handler calls. A job whose type is the id of a process stands in for that process.
+
+package memory
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/millracepb"
+)
+
+const (
+	concurrencyDefault = 100
+	// pageBytesMax ends a page of outcomes.
+	pageBytesMax = 1 << 20
+)
+
+func (r *run) call(entry *openEntry, call *millracepb.CallEntry, input string) {
+	child := r.start(&millracepb.EnqueueJobRequest{
+		Type: cmp.Or(call.GetJobType(), call.GetNewerJobType(), call.GetProcessId()), Variables: input, TenantId: r.request.TenantId,
+		DelayMs: call.GetDelayMs(), AtMs: call.AtMs,
+		Tags: &millracepb.RunTags{Values: slices.Concat(r.request.Tags.GetValues(), call.Tags.GetValues())},
+		Options: &millracepb.JobOptions{
+			Attempts: &call.Attempts, BackoffFromMs: &call.BackoffFromMs, BackoffToMs: &call.BackoffToMs, FailWhenExhausted: call.FailWhenExhausted,
+		},
+	})
+	child.isCalled, entry.children = true, append(entry.children, child)
+}
+
+func (r *run) callResult(entry *openEntry) *millracepb.JournalEntry {
+	if len(entry.children) == 0 {
+		r.call(entry, entry.GetCall(), entry.GetCall().Variables)
+	}
+	switch child := entry.children[0]; {
+	case child.state == ended:
+		return child.outcome
+	case entry.dueAt <= r.now:
+		child.cancel()
+		return failure("TimeoutError", "the call has timed out")
+	}
+	return nil
+}
+
+func (r *run) fanOutResult(entry *openEntry) *millracepb.JournalEntry {
+	all := entry.CallAll
+	if len(all.Inputs) < int(all.Total) {
+		return nil
+	}
+	var outcomes []*millracepb.JournalEntry
+	for _, child := range entry.children {
+		if child.state == ended {
+			outcomes = append(outcomes, child.outcome)
+		}
+	}
+	for len(entry.children) < min(len(all.Inputs), len(outcomes)+int(cmp.Or(all.Concurrency, concurrencyDefault))) {
+		r.call(entry, all.Call, all.Inputs[len(entry.children)])
+	}
+	if len(outcomes) < len(all.Inputs) {
+		return nil
+	}
+	r.fanOuts = append(r.fanOuts, outcomes)
+	return &millracepb.JournalEntry{FanOut: &millracepb.FanOut{Number: uint32(len(r.fanOuts)), Total: all.Total, Digest: all.Digest}}
+}
+
+func (b *broker) readOutcomes(_ context.Context, request *millracepb.ReadOutcomesRequest) (*millracepb.ReadOutcomesResponse, error) {
+	page, size := &millracepb.ReadOutcomesResponse{}, 0
+	return page, b.withJob(request.JobKey, request.LeaseToken, func(r *run) {
+		for _, outcome := range r.fanOuts[request.FanOut-1][request.Offset:] {
+			if size < pageBytesMax {
+				page.Outcomes, size = append(page.Outcomes, outcome), size+proto.Size(outcome)
+			}
+		}
+	})
+}

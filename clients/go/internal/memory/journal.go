@@ -1,0 +1,195 @@
+// The entries of a run, and when they settle.
+
+package memory
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/millracepb"
+)
+
+const (
+	stepKind  = millracepb.EntryKind_ENTRY_KIND_STEP
+	sleepKind = millracepb.EntryKind_ENTRY_KIND_SLEEP
+	waitKind  = millracepb.EntryKind_ENTRY_KIND_WAIT
+	callKind  = millracepb.EntryKind_ENTRY_KIND_CALL
+)
+
+type journal struct {
+	settled []*millracepb.JournalEntry
+	// open are sorted by their due times.
+	open        []*openEntry
+	fanOuts     [][]*millracepb.JournalEntry
+	parkDelayMs uint32
+	// hasProgress: the attempts are to be renewed. isUndoDelivered: the present attempt knows of the undo.
+	hasProgress, hasUndos, isUndoDelivered bool
+}
+
+type openEntry struct {
+	*millracepb.NewEntry
+	dueAt int64
+	// since is the number of entries that had settled at its start.
+	since    int
+	children []*run
+}
+
+// identityOf returns a settled entry without a result.
+func identityOf(entry *millracepb.NewEntry) *millracepb.JournalEntry {
+	identity := &millracepb.JournalEntry{Kind: stepKind, Name: entry.Name, Occurrence: entry.Occurrence}
+	switch {
+	case entry.GetSleep() != nil:
+		identity.Kind = sleepKind
+	case entry.GetWait() != nil, entry.Receive != nil:
+		identity.Kind = waitKind
+	case entry.GetCall() != nil, entry.CallAll != nil:
+		identity.Kind = callKind
+	}
+	return identity
+}
+
+func (r *run) journalState() *millracepb.JournalState {
+	state := &millracepb.JournalState{Settled: r.settled, ParkDelayMs: r.parkDelayMs, Open: &millracepb.OpenEntries{}, Undoing: &r.isUndoDelivered}
+	for _, entry := range r.open {
+		if len(entry.children) > 0 {
+			state.Open.Entries = append(state.Open.Entries, identityOf(entry.NewEntry))
+		}
+	}
+	return state
+}
+
+func (b *broker) writeJournal(_ context.Context, request *millracepb.WriteJournalRequest) (*millracepb.WriteJournalResponse, error) {
+	answer := &millracepb.WriteJournalResponse{}
+	return answer, b.withJob(request.JobKey, request.LeaseToken, func(r *run) {
+		if delay := request.ResumeWithParkDelayMs; delay > 0 {
+			r.parkDelayMs = max(r.parkDelayMs, delay)
+			r.wake()
+		}
+		for _, entry := range request.Entries {
+			if r.state == active {
+				r.add(entry, int(request.Known))
+			}
+		}
+		b.react()
+		if r.state == active && request.Park && len(r.settled) <= int(request.Known) {
+			r.state = parked
+			if r.renewAttempts(); r.outcome != nil {
+				r.wake()
+			}
+		}
+		if answer.Parked = r.state != active; !answer.Parked {
+			answer.Settled = r.settled[min(int(request.Known), len(r.settled)):]
+		}
+	})
+}
+
+func (r *run) renewAttempts() {
+	if r.hasProgress {
+		r.retries, r.hasProgress = r.attempts(), false
+	}
+}
+
+func (r *run) wake() {
+	if r.state == parked {
+		r.state = waiting
+	}
+}
+
+func (r *run) add(entry *millracepb.NewEntry, known int) {
+	own := identityOf(entry)
+	isSame := func(other *millracepb.JournalEntry) bool {
+		return other.Kind == own.Kind && other.Name == own.Name && other.Occurrence == own.Occurrence
+	}
+	if index := slices.IndexFunc(r.open, func(other *openEntry) bool { return isSame(identityOf(other.NewEntry)) }); index >= 0 {
+		if all := r.open[index].CallAll; all != nil && len(all.Inputs) == int(entry.CallAll.GetOffset()) {
+			all.Inputs = append(all.Inputs, entry.CallAll.GetInputs()...)
+		}
+		return
+	}
+	if slices.ContainsFunc(r.settled, isSame) || (r.outcome != nil && (own.Kind != stepKind || entry.Restart != nil)) {
+		return
+	}
+	if !strings.HasPrefix(entry.Name, "millrace:") {
+		r.loseReceives(own, known)
+		r.hasProgress = r.hasProgress || (own.Kind != sleepKind && entry.GetStep().GetFailure() == nil)
+	}
+	switch step := entry.GetStep(); {
+	case entry.Restart != nil:
+		r.begin(entry.Restart.Variables)
+	case entry.Undo.GetFinished():
+		r.end(r.outcome)
+	case own.Kind == stepKind:
+		own.Value, own.Failure, own.HasUndo = step.GetValue(), step.GetFailure(), proto.Bool(step.GetHasUndo())
+		r.settled, r.hasUndos = append(r.settled, own), r.hasUndos || entry.Undo != nil
+	default:
+		r.open = append(r.open, &openEntry{NewEntry: entry, dueAt: r.dueOf(entry), since: len(r.settled)})
+		slices.SortStableFunc(r.open, func(a, b *openEntry) int { return cmp.Compare(a.dueAt, b.dueAt) })
+	}
+}
+
+func (r *run) dueOf(entry *millracepb.NewEntry) int64 {
+	var timeoutMs *int64
+	switch {
+	case entry.GetSleep() != nil:
+		return cmp.Or(entry.GetSleep().GetUntilMs(), r.now+entry.GetSleep().GetDurationMs())
+	case entry.GetWait() != nil:
+		timeoutMs = entry.GetWait().TimeoutMs
+	case entry.GetCall() != nil:
+		timeoutMs = entry.GetCall().TimeoutMs
+	case entry.Receive != nil:
+		timeoutMs = entry.Receive.TimeoutMs
+	}
+	if timeoutMs == nil {
+		return never
+	}
+	return r.now + *timeoutMs
+}
+
+// settleNext reports whether it has settled an entry.
+func (r *run) settleNext() bool {
+	for _, entry := range r.open {
+		if result := r.resultOf(entry); result != nil {
+			r.settle(entry, result)
+			return true
+		}
+	}
+	return false
+}
+
+// resultOf returns nil while the entry stays open.
+func (r *run) resultOf(entry *openEntry) (result *millracepb.JournalEntry) {
+	switch {
+	case entry.CallAll != nil:
+		return r.fanOutResult(entry)
+	case entry.GetCall() != nil:
+		return r.callResult(entry)
+	case entry.GetWait() != nil:
+		result = r.takePublished(entry)
+	case entry.Receive != nil:
+		result = r.takeSent(entry)
+	}
+	if result == nil && entry.dueAt <= r.now {
+		return &millracepb.JournalEntry{}
+	}
+	return result
+}
+
+func (r *run) settle(entry *openEntry, result *millracepb.JournalEntry) {
+	own := identityOf(entry.NewEntry)
+	proto.Merge(own, result)
+	r.settled, r.open = append(r.settled, own), slices.DeleteFunc(r.open, func(other *openEntry) bool { return other == entry })
+	r.wake()
+}
+
+// withdraw closes the open entries, and cancels what they have called.
+func (r *run) withdraw() {
+	for _, entry := range r.open {
+		for _, child := range entry.children {
+			child.cancel()
+		}
+	}
+	r.open = nil
+}

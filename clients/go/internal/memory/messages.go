@@ -1,0 +1,92 @@
+// Published messages, and the mailboxes of runs.
+
+package memory
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/millracepb"
+)
+
+// A message has the JSON of a received one.
+type message struct {
+	Name string          `json:"name"`
+	Data json.RawMessage `json:"data"`
+
+	id, correlationKey string
+	keptUntil          int64
+	// takers are job types, each of which gets a published message once.
+	takers []string
+}
+
+func (b *broker) publishMessage(_ context.Context, request *gatewaypb.PublishMessageRequest) (*gatewaypb.PublishMessageResponse, error) {
+	own := &message{
+		Name: request.Name, Data: []byte(cmp.Or(request.Variables, "{}")), id: request.MessageId, correlationKey: request.CorrelationKey, keptUntil: never,
+	}
+	if own.id != "" && slices.ContainsFunc(b.messages, func(m *message) bool { return m.id == own.id && b.fits(m, own.Name, own.correlationKey) }) {
+		return nil, status.Errorf(codes.AlreadyExists, "expected a new message, but one with the id %q is kept", own.id)
+	}
+	b.messages = append(b.messages, own)
+	b.react()
+	own.keptUntil = b.now + request.TimeToLive
+	return &gatewaypb.PublishMessageResponse{Key: b.newKey()}, nil
+}
+
+func (b *broker) fits(m *message, name, correlationKey string) bool {
+	return m.Name == name && m.correlationKey == correlationKey && m.keptUntil > b.now
+}
+
+func (r *run) takePublished(entry *openEntry) *millracepb.JournalEntry {
+	wait := entry.GetWait()
+	for _, m := range r.messages {
+		if r.fits(m, cmp.Or(wait.MessageName, entry.Name), wait.CorrelationKey) && !slices.Contains(m.takers, r.jobType) {
+			m.takers = append(m.takers, r.jobType)
+			return &millracepb.JournalEntry{Value: string(m.Data)}
+		}
+	}
+	return nil
+}
+
+func (b *broker) sendToRun(_ context.Context, request *millracepb.SendToRunRequest) (*millracepb.SendToRunResponse, error) {
+	r := b.openRun(request.Ref)
+	isNew := r == nil
+	if isNew && request.OrEnqueue == nil {
+		return nil, status.Error(codes.NotFound, "expected an open run, but there is none")
+	}
+	if isNew {
+		r = b.start(request.OrEnqueue)
+	}
+	r.mailbox = append(r.mailbox, &message{Name: request.Name, Data: []byte(cmp.Or(request.Data, "{}"))})
+	return &millracepb.SendToRunResponse{Key: r.key, Enqueued: isNew}, nil
+}
+
+// takeSent takes nothing for a receive that may have lost a race, until the handler waits again.
+func (r *run) takeSent(entry *openEntry) *millracepb.JournalEntry {
+	index := slices.IndexFunc(r.mailbox, func(m *message) bool { return slices.Contains(entry.Receive.Names, m.Name) })
+	if index < 0 || (len(r.settled) > entry.since && r.state != parked) {
+		return nil
+	}
+	result := &millracepb.JournalEntry{Value: textOf(r.mailbox[index])}
+	r.mailbox = slices.Delete(r.mailbox, index, index+1)
+	return result
+}
+
+// loseReceives ends those whose handler adds an entry after it has got another result. The tries of a step are one result.
+func (r *run) loseReceives(added *millracepb.JournalEntry, known int) {
+	isRetry := slices.ContainsFunc(r.settled, func(other *millracepb.JournalEntry) bool {
+		return other.Kind == stepKind && other.Name == added.Name && other.Failure != nil
+	})
+	isResult := func(other *millracepb.JournalEntry) bool { return !strings.HasPrefix(other.Name, "millrace:") }
+	for _, entry := range slices.Clone(r.open) {
+		if entry.Receive != nil && !isRetry && slices.ContainsFunc(r.settled[min(entry.since, known):known], isResult) {
+			r.settle(entry, failure("Lost", "the receive has lost a race"))
+		}
+	}
+}
