@@ -13,7 +13,10 @@ run_tests() { go test -race -count=1 -vet=off "$@" ./...; }
 
 # A race ends a worker at once, so that its scenario fails. By default the detector would also delay each exit by a second.
 export GORACE="halt_on_error=1 atexit_sleep_ms=0"
+(cd internal/application && run_tests)
 if [ "$1" = full ]; then
+  # The AWS SDK takes long to compile.
+  (cd s3store && go vet ./... && run_tests)
   run_tests
   conformance "$BUILT/worker" --job-stream
   conformance "$BUILT/worker"

@@ -1,0 +1,135 @@
+// Package outbox writes commands as rows of PostgreSQL, in the transaction of the caller. Each committed row takes effect once,
+// and a rolled-back one never.
+//
+//	tx, err := db.BeginTx(ctx, nil)
+//	...
+//	_, err = outbox.SQL(tx).Enqueue(ctx, sendMail.Request(mail))
+//	...
+//	err = tx.Commit()
+//
+// The table, and the relay in TypeScript or Python that sends its rows, are described in docs/guide/outbox.md. The codec and the
+// default tenant are those of the relay's client.
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"millrace.dev/clients/go/internal/millis"
+	"millrace.dev/clients/go/internal/variables"
+	"millrace.dev/clients/go/millrace"
+)
+
+// PostgreSQL cuts names at 63 bytes, and that of the index has 4 more.
+var tableForm = regexp.MustCompile(`^([a-z_][a-z\d_]{0,62}\.)?[a-z_][a-z\d_]{0,58}$`)
+
+// An Outbox belongs to one transaction. Each command inserts a row, and returns its id. It fails with millrace.InvalidArgument
+// before any statement, or with the error of the database.
+type Outbox struct {
+	exec  func(ctx context.Context, statement string, values ...any) error
+	table string
+}
+
+// A SQLTx is a transaction of database/sql, or of a library on top of it. Commit is never called: it keeps a pool from compiling.
+type SQLTx interface {
+	ExecContext(ctx context.Context, statement string, values ...any) (sql.Result, error)
+	Commit() error
+}
+
+// A PgxTx is a pgx.Tx. Commit is never called: it keeps a pool or a connection from compiling.
+type PgxTx[Tag any] interface {
+	Exec(ctx context.Context, statement string, values ...any) (Tag, error)
+	Commit(ctx context.Context) error
+}
+
+// SQL returns the outbox of a transaction of database/sql.
+func SQL(tx SQLTx) Outbox { return over(tx.ExecContext) }
+
+// Pgx returns the outbox of a transaction of pgx.
+func Pgx[Tag any](tx PgxTx[Tag]) Outbox { return over(tx.Exec) }
+
+func over[Result any](exec func(context.Context, string, ...any) (Result, error)) Outbox {
+	return Outbox{table: "millrace_outbox", exec: func(ctx context.Context, statement string, values ...any) error {
+		_, err := exec(ctx, statement, values...)
+		return err
+	}}
+}
+
+// WithTable returns a copy for another table, such as "app.outbox". Default: millrace_outbox.
+func (o Outbox) WithTable(table string) Outbox {
+	o.table = table
+	return o
+}
+
+// Enqueue writes a job. Its ID is by default that of the row, its Delay counts from this call, and KeepID is at least 10 minutes.
+// It can have no Debounce. Only a TypeScript relay sends a job with an option of feature level 4.
+func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (id string, err error) {
+	if err := checkJob(&request); err != nil {
+		return "", err
+	}
+	return o.insert(ctx, "job", request.Type, request.Variables, jobOptions(&request))
+}
+
+// CreateInstance writes the start of a process, whose instance gets the tag "outbox:" + id. The request can have no
+// ProcessDefinitionKey, Tags or RequestID.
+func (o Outbox) CreateInstance(ctx context.Context, request millrace.CreateInstanceRequest) (id string, err error) {
+	if request.ProcessDefinitionKey != 0 || len(request.Tags) > 0 || request.RequestID != "" {
+		return "", invalid("expected an instance without ProcessDefinitionKey, Tags and RequestID, which a row cannot hold")
+	}
+	options := rowOptions{TenantID: request.TenantID, Version: request.Version, BusinessID: request.BusinessID}
+	return o.insert(ctx, "instance", request.ProcessID, request.Variables, options)
+}
+
+// PublishMessage writes a message. Its MessageID is by default that of the row. Its TimeToLive is by default 24 hours, and at
+// least 10 minutes. It can have no RequestID.
+func (o Outbox) PublishMessage(ctx context.Context, request millrace.PublishMessageRequest) (id string, err error) {
+	if request.RequestID != "" {
+		return "", invalid("expected a message without a RequestID, which a row cannot hold. Use MessageID")
+	}
+	options := rowOptions{
+		TenantID: request.TenantID, ID: request.MessageID, KeepMs: millis.Optional(request.TimeToLive), CorrelationKey: request.CorrelationKey,
+	}
+	return o.insert(ctx, "message", request.Name, request.Variables, options)
+}
+
+func (o Outbox) insert(ctx context.Context, kind, name string, values any, options rowOptions) (string, error) {
+	text, valuesErr := variables.Encode(values)
+	optionsText, optionsErr := variables.Encode(options)
+	switch err := cmp.Or(valuesErr, optionsErr); {
+	case err != nil:
+		return "", invalid("%v", err)
+	case !tableForm.MatchString(o.table):
+		return "", invalid("expected a table such as millrace_outbox or app.outbox, in small letters, but got %q", o.table)
+	case name == "":
+		return "", invalid("expected the name of the %s, but it is empty", kind)
+	case options.KeepMs != nil && *options.KeepMs < keepMin.Milliseconds():
+		return "", invalid("expected the id to be kept for at least %s, to detect a repeat, but got %d ms", keepMin, *options.KeepMs)
+	case strings.Contains(text, variables.EnvelopeMember) && strings.Contains(text, `"sha256":`):
+		return "", invalid("expected no stored value in a row, where millrace sweep would not see it. Encode with a codec that only seals")
+	}
+	// Texts pass through every driver and mode of PgBouncer.
+	statement := `INSERT INTO "` + strings.Replace(o.table, ".", `"."`, 1) + `" (id, kind, name, variables, options) ` +
+		`VALUES ($1::text::uuid, $2::text, $3::text, $4::text::json, $5::text::json)`
+	id := randomUUID()
+	if err := o.exec(ctx, statement, id, kind, name, cmp.Or(text, "{}"), optionsText); err != nil {
+		return "", fmt.Errorf("the %s %q was not written to the outbox: %w", kind, name, err)
+	}
+	return id, nil
+}
+
+// randomUUID follows RFC 9562, section 5.4.
+func randomUUID() string {
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // It never fails.
+	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
+	return fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
+}
+
+func invalid(format string, values ...any) error {
+	return &millrace.Error{Code: millrace.InvalidArgument, Reason: fmt.Sprintf(format, values...)}
+}

@@ -1,0 +1,45 @@
+package outbox_test
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/outbox"
+)
+
+// brokenTx fails each statement. The tests with PostgreSQL are in internal/application.
+type brokenTx struct{ outbox.SQLTx }
+
+func (brokenTx) ExecContext(context.Context, string, ...any) (sql.Result, error) {
+	return nil, sql.ErrTxDone
+}
+
+func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
+	box := outbox.SQL(brokenTx{})
+	ten := slices.Repeat(millrace.Tags{"a"}, 10)
+	for _, request := range []millrace.EnqueueRequest{
+		{Variables: 1}, {ID: "\xff"}, {ID: "a", Debounce: time.Second}, {KeepID: -1}, {KeepID: time.Minute}, {Delay: -time.Second},
+		{ID: "a", Sequence: "s"}, {IfExists: millrace.IfExistsFail}, {ID: "a", IfExists: "drop"}, {Queue: "a\n"},
+		{Tags: &millrace.Tags{"1"}}, {Tags: &ten, Sequence: "s"}, {At: time.Unix(time.Now().UnixMilli(), 0)},
+		{Options: millrace.JobOptions{Backoff: millrace.Backoff{From: time.Hour, To: time.Second}}},
+		{Variables: json.RawMessage(`{"scan":{"millrace:codec":{"sha256":"00"}}}`)},
+	} {
+		request.Type = "mail"
+		if _, err := box.Enqueue(t.Context(), request); !errors.Is(err, millrace.InvalidArgument) {
+			t.Errorf("expected a refusal of %+v, but got %v", request, err)
+		}
+	}
+	good := millrace.EnqueueRequest{Type: "mail", Tags: &ten}
+	if _, err := box.WithTable(`My "outbox"`).Enqueue(t.Context(), good); !errors.Is(err, millrace.InvalidArgument) {
+		t.Errorf("expected a refusal of the table, but got %v", err)
+	}
+	if _, err := box.Enqueue(t.Context(), good); !errors.Is(err, sql.ErrTxDone) {
+		t.Errorf("expected the error of the database, but got %v", err)
+	}
+}

@@ -1,0 +1,96 @@
+// The column "options", and the limits for which the broker would refuse a row only after the commit.
+
+package outbox
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"millrace.dev/clients/go/internal/millis"
+	"millrace.dev/clients/go/millrace"
+)
+
+const (
+	// keepMin leaves the relay time for a few tries.
+	keepMin = 10 * time.Minute
+	tagsMax = 10
+	yearMax = 9999
+)
+
+var (
+	tagForm      = regexp.MustCompile(`^[A-Za-z][\w\-:.]{0,99}$`)
+	sequenceForm = regexp.MustCompile(`^\P{Cc}{0,200}$`)
+	queueForm    = regexp.MustCompile(`^\P{Cc}{0,100}$`)
+	overrides    = []millrace.IfExists{millrace.IfExistsReplace, millrace.IfExistsFail, millrace.IfExistsAfter}
+)
+
+// rowOptions leave defaults out, so that a relay which lacks an option can send the row.
+type rowOptions struct {
+	TenantID        string            `json:"tenantId,omitempty"`
+	ID              string            `json:"id,omitempty"`
+	KeepMs          *int64            `json:"keepMs,omitempty"`
+	Attempts        int32             `json:"attempts,omitempty"`
+	Priority        int32             `json:"priority,omitempty"`
+	BackoffFromMs   int64             `json:"backoffFromMs,omitempty"`
+	BackoffToMs     int64             `json:"backoffToMs,omitempty"`
+	DelayMs         int64             `json:"delayMs,omitempty"`
+	OnExhausted     string            `json:"onExhausted,omitempty"`
+	KeepCompletedMs *int64            `json:"keepCompletedMs,omitempty"`
+	KeepFailedMs    *int64            `json:"keepFailedMs,omitempty"`
+	IfExists        millrace.IfExists `json:"ifExists,omitempty"`
+	AtMs            int64             `json:"atMs,omitempty"`
+	Tags            []string          `json:"tags,omitempty"`
+	Sequence        string            `json:"sequence,omitempty"`
+	Queue           string            `json:"queue,omitempty"`
+	Version         int32             `json:"version,omitempty"`
+	BusinessID      string            `json:"businessId,omitempty"`
+	CorrelationKey  string            `json:"correlationKey,omitempty"`
+}
+
+func jobOptions(request *millrace.EnqueueRequest) rowOptions {
+	job := request.Options
+	options := rowOptions{
+		TenantID: request.TenantID, ID: request.ID, KeepMs: millis.Optional(request.KeepID), Attempts: job.Attempts, Priority: job.Priority,
+		BackoffFromMs: job.Backoff.From.Milliseconds(), BackoffToMs: job.Backoff.To.Milliseconds(), DelayMs: request.Delay.Milliseconds(),
+		KeepCompletedMs: millis.Optional(job.KeepCompleted), KeepFailedMs: millis.Optional(job.KeepFailed), AtMs: max(0, request.At.UnixMilli()),
+		Tags: request.Tags.Values(), Sequence: request.Sequence, Queue: request.Queue,
+	}
+	if job.OnExhausted == millrace.ExhaustedFail {
+		options.OnExhausted = "fail"
+	}
+	if request.IfExists != millrace.IfExistsKeep {
+		options.IfExists = request.IfExists
+	}
+	return options
+}
+
+func checkJob(request *millrace.EnqueueRequest) error {
+	job, tags, room := request.Options, request.Tags.Values(), tagsMax
+	overridesID := slices.Contains(overrides, request.IfExists)
+	if overridesID || job.OnExhausted == millrace.ExhaustedFail || request.Sequence != "" {
+		// No id tells a repeat, so the relay adds a tag.
+		room--
+	}
+	switch {
+	case request.Debounce != 0 || request.DebounceMax != 0:
+		return invalid("expected a job without a debounce, because the broker does not keep its id")
+	case job.Attempts < 0 || request.Delay < 0:
+		return invalid("expected no negative attempts or delay, but got %d and %s", job.Attempts, request.Delay)
+	case job.Backoff.From < 0 || (job.Backoff.To != 0 && job.Backoff.To < job.Backoff.From):
+		return invalid("expected a backoff that rises from 0 or more, but it goes from %s to %s", job.Backoff.From, job.Backoff.To)
+	case !overridesID && request.IfExists != "" && request.IfExists != millrace.IfExistsKeep:
+		return invalid("expected IfExists to be keep, replace, fail or after, but got %q", request.IfExists)
+	case overridesID && request.ID == "":
+		return invalid("expected an ID to which IfExists applies, but there is none")
+	case request.ID != "" && request.Sequence != "":
+		return invalid("expected an ID or a Sequence, but there are both: use a tag in place of the ID")
+	case !sequenceForm.MatchString(request.Sequence) || !queueForm.MatchString(request.Queue):
+		return invalid("expected a Sequence of up to 200 characters and a Queue of up to 100, without control characters")
+	case request.At.Year() > yearMax:
+		return invalid("expected a time up to the year %d, but got %s", yearMax, request.At)
+	case len(tags) > room || slices.ContainsFunc(tags, func(tag string) bool { return !tagForm.MatchString(tag) }):
+		return invalid(`expected up to %d tags of up to 100 letters, digits and "_-:.", each beginning with a letter, but got %q`, room, tags)
+	}
+	return nil
+}
