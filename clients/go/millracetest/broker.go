@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracepb"
 )
 
 const (
@@ -49,9 +50,8 @@ type Broker struct {
 	// process is the running program; ended is closed when it has ended.
 	process *exec.Cmd
 	ended   chan struct{}
-	// isServed: Serve runs workers, with these job types.
-	isServed bool
-	jobTypes []string
+	// whenIdle is nil until Serve is called. It is replaced, never changed.
+	whenIdle *millracepb.IdleWait
 }
 
 // Start starts a broker with a data folder of its own.

@@ -4,7 +4,6 @@ package millracetest
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"millrace.dev/clients/go/internal/hooks"
@@ -23,11 +22,8 @@ const (
 // Advance(0) only waits. The test fails if they stay busy for a minute. Without Serve it is [Broker.Jump].
 func (b *Broker) Advance(duration time.Duration) {
 	b.test.Helper()
-	var wait *millracepb.IdleWait
 	b.mu.Lock()
-	if b.isServed {
-		wait = &millracepb.IdleWait{TimeoutMs: idleTimeout.Milliseconds(), AwaitedJobTypes: slices.Clone(b.jobTypes)}
-	}
+	wait := b.whenIdle
 	b.mu.Unlock()
 	b.advance(duration, wait)
 }

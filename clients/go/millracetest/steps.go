@@ -24,10 +24,11 @@ const (
 func (b *Broker) Serve(w interface{ Run(context.Context) error }) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.isServed = true
+	jobTypes := slices.Clone(b.whenIdle.GetAwaitedJobTypes())
 	if own, hasTypes := w.(interface{ Metrics() worker.Metrics }); hasTypes {
-		b.jobTypes = slices.AppendSeq(b.jobTypes, maps.Keys(own.Metrics().Types))
+		jobTypes = slices.AppendSeq(jobTypes, maps.Keys(own.Metrics().Types))
 	}
+	b.whenIdle = &millracepb.IdleWait{TimeoutMs: idleTimeout.Milliseconds(), AwaitedJobTypes: jobTypes}
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
