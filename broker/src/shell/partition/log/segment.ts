@@ -86,8 +86,15 @@ export function isSpare(name: string): boolean {
 
 /** Returns a segment without frames. */
 export function emptySegment(header: SegmentHeader): Segment {
+  // With a spread, later segments get other hidden classes, and V8 compiles the code of the log anew.
   return {
-    ...header,
+    number: header.number,
+    firstPosition: header.firstPosition,
+    salt: header.salt,
+    seedCrc: header.seedCrc,
+    epoch: header.epoch,
+    previousTerm: header.previousTerm,
+    segmentBytes: header.segmentBytes,
     name: segmentName(header.number),
     lastPosition: header.firstPosition - 1,
     endOffset: SEGMENT_HEADER_BYTES,
