@@ -1,7 +1,7 @@
 /** Documents are taken apart and put together without changing a value. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { documentEntries, documentMembers, documentOf } from './document.ts';
+import { countedMembers, documentEntries, documentMembers, documentOf } from './document.ts';
 
 test('agrees with a JSON parser on any object, with any white space', () => {
   const indent = fc.constantFrom(undefined, 1, '\t', '\n ');
@@ -10,6 +10,15 @@ test('agrees with a JSON parser on any object, with any white space', () => {
       const entries = documentEntries(JSON.stringify(object, null, space));
       expect([...entries.keys()].sort()).toEqual(Object.keys(object).sort());
       for (const [name, value] of entries) expect(value).toBe(JSON.stringify(object[name]));
+    }),
+  );
+});
+
+test('the number of members changes nothing about them', () => {
+  fc.assert(
+    fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (object) => {
+      const text = JSON.stringify(object);
+      expect(countedMembers(text, Object.keys(object).length)).toEqual(documentMembers(text));
     }),
   );
 });

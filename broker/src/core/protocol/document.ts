@@ -35,6 +35,11 @@ export function documentMembers(text: string): readonly Member[] {
   return byName.size === members.length ? members : [...byName.values()];
 }
 
+/** The same for an object of `count` members without white space or repeated names. Its last value is not read. */
+export function countedMembers(text: string, count: number): readonly Member[] {
+  return compactMembers(text, count) ?? [];
+}
+
 /** The values of {@link documentMembers} by name. */
 export function documentEntries(text: string): Map<string, string> {
   return new Map(documentMembers(text).map(({ name, value }) => [name, value]));
@@ -47,13 +52,14 @@ function hasRepeatedName(members: readonly Member[]): boolean {
 }
 
 /** Splits an object in one pass. Undefined: it is none, or has white space between its tokens. */
-function compactMembers(text: string): Member[] | undefined {
+function compactMembers(text: string, count = 0): Member[] | undefined {
   if (text.charCodeAt(0) !== 0x7b) return undefined;
   const members: Member[] = [];
   let at = 1;
   while (text.charCodeAt(at) === 0x22) {
     const nameEnd = stringEnd(text, at);
-    const end = text.charCodeAt(nameEnd) === 0x3a ? valueEnd(text, nameEnd + 1) : -1;
+    if (text.charCodeAt(nameEnd) !== 0x3a) return undefined;
+    const end = members.length + 1 === count ? text.length - 1 : valueEnd(text, nameEnd + 1);
     if (end < 0) return undefined;
     const isShared = members.length < KNOWN_MEMBERS_MAX && nameEnd - at <= KNOWN_NAME_LENGTH_MAX;
     const name = isShared ? sharedName(text, at + 1, nameEnd - 1) : unescaped(text.slice(at + 1, nameEnd - 1));

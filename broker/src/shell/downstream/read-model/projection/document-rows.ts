@@ -1,5 +1,5 @@
 /** The rows of `run-documents.ts` in one transaction. */
-import { documentMembers } from '../../../../core/protocol/document.ts';
+import { countedMembers } from '../../../../core/protocol/document.ts';
 import { type Columns, type Dialect, isAmong } from '../dialect.ts';
 import { plainForm } from '../json-value.ts';
 import { DOCUMENTS_PER_READ, documentChecksum, IS_INPUT, readDocuments } from '../run-documents.ts';
@@ -15,6 +15,8 @@ const READ_LENGTH_MAX = 32 * 1024 * 1024;
 const DEPTH_MAX = 900;
 /** A member whose number may have another plain form. */
 const ODD_NUMBER = /":(?:-0[,}]|-?\d[\d.]*[eE]|-?\d+\.\d*0[,}]|[-\d][\d.]{99})/;
+/** With so many UTF-16 units for each member, to split an input costs no more than to search it for such a number. */
+const SPLIT_LENGTH_MIN = 1_024;
 
 export class DocumentRows {
   /** See `hasDocuments`. */
@@ -29,7 +31,8 @@ export class DocumentRows {
   /** Returns false if the input must be stored as ordinary variables. `count`: of its members. */
   addInput(instance: number, input: string, count: number): boolean {
     if (!this.areKept || count * input.length > READ_LENGTH_MAX || isDeep(input)) return false;
-    const members = input.includes('\\') || ODD_NUMBER.test(input) ? documentMembers(input) : [];
+    const isSplit = input.length >= count * SPLIT_LENGTH_MIN || input.includes('\\') || ODD_NUMBER.test(input);
+    const members = isSplit ? countedMembers(input, count) : [];
     // A path of SQLite cannot have every escape.
     if (members.some(({ name }) => JSON.stringify(name) !== `"${name}"`)) return false;
     const plains = members.map(({ value }) => plainForm(value));
