@@ -6,6 +6,11 @@ export const PREFIX_BYTES = 5;
 /** Largest request, bytes. It holds before and after unpacking. */
 export const REQUEST_BYTES_MAX = 4 * 1024 * 1024;
 const FIRST_BYTES = 1024;
+/**
+ * Buffers that a message has outgrown, by size: one for each power of two, so less than twice {@link REQUEST_BYTES_MAX} in all.
+ * Without them, a large message would leave up to twice its size as further garbage.
+ */
+const outgrown = new Map<number, Buffer>();
 
 /** Why a request cannot be read. */
 export interface ReadFault {
@@ -71,9 +76,11 @@ export class MessageReader {
 
   #reserve(needed: number, whole: number): ReadFault | undefined {
     if (needed <= this.#partial.length) return undefined;
-    const size = Math.max(needed, Math.min(this.#partial.length * 2, whole));
+    const size = Math.min(2 ** (32 - Math.clz32(needed - 1)), whole);
     if (!this.#budget.take(size - this.#partial.length)) return { kind: 'budget', bytes: size };
-    const larger = Buffer.allocUnsafeSlow(size);
+    const larger = outgrown.get(size) ?? Buffer.allocUnsafeSlow(size);
+    outgrown.delete(size);
+    outgrown.set(this.#partial.length, this.#partial);
     this.#partial.copy(larger, 0, 0, this.#bytes);
     this.#partial = larger;
     return undefined;

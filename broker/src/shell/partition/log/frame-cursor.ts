@@ -20,12 +20,18 @@ const CURSOR_WINDOW_BYTES = 256 * 1024;
 /** A frame of this size is read with the next header only. A full window would end within the next frame, which is then read twice. */
 const LARGE_FRAME_BYTES = 32 * 1024;
 
+/** Returns memory of so many bytes, with any content. */
+export type Allocate = (bytes: number) => Buffer;
+
+const ownMemory: Allocate = (bytes) => Buffer.allocUnsafeSlow(bytes);
+const NO_WINDOW = Buffer.alloc(0);
+
 /** A place in a segment file, and a window of bytes around it. */
 export class FrameCursor {
   readonly #file: DiskFile;
   readonly #reused: Buffer | undefined;
   #offset: number;
-  #window: Buffer = Buffer.alloc(0);
+  #window: Buffer = NO_WINDOW;
   /** Offset of the window in the file. */
   #windowAt: number;
 
@@ -46,17 +52,22 @@ export class FrameCursor {
   }
 
   /** Returns the frame at the cursor and moves behind it. With a fault the cursor does not move. */
-  next(expected: FrameExpectation, limitOffset: number): Frame | FrameFault {
-    const at = this.#load(FRAME_HEADER_BYTES, limitOffset);
+  next(expected: FrameExpectation, limitOffset: number, allocate?: Allocate): Frame | FrameFault {
+    const at = this.#load(FRAME_HEADER_BYTES, limitOffset, allocate);
     const header = decodeFrameHeader(this.#window, at);
     if (isProblem(header)) return header;
     const fault = checkLink(header, expected) ?? checkSize(header, limitOffset - this.#offset);
     if (fault !== undefined) return fault;
-    const frameAt = this.#load(header.frameBytes, limitOffset);
+    const frameAt = this.#load(header.frameBytes, limitOffset, allocate);
     if (this.#window.length - frameAt < header.frameBytes) return shortFrame(header, this.#window.length - frameAt);
     const frame = checkBody(this.#window, frameAt, header);
     if (!isProblem(frame)) this.#offset += header.frameBytes;
     return frame;
+  }
+
+  /** Forgets what was read ahead, so that its memory may be overwritten. */
+  dropWindow(): void {
+    this.#window = NO_WINDOW;
   }
 
   /**
@@ -86,13 +97,12 @@ export class FrameCursor {
    * Loads `bytes` bytes from the cursor on, up to the limit. Returns the place of the cursor in the
    * window.
    */
-  #load(bytes: number, limitOffset: number): number {
+  #load(bytes: number, limitOffset: number, allocate = ownMemory): number {
     if (this.#offset >= this.#windowAt && this.#offset + bytes <= this.#windowAt + this.#window.length)
       return this.#offset - this.#windowAt;
     const windowBytes = this.#reused?.length ?? (bytes < LARGE_FRAME_BYTES ? CURSOR_WINDOW_BYTES : bytes + FRAME_HEADER_BYTES);
     const wanted = Math.max(0, Math.min(Math.max(bytes, windowBytes), limitOffset - this.#offset));
-    const buffer =
-      this.#reused !== undefined && wanted <= this.#reused.length ? this.#reused.subarray(0, wanted) : Buffer.allocUnsafeSlow(wanted);
+    const buffer = this.#reused !== undefined && wanted <= this.#reused.length ? this.#reused.subarray(0, wanted) : allocate(wanted);
     this.#window = buffer.subarray(0, wanted === 0 ? 0 : this.#file.readAt(buffer, this.#offset));
     this.#windowAt = this.#offset;
     return 0;

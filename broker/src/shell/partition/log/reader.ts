@@ -6,7 +6,7 @@ import { isProblem } from '../../../core/protocol/problem.ts';
 import type { Disk, DiskFile } from '../../platform/disk.ts';
 import type { LogBatch } from './batch.ts';
 import { decodeBatch } from './frame.ts';
-import { FrameCursor } from './frame-cursor.ts';
+import { type Allocate, FrameCursor } from './frame-cursor.ts';
 import { corruption, diskFailure, type LogDamage, type LogProblem, refused } from './problem.ts';
 import { placeBefore, type Segment } from './segment.ts';
 
@@ -63,13 +63,15 @@ export class LogReader {
    * Returns the next synced batches: at least one, and no further one after `bytesMax` bytes. The
    * entries stay valid, because no buffer is reused. Undefined: the reader has caught up; call
    * again after the next sync. The call blocks while it reads from the page cache, or from the
-   * disk.
+   * disk. With `allocate`, the batches lie in the caller's memory, which the reader does not use after the call.
    */
-  next(bytesMax: number): LogRead {
+  next(bytesMax: number, allocate?: Allocate): LogRead {
     try {
-      return this.#read(bytesMax);
+      return this.#read(bytesMax, allocate);
     } catch (error) {
       return diskFailure(`read the log at position ${this.#nextPosition}`, error);
+    } finally {
+      if (allocate !== undefined) this.#open?.cursor.dropWindow();
     }
   }
 
@@ -78,14 +80,14 @@ export class LogReader {
     this.#open = undefined;
   }
 
-  #read(bytesMax: number): LogRead {
+  #read(bytesMax: number, allocate?: Allocate): LogRead {
     const log = this.#log;
     if (this.#nextPosition < log.firstPosition) return this.#deletedProblem();
     const batches: LogBatch[] = [];
     for (let bytes = 0; (bytes < bytesMax || batches.length === 0) && this.#nextPosition <= log.flushedPosition; ) {
       const open = this.#openSegment();
       if (open === undefined) return this.#deletedProblem();
-      const batch = this.#readBatch(open);
+      const batch = this.#readBatch(open, allocate);
       if (isProblem(batch)) return batches.length > 0 ? { batches } : batch;
       if (batch.lastPosition < this.#nextPosition) continue;
       this.#nextPosition = batch.lastPosition + 1;
@@ -117,10 +119,10 @@ export class LogReader {
     return this.#open;
   }
 
-  #readBatch(open: OpenSegment): LogBatch | LogProblem {
+  #readBatch(open: OpenSegment, allocate?: Allocate): LogBatch | LogProblem {
     const { segment, cursor } = open;
     const expectation = { firstPosition: open.framePosition, previousCrc: open.previousCrc, salt: segment.salt };
-    const frame = cursor.next(expectation, segment.flushedOffset);
+    const frame = cursor.next(expectation, segment.flushedOffset, allocate);
     if (isProblem(frame)) {
       const { expected, found } = frame;
       const damage = { segment: segment.name, offset: cursor.offset + frame.at, position: open.framePosition, expected, found };

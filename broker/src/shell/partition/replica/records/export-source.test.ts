@@ -80,6 +80,29 @@ test('packed records are those of the log', async () => {
   await close();
 });
 
+test('readers that take turns get their own records, also those of steps with several batches', async () => {
+  const { partition, exportSource, close } = await open(newFolder());
+  for (const length of [3_000, 100_000, 5_000]) {
+    const variables = Object.fromEntries(['a', 'b', 'c', 'd', 'e', 'f'].map((name) => [name, name.repeat(length)]));
+    await createInstances(partition, length > 5_000 ? 2 : 20, JSON.stringify(variables, null, 1));
+  }
+  const last = exportSource.committedPosition;
+  const expected: AnyRecord[] = [];
+  const oracle = partition.readRecords(3);
+  while (oracle.nextPosition <= last) expected.push(...(await oracle.next(1_000)));
+  oracle.close();
+  const compare = async (from: number): Promise<void> => {
+    const reader = exportSource.open(from);
+    const records: AnyRecord[] = [];
+    for (let read = await reader.next(); read !== undefined && !isProblem(read); read = await reader.next()) records.push(...unpack(read));
+    reader.close();
+    const isWanted = ({ position }: AnyRecord): boolean => position >= from && position <= last;
+    expect(records.filter(isWanted)).toEqual(expected.filter(isWanted));
+  };
+  await Promise.all([3, 100, 200].map(compare));
+  await close();
+});
+
 test('a snapshot tells everything that exists', async () => {
   const { partition, exportSource, close } = await open(newFolder());
   await createInstances(partition, 2);

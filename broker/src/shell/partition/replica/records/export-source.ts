@@ -6,16 +6,21 @@ import type { LastRestore } from '../../../../core/engine/state/timeline.ts';
 import { BatchWriter } from '../../../../core/protocol/batch-codec.ts';
 import { isProblem, type Problem } from '../../../../core/protocol/problem.ts';
 import type { AnyRecord } from '../../../../core/protocol/record.ts';
+import { isContinued } from '../../../../core/protocol/record-codec.ts';
 import { turn } from '../../../platform/event-loop.ts';
-import { type LogBatch, lastEntryOf } from '../../log/batch.ts';
+import { lastEntryOf } from '../../log/batch.ts';
+import type { Allocate } from '../../log/frame-cursor.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
 import { CompleteBatches } from '../raft/complete-batches.ts';
 import { beginsLog } from '../raft/raft-entries.ts';
-import { type PackedRecords, packBatches } from './packed-records.ts';
+import { type BatchBody, type PackedRecords, packBatches } from './packed-records.ts';
 import { type CommittedLog, committedFrom, readCommitted } from './record-reader.ts';
 
 /** Bytes that are read at once: less than a millisecond of work. */
 const PIECE_BYTES = 256 * 1024;
+/** Memory that all readers share. New buffers would make V8 collect the whole heap after some megabytes of records. */
+const SCRATCH_BYTES = 4 * 1024 * 1024;
+let scratch: Buffer | undefined;
 
 /** The committed records and the state of one partition. */
 export interface ExportSource {
@@ -101,15 +106,15 @@ export class LogExportSource implements ExportSource {
   open(position: number): PackedReader {
     const committed = this.#committed;
     const reader = readCommitted(committed, position);
-    const complete = new CompleteBatches<LogBatch>();
+    const complete = new CompleteBatches<BatchBody>();
     let firstPosition = position;
     return {
       async next() {
         for (;;) {
           await turn();
-          const read = reader.next(PIECE_BYTES);
+          const read = reader.next(PIECE_BYTES, borrowScratch());
           if (read === undefined || isProblem(read)) return read;
-          const batches = read.batches.flatMap((batch) => complete.add(batch, lastEntryOf(batch.body)));
+          const batches = read.batches.flatMap((batch) => addBorrowed(complete, batch));
           if (batches.length === 0 && !complete.isWhole) continue;
           // Some positions have no record, because only Raft needs them.
           const lastPosition = complete.isWhole ? reader.nextPosition - 1 : (batches.at(-1)?.lastPosition ?? 0);
@@ -122,6 +127,24 @@ export class LogExportSource implements ExportSource {
       close: () => reader.close(),
     };
   }
+}
+
+/** The pieces are valid until the next call. */
+function borrowScratch(): Allocate {
+  let used = 0;
+  return (bytes) => {
+    if (used + bytes > SCRATCH_BYTES) return Buffer.allocUnsafeSlow(bytes);
+    scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES);
+    used += bytes;
+    return scratch.subarray(used - bytes, used);
+  };
+}
+
+/** A batch that waits for its continuation outlives the read, so it is copied. */
+function addBorrowed(complete: CompleteBatches<BatchBody>, { term, firstPosition, lastPosition, body }: BatchBody): readonly BatchBody[] {
+  const last = lastEntryOf(body);
+  const waits = last !== undefined && isContinued(last);
+  return complete.add({ term, firstPosition, lastPosition, body: waits ? Buffer.from(body) : body }, last);
 }
 
 /** Packs the records of a snapshot in pieces. All of them have the position of the snapshot. */

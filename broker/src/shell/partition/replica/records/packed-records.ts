@@ -22,8 +22,10 @@ export interface PackedRecords extends LogRange {
   readonly start: number;
 }
 
+export type BatchBody = LogRange & Pick<LogBatch, 'body'>;
+
 /** Copies batches into memory of their own, which can be moved to another thread. */
-export function packBatches(batches: readonly LogBatch[], range: LogRange): PackedRecords {
+export function packBatches(batches: readonly BatchBody[], range: LogRange): PackedRecords {
   const bytes = new Uint8Array(batches.reduce((sum, { body }) => sum + body.length, 0));
   let at = 0;
   for (const { body } of batches) {
@@ -35,7 +37,7 @@ export function packBatches(batches: readonly LogBatch[], range: LogRange): Pack
 }
 
 /** Returns where the record with a position begins in a batch. */
-export function startOf({ body, firstPosition }: LogBatch, position: number): number {
+export function startOf({ body, firstPosition }: BatchBody, position: number): number {
   const reader = new BatchReader(body);
   let start = 0;
   for (let next = firstPosition; next < position && reader.next(); start = reader.end) {
