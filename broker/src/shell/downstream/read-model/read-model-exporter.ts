@@ -22,6 +22,8 @@ const DELAY_MS = 200;
 const BATCH_BYTES = 4 * 1024 * 1024;
 /** Time between two checkpoints, in milliseconds. The log is kept since the last one. */
 const CHECKPOINT_MS = 5_000;
+/** The same in bytes of records for each partition. It also limits the write-ahead log, which keeps its size. */
+const CHECKPOINT_BYTES = 16 * 1024 * 1024;
 
 export function createExporter(context: ExporterContext): Exporter {
   const { folder, options, log } = context;
@@ -92,7 +94,7 @@ function checkpointer(writers: ReadonlyMap<number, ReadModelWriter>): (bytes: nu
   return async (bytes, bytesMax = Number.POSITIVE_INFINITY) => {
     const nowMs = systemPlatform.clock.monotonicMs();
     unsyncedBytes += bytes;
-    if (nowMs - lastMs <= CHECKPOINT_MS && unsyncedBytes <= bytesMax) return;
+    if (nowMs - lastMs <= CHECKPOINT_MS && unsyncedBytes <= Math.min(bytesMax, writers.size * CHECKPOINT_BYTES)) return;
     [lastMs, unsyncedBytes] = [nowMs, 0];
     for (const writer of writers.values()) await writer.checkpoint();
   };

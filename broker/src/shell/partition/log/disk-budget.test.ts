@@ -8,12 +8,13 @@ import { machine } from './simulated-log.suite.ts';
 const MIB = 1024 * 1024;
 
 test.each([
-  [1_000_000, 1, 64],
+  [1_000_000, 1, 16],
   [1_000_000, 3, 16],
   [1_000_000, 63, 16],
-  [20_480, 1, 64],
+  [20_480, 1, 16],
   [20_480, 63, 10],
-  [1024, 1, 32],
+  [1024, 1, 16],
+  [256, 1, 8],
   [1024, 3, 10],
   [1024, 63, 1],
 ])('a disk of %i MiB with %i partitions has segments of %i MiB', (totalMib, partitions, segmentMib) => {

@@ -1,19 +1,13 @@
 /**
  * How much of a disk the logs of a broker use. A log needs about three segments: the current one,
- * the next one, and one that the stored state does not cover yet. On a large disk a segment has 16
- * to 64 MiB. On a small disk all logs together need about a tenth of it, however many partitions there
+ * the next one, and one that the stored state does not cover yet. On a large disk a segment has
+ * 16 MiB. On a small disk all logs together need about a tenth of it, however many partitions there
  * are.
  */
 import type { DiskSpace } from '../../platform/disk.ts';
 
-/** Size of a segment on a large disk, in bytes. */
-export const SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
-/**
- * The same for three or more partitions. Their logs grow at one pace, so all fill their next files with zeros at the same
- * moment, and commits wait behind those writes.
- */
-const SHARED_SEGMENT_BYTES = 16 * 1024 * 1024;
-const SHARED_PARTITIONS_MIN = 3;
+/** Size of a segment on a large disk, in bytes. Commits wait while the next file is filled with zeros, and an idle log has two. */
+export const SEGMENT_BYTES_DEFAULT = 16 * 1024 * 1024;
 /**
  * Size of a segment on a very small disk, in bytes. Smaller ones would cost a sync of the folder
  * too often.
@@ -30,8 +24,7 @@ const RESERVE_SHARE = 1 / 16;
 /** Returns the size of a new segment, in bytes, when `partitions` logs share the disk. */
 export function segmentBytesFor({ totalBytes }: Pick<DiskSpace, 'totalBytes'>, partitions: number): number {
   const shareBytes = Math.floor((totalBytes * SEGMENTS_SHARE) / partitions);
-  const bytesMax = partitions < SHARED_PARTITIONS_MIN ? SEGMENT_BYTES_DEFAULT : SHARED_SEGMENT_BYTES;
-  return Math.min(bytesMax, Math.max(SMALL_SEGMENT_BYTES, shareBytes));
+  return Math.min(SEGMENT_BYTES_DEFAULT, Math.max(SMALL_SEGMENT_BYTES, shareBytes));
 }
 
 /**

@@ -40,7 +40,7 @@ const COMMITS_PER_FLUSH = 6;
  * The store is also flushed when the log has grown by so many bytes. That limits what a start after a crash must read,
  * and a busy log uses the same few files again and again.
  */
-const LOG_BYTES_PER_FLUSH = 128 * 1024 * 1024;
+const LOG_BYTES_PER_FLUSH = 32 * 1024 * 1024;
 
 /** What the snapshot writer needs of its partition. */
 export interface SnapshotWriterParts {
