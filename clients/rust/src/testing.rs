@@ -32,7 +32,7 @@ use crate::{Auth, Client};
 /// How long the broker may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a run may take until it sleeps, and how often its state is read meanwhile.
-const ASLEEP_TIMEOUT: Duration = Duration::from_secs(30);
+const ASLEEP_TIMEOUT: Duration = Duration::from_secs(90);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// How long the broker may take to end after it was killed.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -73,7 +73,7 @@ impl Broker {
         self.client.stream_commands().advance_clock(request).await.expect("the broker moves its clock");
     }
 
-    /// Waits up to 30 s until the run with this key only sleeps, waits or calls. A sleep that begins after
+    /// Waits up to 90 s until the run with this key only sleeps, waits or calls. A sleep that begins after
     /// [`advance`](Self::advance) is not shortened by it.
     pub async fn until_sleeping(&self, key: i64) {
         let (request, began_at) = (GetRunRequest { r#ref: Some(RunRef { key, ..Default::default() }) }, Instant::now());

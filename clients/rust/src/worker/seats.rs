@@ -13,7 +13,7 @@ use super::session::{Session, State};
 
 /// How long a handler stays in its seat if no job is in line.
 /// Its stays add up, or a loop of short ones would keep all other jobs out.
-const LEND_AFTER: Duration = Duration::from_millis(50);
+pub(super) const LEND_AFTER: Duration = Duration::from_millis(50);
 /// How long a job waits for a seat before it is given back.
 const SEAT_WAIT_MAX: Duration = Duration::from_secs(2);
 /// So many handlers of a job type may stay at a time, or its `max` if that is more.
@@ -73,7 +73,7 @@ impl Seats {
 }
 
 impl State {
-    /// Returns whether the handler may stay. If so, its write must go through [`Session::staying`].
+    /// Returns whether the handler may stay. If so, it must take a seat before it goes on.
     pub(super) fn begin_stay(&mut self, claim: &Claim) -> bool {
         let OfType { max, staying, .. } = self.seats.types[claim.task];
         let Some(held) = self.claimed(claim).filter(|held| !held.seat.is_staying && staying < max.max(STAYERS_MIN)) else { return false };
@@ -138,7 +138,7 @@ impl Session {
         write.await
     }
 
-    fn lend(self: &Arc<Self>, claim: &Claim) {
+    pub(super) fn lend(self: &Arc<Self>, claim: &Claim) {
         let mut state = self.lock();
         let Some(held) = state.claimed(claim) else { return };
         held.seat.has_lent_credit = true;
@@ -149,9 +149,13 @@ impl Session {
 
     /// Returns whether the job has got one within its part of a time limit. It ends a stay.
     pub(super) async fn take_seat(&self, claim: &Claim, limit: Duration) -> bool {
+        self.take_seat_within(claim, SEAT_WAIT_MAX.min(limit / STAY_PARTS)).await
+    }
+
+    pub(super) async fn take_seat_within(&self, claim: &Claim, wait: Duration) -> bool {
         if let Some(woken) = self.join_line(claim) {
             tokio::select! {
-                _ = timeout(SEAT_WAIT_MAX.min(limit / STAY_PARTS), woken) => {}
+                _ = timeout(wait, woken) => {}
                 () = self.demand.cancelled() => {}
             }
         }

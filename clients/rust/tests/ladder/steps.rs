@@ -17,7 +17,7 @@ const SHORT: Duration = Duration::from_millis(50);
 
 pub async fn run(client: &Client) {
     join!(replay(client), branches(client), races(client), wait_before_step(client), calls(client), unconfirmed_step(client));
-    large_calls(client).await;
+    join!(large_calls(client), idle_handler_lends_its_slot(client));
 }
 
 #[derive(Serialize, Deserialize)]
@@ -77,6 +77,30 @@ async fn branches(client: &Client) {
     case.publish("go").await;
     case.result().await;
     assert_eq!(case.trace.all().len(), 3);
+}
+
+/// The only slot serves the job that the first handler awaits beside its wait. That handler then goes on without a replay.
+async fn idle_handler_lends_its_slot(client: &Client) {
+    static HAS_RUN: tokio::sync::Notify = tokio::sync::Notify::const_new();
+    let trace = Trace::default();
+    let shared = trace.clone();
+    let lender = move |job: Job<()>| {
+        shared.add("top");
+        async move {
+            select! { _ = job.wait_for::<()>("never", Wait::key("lender")) => {}, () = HAS_RUN.notified() => {} }
+            Ok(())
+        }
+    };
+    let borrower = |_: Job<()>| async {
+        HAS_RUN.notify_one();
+        Ok(())
+    };
+    start(Worker::new(client.clone()).strict_steps().max(1).handle("lender", lender).handle("borrower", borrower));
+    let run = client.enqueue(NewJob::of("lender")).await.unwrap();
+    until(|| !trace.all().is_empty()).await;
+    client.enqueue(NewJob::of("borrower")).await.unwrap();
+    client.result_of(&run, WAIT_MAX).await.unwrap();
+    assert_eq!(trace.all(), ["top"]);
 }
 
 /// In the replay, the journal has both sides of the first race.

@@ -4,14 +4,15 @@ use std::future::{pending, poll_fn};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
+use std::time::Duration;
 
 use tokio::task::yield_now;
 
 use super::checkpoint_watch::CheckpointWatch;
 use super::journal::{Entries, Write};
 use super::replay::{Action, Replay, Run, State};
-use super::turns::{Awaits, PolledHandler, Scope};
-use super::waiting::{AWAITS_NO_STEP, HIDES_BRANCHES, Idle, NEEDS_MESSAGE};
+use super::turns::{PolledHandler, Scope};
+use super::waiting::{IDLE_TIME, Idle, NEEDS_MESSAGE, WAS_IDLE};
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::worker::attempt::{Contained, is_failure};
 use crate::worker::coded::failure_of;
@@ -95,31 +96,55 @@ impl Driver<'_> {
             return Err(JobError::permanent(problem));
         }
         let mut handler = PolledHandler::new(work, self.signal, self.replay);
+        let mut has_lent_slot = false;
         loop {
             self.replay.decode_entries().await.map_err(|error| failure_of(&error))?;
-            if let Some(result) = handler.until_idle().await {
+            if has_lent_slot && self.replay.is_woken() {
+                // A replay would begin its timers anew, so it waits longer than one that has stayed for an entry.
+                if !self.session.take_seat_within(self.claim, IDLE_TIME).await {
+                    return self.give_back().await;
+                }
+                has_lent_slot = false;
+                self.check_lease().await;
+            }
+            if !has_lent_slot && let Some(result) = handler.until_idle().await {
                 return Ok(result);
             }
-            let (awaits, is_draining) = (handler.awaits(), self.session.demand.is_cancelled());
-            let has_room = awaits == Awaits::Unknown && self.session.has_room(self.claim);
-            let action = self.advance(&Idle { since: handler.idle_since, awaits, has_room, is_draining })?;
+            let idle = self.idle(&handler, has_lent_slot);
+            let action = self.advance(&idle)?;
             self.log_warnings();
             match action {
                 Action::Wake(uses) => {
                     handler.wake(uses);
                     self.check_lease().await;
                 }
-                Action::Write(write) if write.parks_after.is_some() => self.park(write, awaits).await,
+                Action::Write(write) if write.parks_after.is_some() => self.park(write, &idle).await,
                 Action::Write(write) => self.send(write),
                 Action::ReadOutcomes(number, fan_out) => {
                     let read = |offset| self.session.outcomes_page(self.claim, fan_out.number, offset);
                     self.replay.read_outcomes(number, fan_out, read).await.map_err(|error| failure_of(&error))?;
                 }
-                Action::Wait(until) => self.replay.wait(until).await,
+                Action::Wait(until) => {
+                    let only_waits = self.replay.lock().only_waits();
+                    has_lent_slot |= only_waits && !idle.time.is_zero() && self.session.lend_while_idle(self.claim, &idle);
+                    self.replay.wait(until).await;
+                }
                 Action::Finish => return Ok(Err(JobError::permanent("the handler was dropped before its end"))),
                 Action::GiveBack => return self.give_back().await,
             }
         }
+    }
+
+    fn idle(&self, handler: &PolledHandler, has_lent_slot: bool) -> Idle {
+        let time = if handler.is_at_rest() {
+            Duration::ZERO
+        } else if !has_lent_slot && self.replay.lock().has_lazy_branches() {
+            let waits_for_message = self.replay.with(|run, _| run.state() != State::Undoing && run.waits_for_message());
+            self.session.fan_out_idle_time(self.claim, waits_for_message)
+        } else {
+            IDLE_TIME
+        };
+        Idle { since: handler.idle_since, time, is_draining: self.session.demand.is_cancelled() }
     }
 
     /// The error is the refusal of the job, or a failure of the codec.
@@ -148,16 +173,16 @@ impl Driver<'_> {
     }
 
     /// The handler stands still until the answer. If that is `parked`, the worker drops this future.
-    async fn park(&self, mut write: Write, awaits: Awaits) {
-        let (code, may_never_wake) = ("worker-parked-early", self.replay.lock().waits_for_message());
-        if awaits == Awaits::OnlyUses && self.replay.lock().explains_wait() {
+    async fn park(&self, mut write: Write, idle: &Idle) {
+        if self.replay.lock().explains_wait() {
             self.session.inform(self.claim, "worker-parked-for-message", NEEDS_MESSAGE);
         }
-        match awaits {
-            Awaits::OnlyUses => write.stay = self.session.begin_stay(self.claim, write.known),
-            Awaits::SomethingElse => self.session.warn(self.claim, code, &format!("job parked too early: {AWAITS_NO_STEP}")),
-            Awaits::Unknown if may_never_wake => self.session.warn(self.claim, code, HIDES_BRANCHES),
-            Awaits::Unknown => self.session.warn_once(self.claim, code, HIDES_BRANCHES),
+        if idle.time.is_zero() {
+            write.stay = self.session.begin_stay(self.claim, write.known);
+        } else if self.replay.lock().waits_for_message() {
+            self.session.warn(self.claim, "worker-parked-early", WAS_IDLE);
+        } else {
+            self.session.warn_once(self.claim, "worker-parked-early", WAS_IDLE);
         }
         self.send(write);
         self.written().await;

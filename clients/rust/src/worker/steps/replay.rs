@@ -18,10 +18,10 @@ use super::names::{EntryId, UNDO, UNDOING, id_of, named, only_step, rerun_mark_o
 use super::past::Past;
 use super::requests::{Check, Counter};
 use super::tries::retry_mark_of;
-use super::turns::{Awaited, Awaits, Turn};
+use super::turns::{Awaited, Turn};
 use super::undo::{Undos, undo_entry};
 use super::uses::sleep_of;
-use super::waiting::{AWAITS_NO_STEP, Idle};
+use super::waiting::Idle;
 use crate::coding::Coding;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{EntryKind, FanOut, JournalEntry, NewEntry, StepEntry};
@@ -301,7 +301,7 @@ impl Run {
         if !is_behind_wait && self.any(|stage| matches!(stage, Stage::Held { .. })) {
             return self.begin_steps(journal, idle);
         }
-        if journal.is_writing { Some(Action::Wait(None)) } else { self.write_or_wait(journal, idle) }
+        Some(if journal.is_writing { Action::Wait(None) } else { self.write_or_wait(journal, idle) })
     }
 
     /// `None` when the journal has nothing more for the handler, or the run was stopped.
@@ -324,6 +324,19 @@ impl Run {
 
     pub(super) fn waits_for_message(&self) -> bool {
         self.requests.values().any(|request| request.id.0 == EntryKind::Wait)
+    }
+
+    /// Whether a branch is polled only on demand, as in `FuturesUnordered`.
+    pub(super) fn has_lazy_branches(&self) -> bool {
+        self.requests.values().any(|request| matches!(request.awaited, Some(Awaited::ByBranch(_))))
+    }
+
+    fn has_open(&self) -> bool {
+        self.any(|stage| matches!(stage, Stage::Unsent(_) | Stage::Open))
+    }
+
+    pub(super) fn only_waits(&self) -> bool {
+        self.has_open() && self.unsent.is_empty() && !self.any(|stage| matches!(stage, Stage::Held { .. } | Stage::Running))
     }
 
     pub(super) fn has_unwritten(&self) -> bool {
@@ -436,18 +449,12 @@ impl Run {
         Some(self.write(journal, entries))
     }
 
-    fn write_or_wait(&mut self, journal: &mut Entries, idle: &Idle) -> Option<Action> {
-        let now = Instant::now();
-        let is_open = self.any(|stage| matches!(stage, Stage::Unsent(_) | Stage::Open));
-        let only_waits = is_open && self.unsent.is_empty() && !self.any(|stage| matches!(stage, Stage::Held { .. } | Stage::Running));
-        let park_at = only_waits.then(|| idle.since + journal.park_delay.max(idle.grace(self.waits_for_message())));
+    fn write_or_wait(&mut self, journal: &mut Entries, idle: &Idle) -> Action {
+        let (now, is_open) = (Instant::now(), self.has_open());
+        let park_at = self.only_waits().then(|| idle.since + journal.park_delay.max(idle.time));
         let parks = park_at.is_some_and(|at| at <= now);
-        if parks && self.rules.is_strict && idle.awaits == Awaits::SomethingElse {
-            self.stop(format!("the worker refused to park the job: {AWAITS_NO_STEP}"));
-            return None;
-        }
         if parks && self.has_unwritten() {
-            return Some(self.commit(journal));
+            return self.commit(journal);
         }
         let mut entries = std::mem::take(&mut self.unsent);
         for request in self.requests.values_mut().filter(|request| matches!(request.stage, Stage::Unsent(_))) {
@@ -462,9 +469,9 @@ impl Run {
             self.enter(State::Waiting);
         }
         if parks || !entries.is_empty() || (is_open && ask_at <= now) {
-            return Some(Action::Write(Write { parks_after: parks.then(|| now - idle.since), ..self.write(journal, entries) }));
+            return Action::Write(Write { parks_after: parks.then(|| now - idle.since), ..self.write(journal, entries) });
         }
-        Some(Action::Wait(is_open.then(|| park_at.map_or(ask_at, |at| at.min(ask_at)))))
+        Action::Wait(is_open.then(|| park_at.map_or(ask_at, |at| at.min(ask_at))))
     }
 
     pub(super) fn write(&mut self, journal: &mut Entries, entries: Vec<NewEntry>) -> Write {
@@ -476,12 +483,13 @@ impl Run {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::worker::steps::waiting::IDLE_TIME;
 
     /// What the machine does for a handler that has been idle for so many seconds at a wait.
-    fn after(seconds: u64, awaits: Awaits, has_room: bool, is_strict: bool) -> State {
+    fn after(seconds: u64, is_strict: bool) -> State {
         let replay = Replay::new(Arc::default(), Coding::default(), Rules { is_strict, ..Rules::default() });
         let _wait = replay.ask(EntryKind::Wait, "paid", Stage::Open, Check::Nothing);
-        let idle = Idle { since: Instant::now() - Duration::from_secs(seconds), awaits, has_room, is_draining: false };
+        let idle = Idle { since: Instant::now() - Duration::from_secs(seconds), time: IDLE_TIME, is_draining: false };
         replay.with(|run, journal| {
             run.advance(journal, &idle);
             run.state
@@ -489,13 +497,10 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_handler_that_may_go_on_is_parked_late_or_refused() {
+    async fn every_worker_parks_after_the_idle_time() {
         tokio::time::advance(Duration::from_secs(60)).await;
-        assert_eq!(after(0, Awaits::OnlyUses, true, true), State::Waiting);
-        assert_eq!(after(59, Awaits::SomethingElse, false, true), State::Running);
-        assert_eq!(after(60, Awaits::SomethingElse, true, false), State::Waiting);
-        assert_eq!(after(60, Awaits::SomethingElse, true, true), State::Ending);
-        assert_eq!(after(59, Awaits::Unknown, true, true), State::Running);
-        assert_eq!(after(5, Awaits::Unknown, false, true), State::Waiting);
+        for is_strict in [false, true] {
+            assert_eq!([after(59, is_strict), after(60, is_strict)], [State::Running, State::Waiting]);
+        }
     }
 }

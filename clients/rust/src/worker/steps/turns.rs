@@ -1,7 +1,8 @@
 //! Polls a handler until it is idle.
 //!
 //! A future that is pending must keep the waker of its latest poll, or it can never go on. Uses do without that waker, because the
-//! driver polls the handler whenever it has something for them. So once the waker is gone, parking can cut nothing off.
+//! driver polls the handler whenever it has something for them. So once the waker is gone, parking can cut nothing off, and
+//! the idle time is skipped. A waker that is still there proves nothing, so no job fails because of it.
 
 use std::any::Any;
 use std::cell::Cell;
@@ -85,15 +86,6 @@ pub(super) enum Awaited {
     ByBranch(Waker),
 }
 
-/// What can let an idle handler go on.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Awaits {
-    OnlyUses,
-    SomethingElse,
-    /// Its branches hide what they await.
-    Unknown,
-}
-
 pub(super) struct PolledHandler<'a> {
     work: Contained,
     scope: Scope,
@@ -142,19 +134,13 @@ impl<'a> PolledHandler<'a> {
     /// A poll in which the handler has gone on also shows what it is done with: a step that it has set aside, or a channel that
     /// keeps the waker. The next one shows only what it awaits.
     fn needs_further_poll(&self) -> bool {
-        let (awaits, run) = (self.awaits(), self.replay.lock());
-        run.drops.is_unordered() || (awaits == Awaits::SomethingElse && !run.any(|stage| matches!(stage, Stage::Running)))
+        let (is_at_rest, run) = (self.is_at_rest(), self.replay.lock());
+        run.drops.is_unordered() || !(is_at_rest || run.has_lazy_branches() || run.any(|stage| matches!(stage, Stage::Running)))
     }
 
-    pub(super) fn awaits(&self) -> Awaits {
-        let run = self.replay.lock();
-        if run.turn.waker.upgrade().is_none() && !self.replay.is_woken() {
-            Awaits::OnlyUses
-        } else if run.requests.values().any(|request| matches!(request.awaited, Some(Awaited::ByBranch(_)))) {
-            Awaits::Unknown
-        } else {
-            Awaits::SomethingElse
-        }
+    /// Whether it is certain that only an entry of the journal can let the handler go on.
+    pub(super) fn is_at_rest(&self) -> bool {
+        self.replay.lock().turn.waker.upgrade().is_none() && !self.replay.is_woken()
     }
 
     fn poll(&mut self) -> Poll<Result<String, JobError>> {

@@ -65,7 +65,7 @@ impl Run {
         if self.undos.missing.is_empty() && !has_more {
             return Action::Finish;
         }
-        let stuck_at = idle.since + idle.grace(false);
+        let stuck_at = idle.since + idle.time;
         self.follow_journal(journal).unwrap_or(if Instant::now() < stuck_at { Action::Wait(Some(stuck_at)) } else { Action::Finish })
     }
 }

@@ -5,16 +5,15 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::turns::Awaits;
 use crate::worker::held::Claim;
-use crate::worker::seats::STAY_PARTS;
+use crate::worker::seats::{LEND_AFTER, STAY_PARTS};
 use crate::worker::session::Session;
 use crate::worker::signal::StopReason;
 
-/// Parking drops the handler with all that it awaits. So one that awaits something besides its uses gets this long to go on.
-const FOREIGN_GRACE: Duration = Duration::from_secs(60);
-/// The least for one whose branches hide what they await.
-const HIDDEN_GRACE: Duration = Duration::from_secs(5);
+/// Parking drops the handler with all that it awaits, so it gets this long to go on.
+pub(super) const IDLE_TIME: Duration = Duration::from_secs(60);
+/// The same for a fan-out with `FuturesUnordered` that keeps its slot. The timeouts of released programs count on it.
+const FAN_OUT_IDLE_TIME: Duration = Duration::from_secs(5);
 /// How long the broker may hold a write that parks.
 const STAY_MAX: Duration = Duration::from_secs(2);
 /// A shorter journal is cheap to replay.
@@ -22,8 +21,8 @@ const STAY_ENTRIES_MIN: u32 = 16;
 
 pub(super) const AWAITS_NO_STEP: &str = "it awaited something that is no step while a sleep, wait or call was open. Put that into a step, \
     and limit a wait with Wait::timeout or job.sleep";
-pub(super) const HIDES_BRANCHES: &str = "job parked with branches that hide what they await, as in FuturesUnordered. \
-    What is no step was dropped, and runs again only when a sleep, wait or call ends. Put it into a step, or use join! or call_all";
+pub(super) const WAS_IDLE: &str = "job parked after its idle time. Whatever it awaited that is no step was dropped, and runs again only \
+    when a sleep, wait or call ends. Put that into a step, limit a wait with Wait::timeout or job.sleep, and fan out with call_all";
 /// A spawned task that the handler does not await gives no sign, so each job that only a message can wake gets this line.
 pub(super) const NEEDS_MESSAGE: &str = "only a message ends this wait. Parking drops the handler, and with it a JoinSet and its tasks, \
     so ask for that message in a step, or give the wait a timeout";
@@ -31,21 +30,9 @@ pub(super) const NEEDS_MESSAGE: &str = "only a message ends this wait. Parking d
 /// What the driver knows of an idle handler.
 pub(super) struct Idle {
     pub(super) since: Instant,
-    pub(super) awaits: Awaits,
-    /// The worker loses nothing by keeping the handler.
-    pub(super) has_room: bool,
+    /// How long it must be idle before it is dropped.
+    pub(super) time: Duration,
     pub(super) is_draining: bool,
-}
-
-impl Idle {
-    /// How long it must be idle before it is dropped. `may_never_wake`: the rest of the run may depend on what else it awaits.
-    pub(super) fn grace(&self, may_never_wake: bool) -> Duration {
-        match self.awaits {
-            Awaits::OnlyUses => Duration::ZERO,
-            Awaits::Unknown if !(may_never_wake && self.has_room) => HIDDEN_GRACE,
-            Awaits::Unknown | Awaits::SomethingElse => FOREIGN_GRACE,
-        }
-    }
 }
 
 impl Session {
@@ -62,8 +49,20 @@ impl Session {
         task.timeout.is_some() || task.is_intercepted
     }
 
-    pub(super) fn has_room(&self, claim: &Claim) -> bool {
-        !self.is_timed(claim) && self.room_for(claim).is_some() && self.lock().seats.has_free(claim.task)
+    /// The idle time of a handler with branches that are polled only on demand, while it has its slot.
+    pub(super) fn fan_out_idle_time(&self, claim: &Claim, waits_for_message: bool) -> Duration {
+        let has_room = !self.is_timed(claim) && self.room_for(claim).is_some() && self.lock().seats.has_free(claim.task);
+        if waits_for_message && has_room { IDLE_TIME } else { FAN_OUT_IDLE_TIME }
+    }
+
+    /// Returns whether the slot of an idle handler now serves other jobs. Without strict steps, `max` also limits what handlers await.
+    pub(super) fn lend_while_idle(self: &Arc<Self>, claim: &Claim, idle: &Idle) -> bool {
+        let is_due = self.settings.steps.is_strict && idle.since.elapsed() >= LEND_AFTER && !self.is_timed(claim);
+        let lends = is_due && self.room_for(claim).is_some_and(|room| room >= IDLE_TIME) && self.lock().begin_stay(claim);
+        if lends {
+            self.lend(claim);
+        }
+        lends
     }
 
     /// How long the broker may hold a write that parks a job with so many settled entries.
