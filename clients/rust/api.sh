@@ -8,11 +8,14 @@ set -e
 printf '#!/bin/sh\nRUSTC_BOOTSTRAP=millrace exec rustdoc "$@"\n' >"$TOOLS/rustdoc"
 chmod +x "$TOOLS/rustdoc"
 
+# The feature anyhow is left out: it widens a bound, which would count as a change for programs that do not use it.
+features=codec,opentelemetry,testing
+
 # describe CRATE FOLDER: writes FOLDER/millrace.json.
 describe() {
   rm -f "$CARGO_TARGET_DIR/doc/millrace.json"
   RUSTDOC="$TOOLS/rustdoc" RUSTDOCFLAGS='-Z unstable-options --output-format json --cap-lints allow' \
-    cargo doc --quiet --locked --all-features --no-deps --manifest-path "$1/Cargo.toml"
+    cargo doc --quiet --locked --features "$features" --no-deps --manifest-path "$1/Cargo.toml"
   mv "$CARGO_TARGET_DIR/doc/millrace.json" "$2"
 }
 api="api-$(rustdoc --version | cat - api.sh | digest)"

@@ -31,6 +31,7 @@
 //! A worker never holds more jobs than it has asked for. It renews the lease of each job while its
 //! handler runs, repeats outcomes until the broker confirms them, and connects again by itself.
 
+pub mod api;
 mod auth;
 mod client;
 #[cfg(feature = "codec")]
@@ -59,14 +60,15 @@ use no_codec as coding;
 
 pub use auth::{Auth, OAuth};
 pub use client::{
-    Client, ClientBuilder, Failure, Instance, JobDefinition, JobLimit, JobLimitUse, JobLimits, JobRun, Message, Missed, NewInstance,
-    NewJob, NewSchedule, Overlap, ResultError, RunRef, RunState, Schedule, ScheduleList, ScheduleRun, Schedules,
+    Client, ClientBuilder, Failure, IfExists, Instance, JobDefinition, JobLimit, JobLimitUse, JobLimits, JobRun, Message, Missed,
+    NewInstance, NewJob, NewSchedule, OnExhausted, Overlap, ResultError, RunRef, RunState, Schedule, ScheduleList, ScheduleRun, Schedules,
 };
 pub use error::Error;
 pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{
-    CallOptions, Departure, DrainError, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next, Received, ReplayReport, Settled,
-    Signal, Source, Step, StepFailed, StopReason, Task, Tries, TypeMetrics, Wait, Worker, keyed, shutdown_signal,
+    CallOptions, CircuitBreaker, Departure, DrainError, FailedAttempt, Job, JobError, JobRef, LogLevel, Lost, Metrics, Monitor, Next,
+    Received, ReplayReport, RunInfo, Settled, Signal, Source, Step, StepFailed, StopReason, Task, Tries, TypeMetrics, Wait, Worker,
+    WorkerHealth, keyed, shutdown_signal,
 };
 
 /// The generated client of the gateway, for [`Client::call`].

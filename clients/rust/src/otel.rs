@@ -1,7 +1,9 @@
-//! Traces with OpenTelemetry, through its global tracer provider and propagator.
+//! [Metrics](measure_jobs) with OpenTelemetry, and traces through its global tracer provider and propagator.
 //!
 //! With the feature `opentelemetry`, each command has a client span. Commands that start or continue
 //! instances carry the trace to the workers in the variable `_trace`, where [`trace_job`] takes it up.
+
+mod metrics;
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -13,6 +15,7 @@ use serde::de::IgnoredAny;
 use tonic::metadata::{Ascii, MetadataKey, MetadataMap};
 
 use crate::{Error, Job, JobError, Next};
+pub use metrics::measure_jobs;
 
 /// The process variable that carries the trace context.
 const VARIABLE: &str = "_trace";

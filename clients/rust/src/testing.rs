@@ -1,4 +1,4 @@
-//! A broker for a test, with a clock that the test moves.
+//! A broker for a test, with a clock that the test moves. [`TestRun`] tests one handler without a broker.
 //!
 //! ```no_run
 //! # use std::time::Duration;
@@ -25,15 +25,20 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::{sleep, timeout};
 
-use crate::contract::millrace::v1::AdvanceClockRequest;
-use crate::contract::millrace::v1::latest::{GetRunRequest, RunRef, RunState};
-use crate::{Auth, Client};
+use crate::api::{AdvanceClockRequest, GetRunRequest, IdleWait, RunRef, RunState};
+pub use crate::worker::TestRun;
+use crate::{Auth, Client, Error};
 
 /// How long the broker may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a run may take until it sleeps, and how often its state is read meanwhile.
 const ASLEEP_TIMEOUT: Duration = Duration::from_secs(90);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// How long `advance` waits for busy workers. A test may hold a handler on purpose.
+const BUSY_WAIT_MAX: Duration = Duration::from_secs(3);
+const IDLE_WAIT_MAX: Duration = Duration::from_secs(60);
+/// Longest time for a move of the clock, with all its waits.
+const ADVANCE_TIMEOUT: Duration = Duration::from_secs(600);
 /// How long the broker may take to end after it was killed.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -67,24 +72,37 @@ impl Broker {
         self.client.clone()
     }
 
-    /// Moves the clock of the broker. Timers that are due by then fire.
+    /// Waits up to 3 s until the workers are idle, and then moves the clock of the broker in one jump. Timers that are due by then fire.
     pub async fn advance(&self, duration: Duration) {
-        let request = AdvanceClockRequest { duration_ms: duration.as_millis() as i64 };
-        self.client.stream_commands().advance_clock(request).await.expect("the broker moves its clock");
+        let _busy = self.move_clock(AdvanceClockRequest::new(Duration::ZERO).when_idle(IdleWait::new().timeout(BUSY_WAIT_MAX))).await;
+        self.move_clock(AdvanceClockRequest::new(duration)).await.expect("the broker moves its clock");
+    }
+
+    /// Moves the clock from one due time to the next, and waits until the workers are idle before, at each, and after. So a sleep that
+    /// begins on the way ends, too. Jobs of `job_types` are awaited even if their worker has not connected yet. It panics with what
+    /// is busy if one wait exceeds 1 minute.
+    pub async fn advance_when_idle(&self, duration: Duration, job_types: &[&str]) {
+        let idle = IdleWait::new().timeout(IDLE_WAIT_MAX).awaited_job_types(job_types.iter().copied());
+        self.move_clock(AdvanceClockRequest::new(duration).when_idle(idle)).await.unwrap_or_else(|error| panic!("{error}"));
+    }
+
+    async fn move_clock(&self, request: AdvanceClockRequest) -> Result<(), Error> {
+        let patient = Client::builder().address(format!("grpc://{}", self.address)).auth(Auth::none()).timeout(ADVANCE_TIMEOUT).build()?;
+        patient.api().advance_clock(request).await.map(drop)
     }
 
     /// Waits up to 90 s until the run with this key only sleeps, waits or calls. A sleep that begins after
     /// [`advance`](Self::advance) is not shortened by it.
     pub async fn until_sleeping(&self, key: i64) {
-        let (request, began_at) = (GetRunRequest { r#ref: Some(RunRef { key, ..Default::default() }) }, Instant::now());
+        let (request, began_at) = (GetRunRequest::new(RunRef::new().key(key)), Instant::now());
         loop {
-            let found = self.client.runs().get_run(request.clone()).await.expect("the broker finds runs").into_inner();
+            let found = self.client.api().get_run(request.clone()).await.expect("the broker finds runs");
             let run = found.run.expect("the key is that of a run");
-            if run.state() == RunState::Sleeping {
+            if run.state == RunState::Sleeping {
                 return;
             }
-            let may_sleep = run.ended_at_ms.is_none() && !run.has_incident && began_at.elapsed() < ASLEEP_TIMEOUT;
-            assert!(may_sleep, "expected the run to sleep, but it is {:?}. {}", run.state(), run.error());
+            let may_sleep = run.ended_at.is_none() && !run.has_incident && began_at.elapsed() < ASLEEP_TIMEOUT;
+            assert!(may_sleep, "expected the run to sleep, but it is {:?}. {}", run.state, run.error.unwrap_or_default());
             sleep(LOOK_EVERY).await;
         }
     }

@@ -1,6 +1,8 @@
 //! One job never harms another: odd handlers, idle job types, checkpoints, traces. They need a real broker.
 
 mod common;
+mod in_memory;
+mod service;
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -28,12 +28,8 @@ impl Client {
         self.coding.writing_for(self, tenant_id)
     }
 
-    pub(super) async fn encode(&self, variables: String) -> Result<String, Error> {
-        self.encode_for(&self.tenant_id, variables, &[]).await
-    }
-
     /// `keys` go to the broker with the variables, in plain.
-    pub(super) async fn encode_for(&self, tenant_id: &str, variables: String, keys: &[&str]) -> Result<String, Error> {
+    pub(crate) async fn encode_for(&self, tenant_id: &str, variables: String, keys: &[&str]) -> Result<String, Error> {
         self.coding_for(tenant_id).encode_given(variables, keys).await
     }
 

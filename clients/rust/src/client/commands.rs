@@ -7,8 +7,8 @@ use serde::de::DeserializeOwned;
 use tonic::Code;
 
 use super::{Client, GatewayClient, Variables};
-use crate::Error;
 use crate::contract::gateway_protocol as gateway;
+use crate::{Error, api};
 
 /// A message for process instances.
 #[derive(Debug, Default, Clone)]
@@ -96,39 +96,23 @@ impl Client {
     /// Completes a job, for example one that a person or another system has worked on. Jobs of a worker are
     /// completed when their handler returns.
     pub async fn complete_job(&self, job_key: i64, result: &impl Serialize) -> Result<(), Error> {
-        let variables = self.encode(Variables::of(result).text()?).await?;
-        let request = gateway::CompleteJobRequest { job_key, variables, ..Default::default() };
-        let complete = |mut gateway: GatewayClient<_>, request| async move { gateway.complete_job(request).await };
-        self.call("CompleteJob", request, complete).await.map(drop)
+        self.api().complete_job(api::CompleteJobRequest::new(job_key).variables(result)).await.map(drop)
     }
 
     /// Reports that an attempt failed.
     pub async fn fail_job(&self, job_key: i64, failure: Failure) -> Result<(), Error> {
-        let request = gateway::FailJobRequest {
-            job_key,
-            retries: failure.retries,
-            error_message: failure.message,
-            retry_back_off: failure.backoff.as_millis() as i64,
-            ..Default::default()
-        };
-        let fail = |mut gateway: GatewayClient<_>, request| async move { gateway.fail_job(request).await };
-        self.call("FailJob", request, fail).await.map(drop)
+        let request = api::FailJobRequest::new(job_key, failure.retries).error_message(failure.message).retry_back_off(failure.backoff);
+        self.api().fail_job(request).await.map(drop)
     }
 
     /// Throws a BPMN error at the element of a job. An error event in the diagram catches it.
     pub async fn throw_error(&self, job_key: i64, code: impl Into<String>, variables: &impl Serialize) -> Result<(), Error> {
-        let (error_code, variables) = (code.into(), Variables::of(variables).text()?);
-        let variables = self.encode_for(&self.tenant_id, variables, &[&error_code]).await?;
-        let request = gateway::ThrowErrorRequest { job_key, error_code, variables, ..Default::default() };
-        let throw = |mut gateway: GatewayClient<_>, request| async move { gateway.throw_error(request).await };
-        self.call("ThrowError", request, throw).await.map(drop)
+        self.api().throw_error(api::ThrowErrorRequest::new(job_key, code).variables(variables)).await.map(drop)
     }
 
     /// Sets the attempts that a job has left, at least 1.
     pub async fn update_job_retries(&self, job_key: i64, retries: i32) -> Result<(), Error> {
-        let request = gateway::UpdateJobRetriesRequest { job_key, retries, ..Default::default() };
-        let update = |mut gateway: GatewayClient<_>, request| async move { gateway.update_job_retries(request).await };
-        self.call("UpdateJobRetries", request, update).await.map(drop)
+        self.api().update_job_retries(api::UpdateJobRetriesRequest::new(job_key, retries)).await.map(drop)
     }
 
     /// Deploys files with processes, decisions and forms, all or none. A file is its name, which ends
@@ -142,9 +126,7 @@ impl Client {
 
     /// Deletes a process definition, a decision requirements graph or a form.
     pub async fn delete_resource(&self, key: i64) -> Result<(), Error> {
-        let request = gateway::DeleteResourceRequest { resource_key: key, ..Default::default() };
-        let delete = |mut gateway: GatewayClient<_>, request| async move { gateway.delete_resource(request).await };
-        self.call("DeleteResource", request, delete).await.map(drop)
+        self.api().delete_resource(api::DeleteResourceRequest::new(key)).await.map(drop)
     }
 
     /// Evaluates the latest version of a decision. The result is `null` when no rule matched.

@@ -49,8 +49,9 @@ impl Client {
     }
 
     pub(super) async fn encode_job(&self, job: Result<wire::EnqueueJobRequest, Error>) -> Result<wire::EnqueueJobRequest, Error> {
-        let job = job?;
-        Ok(wire::EnqueueJobRequest { variables: self.encode_for(&job.tenant_id, job.variables, &[&job.id]).await?, ..job })
+        let mut job = job?;
+        let variables = std::mem::take(&mut job.variables);
+        Ok(wire::EnqueueJobRequest { variables: self.encode_for(&job.tenant_id, variables, &job.plain_keys()).await?, ..job })
     }
 
     /// Enqueues any number of jobs, up to 100 with one call. Each has its own result, in the same order.
@@ -87,7 +88,7 @@ impl Client {
             }
             let request_id = random_id();
             for (part, item) in (0..).zip(&mut items) {
-                (item.request_id, item.request_part) = (request_id.clone(), part);
+                (item.request_id, item.request_part) = (request_id.clone(), item.request_part + part);
             }
             let request = wire::EnqueueJobsRequest { items };
             let send = |request| async move { self.jobs().enqueue_jobs(request).await };
@@ -154,7 +155,7 @@ impl Client {
             }
             answer
         };
-        let ids = wire::EnqueueJobRequest { id: job.id.clone(), ..Default::default() };
+        let ids = wire::EnqueueJobRequest { id: job.id.clone(), if_exists: job.if_exists, ..Default::default() };
         let answer = self.repeat_carrying(self.jobs_policy("EnqueueJob"), job, |job| Some(&mut job.variables), send).await;
         answer.map_err(|error| if bound_id().is_some() { last_error(error, &ids) } else { error })
     }
@@ -168,17 +169,28 @@ impl Client {
     }
 }
 
-/// A retried item follows the others of its call, but the last input of a debounce must win.
+impl wire::EnqueueJobRequest {
+    /// The texts that the broker matches, and a codec therefore cannot seal.
+    pub(crate) fn plain_keys(&self) -> Vec<&str> {
+        let tags = self.tags.iter().flat_map(|tags| &tags.values).map(String::as_str);
+        [self.id.as_str(), self.sequence(), self.queue()].into_iter().chain(tags).collect()
+    }
+}
+
+/// A retried item follows the others of its call, but the last input for an id must win, and a sequence must keep its order.
 fn may_join(group: &[wire::EnqueueJobRequest], job: &wire::EnqueueJobRequest) -> bool {
-    let replaces = job.debounce_ms > 0 && group.iter().any(|other| other.id == job.id && other.r#type == job.r#type);
-    group.len() < GROUP_MAX && !replaces
+    let replaces = job.debounce_ms > 0 || job.if_exists.is_some();
+    let follows = |other: &wire::EnqueueJobRequest| {
+        (replaces && other.id == job.id && other.r#type == job.r#type) || (job.sequence.is_some() && other.sequence == job.sequence)
+    };
+    group.len() < GROUP_MAX && !group.iter().any(follows)
 }
 
 /// A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome.
 pub(super) fn last_error(mut error: Error, job: &wire::EnqueueJobRequest) -> Error {
     let is_unknown = error.is_retryable() && !error.is_unsent() && error.code() != Code::ResourceExhausted;
     if is_unknown || error.is_maybe_written() {
-        error.end_unknown(!job.id.is_empty());
+        error.end_unknown(!job.id.is_empty() && job.if_exists.is_none());
     }
     error
 }

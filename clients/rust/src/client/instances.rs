@@ -6,9 +6,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Client, Policy, Variables};
-use crate::Error;
 use crate::contract::gateway_protocol as gateway;
 use crate::contract::millrace::v1 as millrace;
+use crate::{Error, api};
 
 /// The process to start.
 #[derive(Debug, Default, Clone)]
@@ -208,34 +208,23 @@ impl Client {
 
     /// Ends an instance and everything in it. The error is `NotFound` when it has ended already.
     pub async fn cancel_instance(&self, instance_key: i64) -> Result<(), Error> {
-        let request = gateway::CancelProcessInstanceRequest { process_instance_key: instance_key, ..Default::default() };
-        let cancel = |mut gateway: super::GatewayClient<_>, request| async move { gateway.cancel_process_instance(request).await };
-        self.call("CancelProcessInstance", request, cancel).await.map(drop)
+        self.api().cancel_process_instance(api::CancelProcessInstanceRequest::new(instance_key)).await.map(drop)
     }
 
     /// Sets variables of a process instance or of an element instance. Each variable is set in the nearest
     /// outer scope that has it, otherwise in the process instance.
     pub async fn set_variables(&self, scope_key: i64, variables: &impl Serialize) -> Result<(), Error> {
-        self.write_variables(scope_key, variables, false).await
+        self.api().set_variables(api::SetVariablesRequest::new(scope_key, variables)).await.map(drop)
     }
 
     /// Sets variables in exactly this scope.
     pub async fn set_local_variables(&self, scope_key: i64, variables: &impl Serialize) -> Result<(), Error> {
-        self.write_variables(scope_key, variables, true).await
-    }
-
-    async fn write_variables(&self, scope_key: i64, variables: &impl Serialize, local: bool) -> Result<(), Error> {
-        let variables = self.encode(Variables::of(variables).text()?).await?;
-        let request = gateway::SetVariablesRequest { element_instance_key: scope_key, variables, local, ..Default::default() };
-        let set = |mut gateway: super::GatewayClient<_>, request| async move { gateway.set_variables(request).await };
-        self.call("SetVariables", request, set).await.map(drop)
+        self.api().set_variables(api::SetVariablesRequest::new(scope_key, variables).local(true)).await.map(drop)
     }
 
     /// Tries the failed step of an instance again. A job without retries needs some first: see
     /// [`Client::update_job_retries`].
     pub async fn resolve_incident(&self, incident_key: i64) -> Result<(), Error> {
-        let request = gateway::ResolveIncidentRequest { incident_key, ..Default::default() };
-        let resolve = |mut gateway: super::GatewayClient<_>, request| async move { gateway.resolve_incident(request).await };
-        self.call("ResolveIncident", request, resolve).await.map(drop)
+        self.api().resolve_incident(api::ResolveIncidentRequest::new(incident_key)).await.map(drop)
     }
 }

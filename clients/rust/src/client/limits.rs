@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::{ANSWER_BYTES_MAX, Client, Policy};
-use crate::Error;
 use crate::contract::millrace::v1::latest as wire;
 use crate::contract::millrace::v1::latest::limits_client::LimitsClient;
+use crate::{Error, api};
 
 /// How many jobs of a type may run, and how fast they may start, over all workers and tenants of the cluster. It
 /// needs at least one of concurrency, rate and `by`.
@@ -115,9 +115,7 @@ impl Client {
 
     /// Removes the limit of a job type, and returns whether it had one.
     pub async fn remove_job_limit(&self, job_type: &str) -> Result<bool, Error> {
-        let request = wire::RemoveJobLimitRequest { r#type: job_type.to_owned() };
-        let remove = |request| async move { self.limits().remove_job_limit(request).await };
-        Ok(self.repeat(self.limits_policy("RemoveJobLimit"), request, remove).await?.removed)
+        Ok(self.api().remove_job_limit(api::RemoveJobLimitRequest::new(job_type)).await?.removed)
     }
 
     /// Lists all limits with their use, or that of one job type with its keys.

@@ -11,6 +11,7 @@ mod runs;
 mod schedule;
 mod schedules;
 mod suspensions;
+mod unary;
 
 use std::future::Future;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -34,11 +35,13 @@ pub use commands::{Failure, Message};
 pub use enqueue::JobRun;
 pub use instances::{Instance, NewInstance};
 pub use limits::{JobLimit, JobLimitUse, JobLimits};
-pub use new_job::{JobDefinition, NewJob};
+pub use new_job::{IfExists, JobDefinition, NewJob, OnExhausted};
 pub use results::ResultError;
 pub use runs::RunRef;
+pub(crate) use schedule::time_of;
 pub use schedule::{Missed, NewSchedule, Overlap, RunState, Schedule, ScheduleRun};
 pub use schedules::{ScheduleList, Schedules};
+pub(crate) use unary::Rpc;
 
 /// Brokers show it in their list of workers.
 const USER_AGENT: &str = concat!("millrace-rust/", env!("CARGO_PKG_VERSION"));
@@ -421,10 +424,13 @@ impl Client {
 /// Writes a value as a JSON object. The unit type becomes an empty text, which the gateway reads as an
 /// object without members.
 pub(crate) fn object_text(value: &impl Serialize) -> Result<String, String> {
-    let text = crate::json::text_of(value)?;
+    as_object(crate::json::text_of(value)?)
+}
+
+pub(crate) fn as_object(text: String) -> Result<String, String> {
     match text.as_bytes().first() {
         Some(b'{') => Ok(text),
-        Some(b'n') => Ok(String::new()),
+        Some(b'n') | None => Ok(String::new()),
         _ => Err(format!("expected variables that are a JSON object, such as a struct or a map, but got {text:.40}")),
     }
 }

@@ -2,14 +2,43 @@
 
 use std::fmt;
 use std::marker::PhantomData;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 use serde_json::Value;
 
-use super::{Variables, millis};
+use super::{Variables, epoch_millis, millis};
 use crate::Error;
 use crate::contract::millrace::v1::latest as wire;
+
+/// Added to the part of a request with an option of feature level 4, so that a gateway that would ignore the option refuses it.
+const NEWER_PARTS: i32 = 1_000;
+
+/// What becomes of a run after its last attempt.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum OnExhausted {
+    /// It gets an incident, and keeps its id until somebody retries or cancels it.
+    #[default]
+    Incident,
+    /// It ends as failed: its id is free, and its caller gets an error. It can still be retried.
+    Fail,
+}
+
+/// What enqueueing does when a run has the id.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum IfExists {
+    /// It returns that run, and starts nothing.
+    #[default]
+    Keep,
+    /// It cancels that run unless it has ended, and starts a new one.
+    Replace,
+    /// It fails with `AlreadyExists`.
+    Fail,
+    /// The new run starts when that one has ended. A run that already waits for that gets the new input.
+    After,
+}
 
 /// How a job is tried.
 #[derive(Debug, Clone, Copy)]
@@ -17,10 +46,13 @@ struct Options {
     attempts: Option<u32>,
     backoff: Option<(Duration, Duration)>,
     priority: i32,
+    on_exhausted: Option<OnExhausted>,
+    keep_completed: Option<Duration>,
+    keep_failed: Option<Duration>,
 }
 
 impl Options {
-    const DEFAULTS: Self = Self { attempts: None, backoff: None, priority: 0 };
+    const DEFAULTS: Self = Self { attempts: None, backoff: None, priority: 0, on_exhausted: None, keep_completed: None, keep_failed: None };
 
     fn wire(self) -> wire::JobOptions {
         wire::JobOptions {
@@ -28,7 +60,9 @@ impl Options {
             backoff_from_ms: self.backoff.map(|(from, _)| millis(from)),
             backoff_to_ms: self.backoff.map(|(_, to)| millis(to)),
             priority: self.priority,
-            ..Default::default()
+            fail_when_exhausted: (self.on_exhausted == Some(OnExhausted::Fail)).then_some(true),
+            keep_completed_ms: self.keep_completed.map(millis),
+            keep_failed_ms: self.keep_failed.map(millis),
         }
     }
 }
@@ -45,13 +79,14 @@ impl Options {
 pub struct JobDefinition<In, Out> {
     job_type: &'static str,
     options: Options,
+    queue: Option<&'static str>,
     types: PhantomData<fn(In) -> Out>,
 }
 
 impl<In, Out> JobDefinition<In, Out> {
     /// The job type has 1 to 128 characters.
     pub const fn new(job_type: &'static str) -> Self {
-        Self { job_type, options: Options::DEFAULTS, types: PhantomData }
+        Self { job_type, options: Options::DEFAULTS, queue: None, types: PhantomData }
     }
 
     /// The default of [`NewJob::attempts`].
@@ -72,6 +107,34 @@ impl<In, Out> JobDefinition<In, Out> {
         self
     }
 
+    /// The default of [`NewJob::on_exhausted`].
+    pub const fn on_exhausted(mut self, end: OnExhausted) -> Self {
+        self.options.on_exhausted = Some(end);
+        self
+    }
+
+    /// The default of [`NewJob::keep_completed`].
+    pub const fn keep_completed(mut self, time: Duration) -> Self {
+        self.options.keep_completed = Some(time);
+        self
+    }
+
+    /// The default of [`NewJob::keep_failed`].
+    pub const fn keep_failed(mut self, time: Duration) -> Self {
+        self.options.keep_failed = Some(time);
+        self
+    }
+
+    /// The default of [`NewJob::queue`].
+    pub const fn queue(mut self, name: &'static str) -> Self {
+        self.queue = Some(name);
+        self
+    }
+
+    pub(crate) fn wants_incident(&self) -> bool {
+        self.options.on_exhausted == Some(OnExhausted::Incident)
+    }
+
     /// The job type.
     pub const fn job_type(&self) -> &'static str {
         self.job_type
@@ -86,7 +149,7 @@ impl<In, Out> JobDefinition<In, Out> {
     }
 
     pub(crate) fn without_input(&self) -> NewJob<Out> {
-        NewJob::new(self.job_type.to_owned(), self.options)
+        self.queue.into_iter().fold(NewJob::new(self.job_type.to_owned(), self.options), NewJob::queue)
     }
 }
 
@@ -116,6 +179,8 @@ pub struct NewJob<Out = Value> {
     delay: Duration,
     debounce: Duration,
     tenant_id: Option<String>,
+    /// Only its fields of feature level 4 are set.
+    newer: Box<wire::EnqueueJobRequest>,
     result: PhantomData<fn() -> Out>,
 }
 
@@ -129,7 +194,18 @@ impl NewJob {
 impl<Out> NewJob<Out> {
     fn new(job_type: String, options: Options) -> Self {
         let (variables, delay, debounce) = (Variables::default(), Duration::ZERO, Duration::ZERO);
-        Self { job_type, variables, options, id: None, keep_id: None, delay, debounce, tenant_id: None, result: PhantomData }
+        Self {
+            job_type,
+            variables,
+            options,
+            id: None,
+            keep_id: None,
+            delay,
+            debounce,
+            tenant_id: None,
+            newer: Box::default(),
+            result: PhantomData,
+        }
     }
 
     /// The input: a struct, a map, or anything else that is a JSON object.
@@ -186,11 +262,73 @@ impl<Out> NewJob<Out> {
         self
     }
 
+    /// Default: [`OnExhausted::Incident`]. This and the following options need feature level 4.
+    pub fn on_exhausted(mut self, end: OnExhausted) -> Self {
+        self.options.on_exhausted = Some(end);
+        self
+    }
+
+    /// How long the history keeps the run after it has completed. Default, and at most: the broker's `--keep`.
+    pub fn keep_completed(mut self, time: Duration) -> Self {
+        self.options.keep_completed = Some(time);
+        self
+    }
+
+    /// The same after it has ended as failed.
+    pub fn keep_failed(mut self, time: Duration) -> Self {
+        self.options.keep_failed = Some(time);
+        self
+    }
+
+    /// Needs an id, and no debounce. Default: [`IfExists::Keep`].
+    pub fn if_exists(mut self, choice: IfExists) -> Self {
+        self.newer.if_exists = match choice {
+            IfExists::Keep => None,
+            IfExists::Replace => Some(wire::IfExists::Replace.into()),
+            IfExists::Fail => Some(wire::IfExists::Fail.into()),
+            IfExists::After => Some(wire::IfExists::After.into()),
+        };
+        self
+    }
+
+    /// When workers get the job. A time in the past means now. With a delay, the later time counts.
+    pub fn at(mut self, time: SystemTime) -> Self {
+        self.newer.at_ms = Some(epoch_millis(time));
+        self
+    }
+
+    /// Up to 10 tags to find the run by. Each has up to 100 letters, digits, `_`, `-`, `:` and `.`, and begins with a letter.
+    pub fn tags<S: Into<String>>(mut self, tags: impl IntoIterator<Item = S>) -> Self {
+        self.newer.tags = Some(wire::RunTags { values: tags.into_iter().map(Into::into).collect() });
+        self
+    }
+
+    /// Runs with the same value, of 1 to 200 characters, run one at a time in the order of their confirmation. It excludes an id.
+    pub fn sequence(mut self, value: impl Into<String>) -> Self {
+        self.newer.sequence = Some(value.into());
+        self
+    }
+
+    /// The runs of a queue share a limit and a suspension. The name has 1 to 100 characters. Default: none.
+    pub fn queue(mut self, name: impl Into<String>) -> Self {
+        self.newer.queue = Some(name.into());
+        self
+    }
+
+    /// Needs a debounce. Further calls delay the job until at most so long after the first. Default: no limit.
+    pub fn max_debounce(mut self, time: Duration) -> Self {
+        self.newer.debounce_max_ms = Some(millis(time));
+        self
+    }
+
     /// `tenant_id` is the default.
     pub(crate) fn wire(self, tenant_id: &str) -> Result<wire::EnqueueJobRequest, Error> {
         if self.id.as_deref() == Some("") {
             return Err(Error::invalid("expected the id of a job, but it is empty"));
         }
+        let options = self.options.wire();
+        let has_newer_option = options.fail_when_exhausted() || options.keep_completed_ms.or(options.keep_failed_ms).is_some();
+        let is_newer = has_newer_option || *self.newer != wire::EnqueueJobRequest::default();
         Ok(wire::EnqueueJobRequest {
             r#type: self.job_type,
             variables: self.variables.text()?,
@@ -199,8 +337,9 @@ impl<Out> NewJob<Out> {
             keep_id_ms: self.keep_id.map(millis),
             delay_ms: millis(self.delay),
             debounce_ms: millis(self.debounce),
-            options: Some(self.options.wire()),
-            ..Default::default()
+            options: Some(options),
+            request_part: if is_newer { NEWER_PARTS } else { 0 },
+            ..*self.newer
         })
     }
 
@@ -209,6 +348,10 @@ impl<Out> NewJob<Out> {
         let job = self.wire(tenant_id)?;
         if !job.id.is_empty() || job.keep_id_ms.is_some() || job.delay_ms > 0 || job.debounce_ms > 0 {
             return Err(Error::invalid(format!("expected a job without id, delay and debounce, but '{}' has one. {cure}", job.r#type)));
+        }
+        if job.if_exists.is_some() || job.sequence.is_some() || job.at_ms.or(job.debounce_max_ms).is_some() {
+            let options = "at, if_exists, sequence and max_debounce";
+            return Err(Error::invalid(format!("expected a job without {options}, but '{}' has one. {cure}", job.r#type)));
         }
         if job.tenant_id != tenant_id {
             return Err(Error::invalid(format!("expected a job of the tenant '{tenant_id}', but it is for '{}'", job.tenant_id)));

@@ -38,6 +38,12 @@ pub enum ResultError {
     },
     /// The call has failed: `NotFound` if the history has no such instance, `DataLoss` if the result does not fit the type.
     Call(Error),
+    /// The run has [ended as failed](crate::OnExhausted::Fail).
+    #[non_exhaustive]
+    Failed {
+        /// Its last error.
+        message: String,
+    },
 }
 
 impl fmt::Display for ResultError {
@@ -48,6 +54,7 @@ impl fmt::Display for ResultError {
             Self::Incident { key, element_id, message, .. } => {
                 write!(f, "expected a result, but {element_id} has incident {key}: {message}")
             }
+            Self::Failed { message } => write!(f, "expected a result, but the run has failed: {message}"),
             Self::Call(error) => error.fmt(f),
         }
     }
@@ -68,7 +75,10 @@ impl Client {
         loop {
             let policy = self.jobs_policy("GetResult");
             let policy = Policy { timeout: policy.timeout + left().min(WAIT_MAX), ..policy };
-            let answer = match self.repeat(policy, GetResultRequest { process_instance_key: key, ..Default::default() }, send).await {
+            let answer = match self
+                .repeat(policy, GetResultRequest { process_instance_key: key, accepts_failed: Some(true), ..Default::default() }, send)
+                .await
+            {
                 Ok(answer) => answer,
                 // A wait can outlast the retries of one call.
                 Err(error) if error.is_retryable() && !left().is_zero() => {
@@ -79,8 +89,9 @@ impl Client {
             };
             match (answer.state(), answer.incident) {
                 (ResultState::Completed, _) => {
-                    return self.decode(answer.result, "a result that fits", crate::json::read_object).await.map_err(ResultError::Call);
+                    return self.decode(answer.result, "a result that fits", crate::json::read_run_result).await.map_err(ResultError::Call);
                 }
+                (ResultState::Failed, _) => return Err(ResultError::Failed { message: answer.failure.unwrap_or_default() }),
                 (ResultState::Canceled, _) => return Err(ResultError::Canceled),
                 (_, Some(incident)) => {
                     return Err(ResultError::Incident {

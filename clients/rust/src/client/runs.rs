@@ -66,15 +66,6 @@ impl Client {
         sent.map_err(|error| last_error(error, &wire::EnqueueJobRequest::default()))
     }
 
-    /// One page. A failed run may have ended.
-    pub(crate) async fn open_runs(&self, job_type: &str, tenant_id: &str, page_token: String) -> Result<wire::ListRunsResponse, Error> {
-        use wire::RunState::{Delayed, Failed, Retrying, Running, Sleeping, Waiting};
-        let states = [Delayed, Waiting, Running, Sleeping, Retrying, Failed].map(i32::from).to_vec();
-        let filter = wire::RunFilter { types: vec![job_type.to_owned()], states, tenant_id: tenant_id.to_owned(), ..Default::default() };
-        let request = wire::ListRunsRequest { filter: Some(filter), page_token, ..Default::default() };
-        self.repeat(self.runs_policy("ListRuns"), request, |request| async move { self.runs().list_runs(request).await }).await
-    }
-
     pub(crate) async fn run_journal(&self, key: i64) -> Result<wire::GetRunJournalResponse, Error> {
         let request = wire::GetRunJournalRequest { r#ref: Some(RunRef::key(key).0) };
         self.repeat(self.runs_policy("GetRunJournal"), request, |request| async move { self.runs().get_run_journal(request).await }).await
@@ -91,7 +82,7 @@ impl Client {
         FanOutsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
-    pub(crate) fn runs(&self) -> RunsClient<Channel> {
+    fn runs(&self) -> RunsClient<Channel> {
         RunsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 

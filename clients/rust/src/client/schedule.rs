@@ -109,6 +109,10 @@ impl<Out> NewSchedule<Out> {
         let mut settings = wire::ScheduleSettings { variables: self.variables.text()?, ..self.settings };
         if let Some(job) = self.job {
             let job = job.wire_within(tenant_id, "Only enqueue takes these")?;
+            if job.tags.is_some() {
+                return Err(Error::invalid(format!("expected a job without tags, but '{}' has some. A schedule takes none", job.r#type)));
+            }
+            settings.queue = job.queue;
             (settings.job_type, settings.job_options, settings.variables) = (job.r#type, job.options, job.variables);
         }
         Ok(wire::SetScheduleRequest { id: self.id, tenant_id: tenant_id.to_owned(), settings: Some(settings) })
@@ -191,7 +195,7 @@ fn duration_of(ms: i64) -> Duration {
     Duration::from_millis(ms.try_into().unwrap_or(0))
 }
 
-pub(super) fn time_of(ms: i64) -> SystemTime {
+pub(crate) fn time_of(ms: i64) -> SystemTime {
     UNIX_EPOCH + duration_of(ms)
 }
 

@@ -5,11 +5,11 @@ use std::time::SystemTime;
 use tonic::transport::Channel;
 
 use super::schedule::time_of;
-use super::{ANSWER_BYTES_MAX, Client, NewSchedule, Policy, RunState, Schedule, ScheduleRun, epoch_millis};
-use crate::Error;
+use super::{ANSWER_BYTES_MAX, Client, NewSchedule, Policy, RunState, Schedule, ScheduleRun};
 use crate::contract::millrace::v1::latest as wire;
 use crate::contract::millrace::v1::latest::schedules_client::SchedulesClient;
 use crate::random::random_id;
+use crate::{Error, api};
 
 /// The largest page of a list.
 const PAGE_SIZE: i32 = 500;
@@ -85,16 +85,12 @@ impl Schedules<'_> {
 
     /// Stops the times of a schedule. Runs go on. Returns `false` if it was paused already.
     pub async fn pause(&self, id: &str) -> Result<bool, Error> {
-        let request = wire::PauseScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
-        let send = |request| async move { self.service().pause_schedule(request).await };
-        Ok(self.client.repeat(self.policy("PauseSchedule"), request, send).await?.changed)
+        Ok(self.of_tenant().api().pause_schedule(api::PauseScheduleRequest::new(id)).await?.changed)
     }
 
     /// Ends a pause. Returns `false` if there was none.
     pub async fn resume(&self, id: &str) -> Result<bool, Error> {
-        let request = wire::ResumeScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
-        let send = |request| async move { self.service().resume_schedule(request).await };
-        Ok(self.client.repeat(self.policy("ResumeSchedule"), request, send).await?.changed)
+        Ok(self.of_tenant().api().resume_schedule(api::ResumeScheduleRequest::new(id)).await?.changed)
     }
 
     /// Starts a run now, also in a pause. Fails with `FailedPrecondition` if it cannot start, or its overlap skips it.
@@ -108,18 +104,17 @@ impl Schedules<'_> {
 
     /// Starts the past times from `from` to `to`, both included, that have not started: at most 1,000. Returns their number.
     pub async fn backfill(&self, id: &str, from: SystemTime, to: SystemTime) -> Result<i32, Error> {
-        let (from_ms, to_ms) = (epoch_millis(from), epoch_millis(to));
-        let tenant_id = self.tenant_id.clone();
-        let request = wire::BackfillScheduleRequest { id: id.to_owned(), tenant_id, from_ms, to_ms, ..Default::default() };
-        let send = |request| async move { self.service().backfill_schedule(request).await };
-        Ok(self.client.repeat(self.policy("BackfillSchedule"), request, send).await?.added)
+        Ok(self.of_tenant().api().backfill_schedule(api::BackfillScheduleRequest::new(id, from, to)).await?.added)
     }
 
     /// Removes a schedule. Runs go on. Returns `false` if there was none.
     pub async fn remove(&self, id: &str) -> Result<bool, Error> {
-        let request = wire::RemoveScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
-        let send = |request| async move { self.service().remove_schedule(request).await };
-        Ok(self.client.repeat(self.policy("RemoveSchedule"), request, send).await?.removed)
+        Ok(self.of_tenant().api().remove_schedule(api::RemoveScheduleRequest::new(id)).await?.removed)
+    }
+
+    /// An empty tenant must not fall back to that of the client.
+    fn of_tenant(&self) -> Client {
+        Client { tenant_id: self.tenant_id.clone(), ..self.client.clone() }
     }
 
     fn service(&self) -> SchedulesClient<Channel> {

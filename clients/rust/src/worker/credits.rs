@@ -72,6 +72,7 @@ struct Window {
 struct Type {
     max: usize,
     held: usize,
+    is_shut: bool,
 }
 
 /// The credits of all job types. `held` and `requested` are never more than `max` together, except after `overdraw`.
@@ -92,9 +93,9 @@ pub(super) struct Credits {
 impl Credits {
     /// `types` are the most jobs that each job type may hold.
     pub(super) fn new(max: usize, types: impl Iterator<Item = usize>) -> Self {
-        let mut types: Vec<_> = types.map(|max| Type { max, held: 0 }).collect();
+        let mut types: Vec<_> = types.map(|max| Type { max, held: 0, is_shut: false }).collect();
         let tasks = types.len();
-        types.resize_with(tasks + tasks.div_ceil(SUBSCRIPTIONS_MAX), || Type { max, held: 0 });
+        types.resize_with(tasks + tasks.div_ceil(SUBSCRIPTIONS_MAX), || Type { max, held: 0, is_shut: false });
         let shares = (0..Slot::count(types.len())).map(|_| Share::default()).collect();
         Self { max, shares, types, tasks, is_closed: false, waits: 0, abandoned: 0 }
     }
@@ -143,6 +144,23 @@ impl Credits {
     /// Whether there are fewer credits than job types.
     pub(super) fn is_scarce(&self) -> bool {
         self.tasks > self.max
+    }
+
+    /// A job type that is shut gets no further credits.
+    pub(super) fn set_shut(&mut self, task: usize, is_shut: bool) {
+        self.types[task].is_shut = is_shut;
+    }
+
+    /// Sends no further credits for a subscription that is being ended.
+    pub(super) fn stop_granting(&mut self, slot: Slot) {
+        let share = &mut self.shares[slot.0];
+        (share.limit, share.granted, share.reclaimed, share.window.max) = (0, 0, 0, 0);
+    }
+
+    /// Frees the credits of a subscription, but not those of its pool, which the broker keeps until the stream ends.
+    pub(super) fn reset_own(&mut self, slot: Slot) {
+        let Share { granted_at, pool, .. } = self.shares[slot.0];
+        self.shares[slot.0] = Share { granted_at, pool, ..Share::default() };
     }
 
     /// Gives out no more credits.
@@ -240,7 +258,7 @@ impl Credits {
 
     fn wants(&self, index: usize) -> bool {
         let (share, task) = (&self.shares[index], Slot(index).task());
-        share.limit > share.requested && self.types[task].held + self.requested(task) < self.types[task].max
+        share.limit > share.requested && !self.types[task].is_shut && self.types[task].held + self.requested(task) < self.types[task].max
     }
 
     fn neediest(&self) -> Option<usize> {
@@ -254,10 +272,10 @@ impl Credits {
         if self.shares.iter().any(|share| share.returning > 0) {
             return false;
         }
-        // A poll cannot return credits.
+        // A poll cannot return credits, nor can a subscription that is being ended.
         let streams = || {
             let shares = self.shares.iter().enumerate();
-            shares.filter(|(index, share)| share.requested > 0 && Slot(*index).route() != Route::Poll)
+            shares.filter(|(index, share)| share.requested > 0 && share.limit > 0 && Slot(*index).route() != Route::Poll)
         };
         let Some((mut index, richest)) = streams().max_by_key(|(_, share)| share.requested) else { return false };
         let jobs = (richest.requested / 2).max(1);

@@ -49,6 +49,7 @@ struct Outage {
     probe_at: Option<Instant>,
     /// There was no connection.
     is_unreached: bool,
+    problem: String,
 }
 
 /// The health of a cluster.
@@ -92,6 +93,11 @@ impl Health {
         }
     }
 
+    /// Why the cluster is down, if it is.
+    pub(super) fn problem(&self) -> Option<String> {
+        Some(self.outage.lock().expect("no call panics here").as_ref()?.problem.clone())
+    }
+
     /// Waits until the cluster was down and is back.
     pub(super) async fn returned(&self) {
         let _ = self.returned.subscribe().changed().await;
@@ -133,6 +139,7 @@ impl Health {
         // Calls that were under way when the cluster went down say nothing new.
         if outage.is_probing || outage.failures == 0 {
             outage.failures += 1;
+            outage.problem = error.to_string();
             outage.is_unreached = error.is_unsent();
             let backoff = if outage.is_unreached { unreached_backoff_after } else { backoff_after };
             outage.probe_at = Some(Instant::now() + backoff(outage.failures));

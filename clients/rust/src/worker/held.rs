@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use tonic::Code;
 use tracing::error;
 
-use super::job::{BACKOFF_HEADER, has_header};
+use super::job::{BACKOFF_HEADER, Job, has_header};
 use super::job_log::JobLog;
 use super::progress::Checkpoints;
 use super::report::late;
@@ -82,6 +82,7 @@ pub(super) struct Held {
     pub(super) token: Option<String>,
     /// For the log: the key of the process instance, the id of the process and that of the element.
     pub(super) about: (i64, String, String),
+    pub(super) for_hook: Option<Box<Job<String>>>,
     pub(super) phase: Phase,
     pub(super) seat: Seat,
     pub(super) signal: WeakSignal,
@@ -129,6 +130,7 @@ impl Held {
             claim: claim.clone(),
             token: job.job_lease_token.take(),
             about: (job.process_instance_key, job.bpmn_process_id.clone(), job.element_id.clone()),
+            for_hook: None,
             phase: Phase::Working(wake),
             seat: Seat::default(),
             signal: signal.downgrade(),

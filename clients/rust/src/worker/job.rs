@@ -1,11 +1,13 @@
 //! What a handler gets, and how it can fail.
 
+mod causes;
+
 use std::any::{Any, type_name};
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -13,7 +15,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use super::held::Claim;
 use super::signal::Signal;
 use super::steps::{JOURNAL_HEADER, StepFailed, id_of};
-use crate::client::object_text;
+use crate::client::{object_text, time_of};
 use crate::contract::gateway_protocol::latest::ActivatedJob;
 use crate::contract::millrace::v1::latest::{EntryFailure, JournalEntry};
 use crate::contract::worker::millrace::v1::outcome::Kind;
@@ -46,6 +48,8 @@ pub struct Job<T> {
     pub element_instance_key: i64,
     /// The tenant of the process instance.
     pub tenant_id: String,
+    /// Of an enqueued, scheduled or called job, from feature level 4.
+    pub run: Option<RunInfo>,
     /// For code that cannot be dropped.
     pub signal: Signal,
     /// `None` for a job that a test has made.
@@ -54,6 +58,20 @@ pub struct Job<T> {
     pub(super) id: Option<String>,
     /// `None` in the first attempt.
     pub(super) attempt: Option<u32>,
+}
+
+/// How the run of a job was enqueued.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RunInfo {
+    /// The id that it was given.
+    pub id: Option<String>,
+    /// By the clock of the broker.
+    pub enqueued_at: SystemTime,
+    /// How many attempts it has in all.
+    pub attempts: u32,
+    /// A called run also has those of its caller.
+    pub tags: Vec<String>,
 }
 
 /// Has the id of a job that has moved.
@@ -92,6 +110,11 @@ impl<T> Job<T> {
         self.attempt.unwrap_or(1)
     }
 
+    /// Unlike `run`, it also works at feature level 3.
+    pub(super) fn is_run(&self) -> bool {
+        self.run.is_some() || (self.element_id == "job" && self.process_id.starts_with("job."))
+    }
+
     fn with<U>(self, variables: U) -> Job<U> {
         Job {
             variables,
@@ -105,6 +128,7 @@ impl<T> Job<T> {
             process_instance_key: self.process_instance_key,
             element_instance_key: self.element_instance_key,
             tenant_id: self.tenant_id,
+            run: self.run,
             signal: self.signal,
             claim: self.claim,
             id: self.id,
@@ -143,6 +167,12 @@ impl Job<String> {
             process_instance_key: wire.process_instance_key,
             element_instance_key: wire.element_instance_key,
             tenant_id: wire.tenant_id,
+            run: wire.run_enqueued_at.map(|at| RunInfo {
+                id: wire.run_id,
+                enqueued_at: time_of(at),
+                attempts: wire.run_attempts.unwrap_or(0).unsigned_abs(),
+                tags: wire.tags,
+            }),
             signal,
             claim: None,
             id,
@@ -167,7 +197,8 @@ impl Job<String> {
 
 /// Why a handler did not complete its job.
 ///
-/// Every error converts into a failure, so `?` works in a handler. The job then has one retry less, and
+/// Every error converts into a failure, so `?` works in a handler; for `anyhow::Error` and `Box<dyn Error>` that takes the
+/// feature `anyhow`. The job then has one retry less, and
 /// the next attempt comes after 1 s with 3 or more retries left, after 10 s with 2, and after 2 minutes
 /// with 1. A job with a stored backoff waits for that instead.
 pub struct JobError(Reason);
@@ -180,13 +211,13 @@ impl fmt::Debug for JobError {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Reason {
     Bpmn { code: String, message: String, variables: String },
     Failure { message: String, retries: Option<i32>, backoff: Option<Duration>, trace: String, origin: Origin },
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Origin {
     /// The name of an error's type, with its path.
     Type(&'static str),
@@ -384,21 +415,9 @@ impl fmt::Display for JobError {
     }
 }
 
-impl<E: std::error::Error> From<E> for JobError {
-    fn from(error: E) -> Self {
-        let mut message = error.to_string();
-        let mut cause = error.source();
-        while let Some(one) = cause {
-            message = format!("{message}: {one}");
-            cause = one.source();
-        }
-        Self(Reason::Failure { message, retries: None, backoff: None, trace: backtrace(), origin: Origin::Type(type_name::<E>()) })
-    }
-}
-
-/// What a handler returned, as the text of a JSON object.
-pub(super) fn result_text(result: &impl Serialize) -> Result<String, JobError> {
-    object_text(result).map_err(JobError::permanent)
+/// What a handler returned, as the text of a JSON object. A run may have any result; a process needs names for its variables.
+pub(super) fn result_text(result: &impl Serialize, is_run: bool) -> Result<String, JobError> {
+    if is_run { crate::json::run_result_text(result) } else { object_text(result) }.map_err(JobError::permanent)
 }
 
 #[cfg(test)]
@@ -433,7 +452,7 @@ mod tests {
         let refused = Kind::ThrowError(ThrowErrorOutcome { code: "REFUSED".to_owned(), ..Default::default() });
         assert_eq!(outcome(JobError::bpmn("REFUSED"), 3), refused);
         assert_eq!(
-            outcome(result_text(&12).unwrap_err(), 3),
+            outcome(result_text(&12, false).unwrap_err(), 3),
             fail(0, 0, "expected variables that are a JSON object, such as a struct or a map, but got 12")
         );
     }

@@ -1,7 +1,7 @@
 //! The figures of a worker.
 
 use std::collections::HashMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use super::session::Session;
@@ -65,6 +65,8 @@ pub struct Settled {
     pub failed: u64,
     pub error_thrown: u64,
     pub given_back: u64,
+    /// They were [handed over](crate::Job::hand_over).
+    pub later: u64,
     /// The broker did not have the job any more.
     pub gone: u64,
     /// The broker did not answer before the lease ended.
@@ -73,13 +75,17 @@ pub struct Settled {
     pub refused: u64,
 }
 
-/// Reads the figures of a worker while it runs.
+/// Reads the figures and the health of a worker, and pauses its job types.
 #[derive(Clone, Default)]
-pub struct Monitor(pub(super) Arc<OnceLock<Arc<Session>>>);
+pub struct Monitor {
+    pub(super) session: Arc<OnceLock<Arc<Session>>>,
+    /// The job types in the order of their tasks, and whether each is paused.
+    pub(super) types: Arc<Mutex<Vec<(String, bool)>>>,
+}
 
 impl Monitor {
     /// The figures of this moment. They are empty before the worker runs.
     pub fn metrics(&self) -> Metrics {
-        self.0.get().map(|session| session.metrics()).unwrap_or_default()
+        self.session.get().map(|session| session.metrics()).unwrap_or_default()
     }
 }

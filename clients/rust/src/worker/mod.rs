@@ -1,9 +1,13 @@
 //! Job workers.
 
 mod attempt;
+mod circuit_breaker;
 mod coded;
 mod credits;
+mod failure_hook;
 mod failures;
+mod gates;
+mod hand_over;
 mod health;
 mod held;
 mod job;
@@ -15,6 +19,7 @@ mod progress;
 mod push;
 mod push_lag;
 mod quick;
+mod readiness;
 mod report;
 mod run;
 mod seats;
@@ -37,12 +42,17 @@ use serde::de::DeserializeOwned;
 use tokio::task::JoinSet;
 
 use crate::{Client, JobDefinition};
-pub use job::{Job, JobError};
+pub use circuit_breaker::CircuitBreaker;
+pub use failure_hook::FailedAttempt;
+pub use job::{Job, JobError, RunInfo};
 pub use job_log::LogLevel;
 pub use metrics::{Metrics, Monitor, Settled, TypeMetrics};
+pub use readiness::WorkerHealth;
 use session::Session;
 pub use signal::{Lost, Signal, StopReason};
 pub use sources::Source;
+#[cfg(feature = "testing")]
+pub use steps::TestRun;
 pub use steps::{CallOptions, Departure, Received, ReplayReport, Step, StepFailed, Tries, Wait, keyed};
 pub use task::{Next, Task};
 
@@ -66,6 +76,8 @@ struct Settings {
     source: Source,
     send_logs: bool,
     steps: steps::Rules,
+    circuit_breaker: Option<CircuitBreaker>,
+    on_failure: Option<failure_hook::FailureHook>,
     name: String,
     tenants: Vec<String>,
 }
@@ -93,6 +105,8 @@ impl Worker {
             source: Source::default(),
             send_logs: true,
             steps: steps::Rules::default(),
+            circuit_breaker: None,
+            on_failure: None,
             name: format!("{}-{}", host_name(), std::process::id()),
             tenants: Vec::new(),
         };
@@ -150,6 +164,12 @@ impl Worker {
     #[cfg(feature = "testing")]
     pub fn replay_each_step(mut self) -> Self {
         self.settings.steps.replays_each_step = true;
+        self
+    }
+
+    /// Takes no jobs of a type for a while when too many have failed, and then tries one. Each type has its own circuit. Default: none.
+    pub fn circuit_breaker(mut self, breaker: CircuitBreaker) -> Self {
+        self.settings.circuit_breaker = Some(breaker);
         self
     }
 
@@ -214,6 +234,7 @@ impl Worker {
         assert!(!job_type.trim().is_empty(), "expected a job type, but it is blank");
         assert!(task.max != Some(0), "expected a max of at least 1 for {job_type}, but got 0");
         assert!(self.tasks.iter().all(|one| one.job_type != *job_type), "expected one handler for each job type, but {job_type} has two");
+        self.monitor.add_type(job_type);
         self.tasks.push(task);
         self
     }
@@ -243,7 +264,7 @@ impl Worker {
         self
     }
 
-    /// Reads the figures of the worker while it runs.
+    /// Reads the figures and the health of the worker while it runs, and pauses its job types.
     pub fn monitor(&self) -> Monitor {
         self.monitor.clone()
     }
@@ -258,8 +279,7 @@ impl Worker {
         let coding = self.client.coding();
         let tasks = self.tasks.into_iter().map(|task| task.fetching(coding.subject_name())).map(wrap).collect();
         let session = Session::new(self.client, self.settings, tasks);
-        // It is empty, because a worker runs once.
-        let _ = self.monitor.0.set(session.clone());
+        self.monitor.attach(&session);
         let mut tasks = JoinSet::new();
         tasks.spawn(session.clone().watch_leases());
         tasks.spawn(session.clone().run_sources());
@@ -302,7 +322,7 @@ impl Session {
         let began_at = tokio::time::Instant::now();
         self.end_demand();
         self.settle(ARRIVALS.min(timeout), |state| state.credits.all_requested() == 0).await;
-        let is_settled = |state: &session::State| state.held.is_empty() && state.giving_back == 0 && self.calls.is_empty();
+        let is_settled = |state: &session::State| state.held.is_empty() && state.giving_back + state.hooks == 0 && self.calls.is_empty();
         self.settle(timeout.saturating_sub(began_at.elapsed()), is_settled).await;
         let stopped_at = tokio::time::Instant::now();
         self.stop_all(StopReason::Closing);

@@ -8,7 +8,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::credits::{Route, Slot};
-use super::health::backoff_after;
+use super::health::{backoff_after, concerns_one_call};
+use super::readiness::Service;
 use super::session::Session;
 use crate::Error;
 use crate::contract::gateway_protocol::latest::ActivateJobsRequest;
@@ -107,6 +108,9 @@ impl Session {
                     // Only the answer shows the others that the cluster is back.
                     wait = None;
                 }
+                if let service @ Service::Unasked = &mut self.lock().services[slot.task()] {
+                    *service = Service::PolledAt(Instant::now());
+                }
                 let call = self.calls.begin(stop);
                 tokio::select! {
                     biased;
@@ -130,6 +134,11 @@ impl Session {
         counts.polls += 1;
         counts.empty_polls += u64::from(received == 0 && result.is_ok());
         counts.failed_polls += u64::from(result.is_err());
+        match &result {
+            Ok(()) => state.services[slot.task()] = Service::Served,
+            Err(error) if concerns_one_call(error.code()) => state.services[slot.task()] = Service::Refused(error.to_string()),
+            Err(_) => {}
+        }
         drop(state);
         let is_held_back = match &result {
             Ok(()) => {

@@ -108,13 +108,18 @@ impl Session {
         emptied.await;
     }
 
-    /// Returns how one stream ended, or `None` when it was stopped or has lagged. The jobs in its buffer are given back then.
+    /// Returns how one stream ended, or `None` when it was stopped, paused or has lagged. Its buffered jobs are given back then.
     async fn push_once(self: &Arc<Self>, slot: Slot, stop: &CancellationToken, backlog: &Backlog) -> Option<Result<(), Error>> {
         let (call, mut stream) = (self.calls.begin(stop), None);
+        let stopped = async {
+            stop.run_until_cancelled(self.until_shut(slot.task())).await;
+            stop.cancel();
+            call.grace_over().await;
+        };
         tokio::select! {
             biased;
             result = self.read_push(slot, stop, backlog, &mut stream) => return (!stop.is_cancelled()).then_some(result),
-            () = call.grace_over() => {}
+            () = stopped => {}
         }
         let buffered = stream.map(cancel).unwrap_or_default();
         // Without a credit none of them begins.

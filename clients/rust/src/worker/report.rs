@@ -43,6 +43,8 @@ pub(super) fn stream_not_open() -> Error {
 /// How a job ended.
 enum Ending {
     Settled,
+    /// Another program reports its outcome.
+    Later,
     Gone(String),
     /// The broker has ended it while it was in hand, mostly because its instance was canceled.
     TakenAway,
@@ -80,6 +82,7 @@ impl Session {
         if let Ok(Kind::Fail(fail)) = &outcome {
             self.failures.write(&self.tasks[task].job_type, key, &held.about, fail, held.claim.has_backoff);
         }
+        self.note_outcome(state, task, key, outcome.as_ref().ok());
         match outcome {
             Ok(kind) => match state.outboxes.iter_mut().find(|outbox| outbox.takes(&kind)) {
                 Some(outbox) => outbox.push(key, report.token.clone(), kind, Recipient::Job(report, deadline.min(now + ATTEMPT_TIMEOUT))),
@@ -89,6 +92,7 @@ impl Session {
                 let problem = "expected to have the job, but the broker has taken it back".to_owned();
                 let ending = match reason {
                     StopReason::Parked => Ending::Settled,
+                    StopReason::HandedOver => Ending::Later,
                     StopReason::Gone => Ending::TakenAway,
                     _ => Ending::Gone(problem),
                 };
@@ -261,7 +265,7 @@ impl Session {
         let &Report { task, key, .. } = report;
         let job_type = &self.tasks[task].job_type;
         let problem = match &ending {
-            Ending::Settled => None,
+            Ending::Settled | Ending::Later => None,
             Ending::LikelyDone(problem) => {
                 debug!(code = "worker-job-gone", r#type = job_type, job_key = key, problem, "job settled, as far as one can tell");
                 None
@@ -280,6 +284,7 @@ impl Session {
         let settled = &mut state.counts[task].settled;
         *match (&ending, kind) {
             (Ending::Gone(_) | Ending::TakenAway | Ending::LikelyDone(_), _) => &mut settled.gone,
+            (Ending::Later, _) => &mut settled.later,
             (Ending::Refused(_), _) => &mut settled.refused,
             (Ending::Unknown(_), _) => &mut settled.unknown,
             (Ending::Settled, Kind::Complete(_)) => &mut settled.completed,
@@ -289,6 +294,9 @@ impl Session {
         } += 1;
         if matches!(ending, Ending::Unknown(_)) && self.demand.is_cancelled() {
             state.unconfirmed.push(JobRef { job_type: job_type.clone(), key });
+        }
+        if let (Ending::Settled | Ending::LikelyDone(_), Kind::Fail(fail)) = (&ending, kind) {
+            self.call_hook(state, key, fail);
         }
         state.release(task, key);
         match state.held.remove(&key).and_then(|held| held.redelivery) {

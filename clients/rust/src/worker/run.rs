@@ -82,14 +82,19 @@ impl Session {
 
     fn may_begin(self: &Arc<Self>, claim: &Claim, now: Instant, has_seat: bool) -> bool {
         let mut state = self.lock();
+        let is_shut = state.gates[claim.task].is_shut();
         let Some(held) = state.claimed(claim) else { return false };
         if held.ends_at <= now {
             // Another worker may have the job. Begun here, it would run twice.
             self.stop(held, StopReason::LeaseEnded);
-        } else if self.demand.is_cancelled() || !has_seat {
+        } else if self.demand.is_cancelled() || !has_seat || is_shut {
             self.stop(held, StopReason::Closing);
         }
-        matches!(held.phase, Phase::Working(_))
+        let begins = matches!(held.phase, Phase::Working(_));
+        if begins {
+            self.note_admitted(&mut state, claim.task, claim.key);
+        }
+        begins
     }
 
     /// Returns `None` when the signal was set first. A panic costs one job and not the worker.
@@ -102,6 +107,8 @@ impl Session {
                 return Some(Err(error));
             }
         };
+        // A value that does not open may be why the job fails.
+        job.iter().for_each(|job| self.keep_for_hook(job));
         if let Some(job) = job.as_mut().filter(|_| coding.is_on()) {
             let (text, task) = (std::mem::take(&mut job.variables), &self.tasks[task]);
             tokio::select! {
@@ -111,6 +118,7 @@ impl Session {
                     Err(error) => return Some(Err(failure_of(&error))),
                 },
             }
+            self.keep_for_hook(job);
         }
         let mut work = None;
         poll_fn(|context| {

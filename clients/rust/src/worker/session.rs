@@ -12,11 +12,13 @@ use tonic::Request;
 
 use super::credits::{Credits, Slot, TURN};
 use super::failures::FailureLog;
+use super::gates::Gate;
 use super::health::Health;
 use super::held::{Held, Phase};
 use super::job::has_header;
 use super::metrics::{Metrics, TypeMetrics};
 use super::open_calls::OpenCalls;
+use super::readiness::Service;
 use super::run::Begun;
 use super::seats::Seats;
 use super::signal::WeakSignal;
@@ -35,6 +37,10 @@ pub(super) struct State {
     pub(super) outboxes: Vec<Outbox>,
     /// One for each job type.
     pub(super) counts: Vec<TypeMetrics>,
+    pub(super) gates: Vec<Gate>,
+    pub(super) services: Vec<Service>,
+    /// Calls of `on_failure` that have not ended.
+    pub(super) hooks: usize,
     /// Jobs on their way back that nobody had asked for.
     pub(super) giving_back: usize,
     /// Jobs whose outcome the broker has not confirmed since the drain began.
@@ -80,6 +86,9 @@ impl Session {
             held: HashMap::new(),
             outboxes: tasks.chunks(SUBSCRIPTIONS_MAX).map(|_| Outbox::default()).collect(),
             counts: vec![TypeMetrics::default(); tasks.len()],
+            gates: tasks.iter().map(|_| Gate::default()).collect(),
+            services: vec![Service::Unasked; tasks.len()],
+            hooks: 0,
             giving_back: 0,
             unconfirmed: Vec::new(),
             working: 0,

@@ -36,6 +36,8 @@ pub enum StopReason {
     Closing,
     /// The handler only sleeps, waits or calls. It runs again from the top when one of those has ended.
     Parked,
+    /// The handler has [left the outcome](crate::Job::hand_over) to another program.
+    HandedOver,
 }
 
 /// Tells code that cannot be dropped, such as a blocking computation, that its attempt has ended. What the handler returns
@@ -73,14 +75,14 @@ impl Signal {
     /// Like [`reason`](Self::reason), but a timeout and parking are [`Lost::LeaseEnded`].
     pub fn lost(&self) -> Option<Lost> {
         self.reason().map(|reason| match reason {
-            StopReason::Gone => Lost::Gone,
+            StopReason::Gone | StopReason::HandedOver => Lost::Gone,
             StopReason::Timeout | StopReason::LeaseEnded | StopReason::Parked => Lost::LeaseEnded,
             StopReason::Closing => Lost::Closing,
         })
     }
 
     /// The reason, for the worker itself.
-    pub(super) fn peek(&self) -> Option<StopReason> {
+    pub(crate) fn peek(&self) -> Option<StopReason> {
         let shared = &*self.0;
         let reason = shared.reason.get().copied().or_else(|| shared.parent.as_ref()?.peek());
         let is_late = || shared.times_out_at.is_some_and(|at| at <= Instant::now()) && !self.is_over();
@@ -117,7 +119,7 @@ impl Signal {
         match self.peek() {
             None => true,
             Some(StopReason::LeaseEnded | StopReason::Closing) => !self.0.is_seen.load(Ordering::SeqCst),
-            Some(StopReason::Gone | StopReason::Timeout | StopReason::Parked) => false,
+            Some(StopReason::Gone | StopReason::Timeout | StopReason::Parked | StopReason::HandedOver) => false,
         }
     }
 

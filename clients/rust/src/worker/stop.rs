@@ -76,7 +76,7 @@ impl Session {
         let outcome = match reason {
             StopReason::Timeout => Ok(self.outcome_of(&claim, JobError::timed_out(self.tasks[claim.task].timeout.unwrap_or_default()))),
             StopReason::Closing => Ok(Kind::GiveBack(GiveBackOutcome {})),
-            StopReason::Gone | StopReason::LeaseEnded | StopReason::Parked => Err(reason),
+            StopReason::Gone | StopReason::LeaseEnded | StopReason::Parked | StopReason::HandedOver => Err(reason),
         };
         let mut state = self.lock();
         if let Some(Held { phase: Phase::Stopping { kept, .. }, .. }) = state.claimed(&claim) {
@@ -119,6 +119,7 @@ fn name_of(reason: StopReason) -> &'static str {
         StopReason::LeaseEnded => "ended",
         StopReason::Closing => "closing",
         StopReason::Parked => "parked",
+        StopReason::HandedOver => "later",
     }
 }
 

@@ -1,5 +1,7 @@
 //! Millrace's job stream: one stream brings the jobs of many job types and takes their outcomes.
 
+mod subscriptions;
+
 use std::collections::{HashMap, VecDeque};
 use std::ops::Range;
 use std::pin::Pin;
@@ -13,9 +15,11 @@ use tokio_stream::Stream;
 use tonic::Code;
 use tracing::warn;
 
-use super::credits::{Credits, Route, Slot};
+use self::subscriptions::Subscription;
+use super::credits::{Route, Slot};
 use super::health::backoff_after;
 use super::poll::pause;
+use super::readiness::Service;
 use super::report::{Report, late, stream_ended, stream_not_open};
 use super::session::Session;
 use super::sources::Others;
@@ -25,8 +29,7 @@ use crate::contract::worker::millrace::v1::outcome::Kind;
 use crate::contract::worker::millrace::v1::work_request::Frame as Request;
 use crate::contract::worker::millrace::v1::work_response::Frame as Response;
 use crate::contract::worker::millrace::v1::{
-    AttemptRules, Credit, DeliveryAck, Outcome, OutcomeBatch, PoolMembership, ResultBatch, Subscribe, Subscribed, Unsubscribe, WorkRequest,
-    WorkResponse,
+    Credit, DeliveryAck, Outcome, OutcomeBatch, ResultBatch, Subscribed, WorkRequest, WorkResponse,
 };
 
 /// Job types on one stream, at most; a limit of the contract.
@@ -79,6 +82,8 @@ pub(super) struct Outbox {
     /// Our side is closed when nothing is left.
     is_closing: bool,
     waker: Option<Waker>,
+    /// By task.
+    subscriptions: HashMap<usize, Subscription>,
     controls: VecDeque<Request>,
     /// The last batches that arrived, by subscription.
     unacknowledged: HashMap<u32, u64>,
@@ -279,19 +284,6 @@ impl Session {
         Ok(())
     }
 
-    /// Asks for no more jobs. Those that are on their way still arrive.
-    pub(super) fn unsubscribe(&self) {
-        let mut state = self.lock();
-        for task in 0..self.tasks.len() {
-            let outbox = &mut state.outboxes[task / SUBSCRIPTIONS_MAX];
-            if outbox.is_open {
-                outbox.control(Request::Unsubscribe(Unsubscribe { subscription: (task % SUBSCRIPTIONS_MAX) as u32 + 1 }));
-                let share = state.credits.share(Slot::new(task, Route::JobStream));
-                (share.granted, share.reclaimed) = (0, 0);
-            }
-        }
-    }
-
     /// Tells the broker soon which batches have arrived.
     async fn acknowledge(self: Arc<Self>, number: usize, stream: u64) {
         tokio::time::sleep(ACKNOWLEDGE_AFTER).await;
@@ -352,7 +344,7 @@ impl Open<'_> {
         let stream = {
             let mut state = session.lock();
             for task in self.tasks.clone() {
-                let subscribe = self.subscription(task, &state.credits);
+                let subscribe = session.subscription(task, &state.credits);
                 state.outboxes[number].control(Request::Subscribe(subscribe));
             }
             state.outboxes[number].stream
@@ -384,23 +376,6 @@ impl Open<'_> {
                 Some(frame) => self.on_message(frame),
                 None => {}
             }
-        }
-    }
-
-    fn subscription(&self, task: usize, credits: &Credits) -> Subscribe {
-        let session = self.session;
-        let limited = credits.is_limited(task);
-        Subscribe {
-            subscription: (task - self.tasks.start) as u32 + 1,
-            r#type: session.tasks[task].job_type.clone(),
-            worker: session.settings.name.clone(),
-            tenant_ids: session.tenant_ids(),
-            fetch_variables: session.tasks[task].variables.clone(),
-            lease_ms: session.lease(task).as_millis() as i64,
-            // A lone type has nothing to share, but a pool activates jobs in the commit of its outcomes.
-            pool: (self.tasks.len() > 1 || !limited).then(|| PoolMembership { limited, ..Default::default() }),
-            attempts: Some(AttemptRules { lost_leases_max: session.max_lost_leases(task) }),
-            ..Default::default()
         }
     }
 
@@ -459,7 +434,8 @@ impl Open<'_> {
             let wait = backoff_after(outbox.refusals);
             let (job_type, status) = (&session.tasks[slot.task()].job_type, Code::from(answer.code));
             warn!(code = "worker-subscription-refused", r#type = job_type, ?status, error = answer.message, "subscription refused");
-            let (session, number, subscribe) = (session.clone(), self.number, self.subscription(slot.task(), &state.credits));
+            state.services[slot.task()] = Service::Refused(answer.message);
+            let (session, number, subscribe) = (session.clone(), self.number, session.subscription(slot.task(), &state.credits));
             tokio::spawn(async move {
                 pause(wait, &session.demand).await;
                 let outbox = &mut session.lock().outboxes[number];
@@ -470,7 +446,9 @@ impl Open<'_> {
             return;
         }
         outbox.refusals = 0;
-        state.credits.reset(slot);
+        outbox.subscriptions.insert(slot.task(), if answer.active { Subscription::Active } else { Subscription::Ended });
+        state.services[slot.task()] = Service::Served;
+        state.credits.reset_own(slot);
         if answer.active && !session.demand.is_cancelled() {
             let credits_max = answer.credits_max.max(1) as usize;
             if answer.pooled == Some(true) {
@@ -479,6 +457,7 @@ impl Open<'_> {
                 state.credits.share(slot).limit = credits_max;
             }
         }
+        session.update_subscription(&mut state, slot.task());
         session.distribute(&mut state);
     }
 }

@@ -74,8 +74,8 @@ impl Task {
     {
         let handler = Arc::new(handler);
         let work = move |job: Job<String>| -> Work {
-            let handler = handler.clone();
-            Box::pin(async move { result_text(&handler(job.read()?).await?) })
+            let (handler, is_run) = (handler.clone(), job.is_run());
+            Box::pin(async move { result_text(&handler(job.read()?).await?, is_run) })
         };
         Self {
             job_type: job_type.into(),

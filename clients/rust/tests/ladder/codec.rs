@@ -115,6 +115,12 @@ pub async fn no_plain_value_reaches_the_broker(broker: &str) {
     );
 
     assert!(client.result::<Value>(paid, WAIT_MAX).await.unwrap() == json!(claim));
+    let request = millrace::api::EnqueueJobRequest::new("codec-idle").variables(&json!({ "customerId": 17, "iban": IBAN }));
+    let generated = client.api().enqueue_job(request).await.unwrap().process_instance_key;
+    for (key, expected) in [(generated, Some(json!(IBAN))), (erased, None)] {
+        let found = client.api().get_run(millrace::api::GetRunRequest::new(millrace::api::RunRef::new().key(key))).await.unwrap();
+        assert_eq!(found.run.unwrap().input.unwrap().read::<Value>().ok().map(|input| input["iban"].clone()), expected);
+    }
     let incident = client.result::<Value>(erased, WAIT_MAX).await.unwrap_err().to_string();
     assert!(incident.contains("variable 'iban': the keys of the subject '18' were deleted"), "{incident}");
     assert_eq!(steps.all(), ["look", "copy", "copy"]);

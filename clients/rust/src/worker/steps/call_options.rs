@@ -82,7 +82,15 @@ impl CallOptions {
         if [options.attempts.map(i64::from), options.backoff_from_ms, options.backoff_to_ms].contains(&Some(0)) {
             return Err("expected attempts and a backoff above 0".to_owned());
         }
-        let is_newer = self.call != CallEntry::default();
+        let call = CallEntry {
+            fail_when_exhausted: self.call.fail_when_exhausted.or(options.fail_when_exhausted),
+            keep_completed_ms: self.call.keep_completed_ms.or(options.keep_completed_ms),
+            keep_failed_ms: self.call.keep_failed_ms.or(options.keep_failed_ms),
+            queue: self.call.queue.or(job.queue),
+            tags: self.call.tags.or(job.tags.map(|tags| CallTags { values: tags.values })),
+            ..self.call
+        };
+        let is_newer = call != CallEntry::default();
         Ok(CallEntry {
             newer_job_type: is_newer.then(|| job.r#type.clone()),
             target: (!is_newer).then_some(call_entry::Target::JobType(job.r#type)),
@@ -91,7 +99,7 @@ impl CallOptions {
             backoff_from_ms: options.backoff_from_ms.unwrap_or(0),
             backoff_to_ms: options.backoff_to_ms.unwrap_or(0),
             priority: options.priority,
-            ..self.call
+            ..call
         })
     }
 }

@@ -13,7 +13,7 @@ use super::uses::{Use, opening};
 use crate::client::object_text;
 use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, call_entry};
-use crate::json::read_object;
+use crate::json::read_run_result;
 use crate::worker::coded::failure_of;
 use crate::{Job, JobError, JobRun, NewJob};
 
@@ -63,10 +63,15 @@ impl<T> Job<T> {
         let enqueued = self.step(name.into(), |step: Step| async move {
             let client = client.ok_or_else(|| JobError::permanent("job.enqueue needs a broker. Use millrace::testing"))?;
             let mut job = job.map_err(JobError::permanent)?;
-            job.variables = coding.encode_with(job.variables, &[&job.id]).await.map_err(|error| failure_of(&error))?;
-            if job.id.is_empty() && job.debounce_ms == 0 {
-                // A hash has a fixed length, and does not show the step's key.
-                (job.id, job.keep_id_ms) = (format!("step:{}", BASE64_URL_SAFE_NO_PAD.encode(digest(&SHA256, step.id.as_bytes()))), None);
+            let variables = std::mem::take(&mut job.variables);
+            job.variables = coding.encode_with(variables, &job.plain_keys()).await.map_err(|error| failure_of(&error))?;
+            // A hash has a fixed length, and does not show the step's key.
+            let hash = format!("step:{}", BASE64_URL_SAFE_NO_PAD.encode(digest(&SHA256, step.id.as_bytes())));
+            if job.sequence.is_some() || job.if_exists.is_some() {
+                // No id can tell a repeat of these from a new job.
+                job.request_id = hash;
+            } else if job.id.is_empty() && job.debounce_ms == 0 {
+                (job.id, job.keep_id_ms) = (hash, None);
             }
             match Box::pin(client.enqueue_one(job)).await {
                 Ok(run) => Ok(Enqueued { key: run.process_instance_key.to_string() }),
@@ -88,7 +93,7 @@ impl Use {
         }
         match entry.failure {
             Some(_) => Err(JobError::of_entry(&self.name, entry, None, false)),
-            None => Ok(self.decoded(&entry.value, read_object).await),
+            None => Ok(self.decoded(&entry.value, read_run_result).await),
         }
     }
 }

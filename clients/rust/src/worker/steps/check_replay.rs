@@ -13,9 +13,11 @@ use super::journal::{Entries, Journal};
 use super::names::{EntryId, id_of};
 use super::replay::{Action, Replay, Run};
 use super::turns::PolledHandler;
+use crate::api::RunState::{Delayed, Failed, Retrying, Running, Sleeping, Waiting};
+use crate::api::{self, ListRunsRequest, RunFilter};
 use crate::contract::millrace::v1::latest as wire;
 use crate::worker::attempt::Contained;
-use crate::{Client, Error, Job, JobError, Signal, StopReason, Task, Worker};
+use crate::{Client, Error, Job, JobError, RunInfo, Signal, StopReason, Task, Worker};
 
 /// Longest time for the replay of one run.
 const RUN_TIMEOUT: Duration = Duration::from_secs(30);
@@ -54,13 +56,13 @@ impl Worker {
         let mut report = ReplayReport::default();
         for tenant_id in tenants.unwrap_or_else(|| vec![String::new()]) {
             for task in &tasks {
-                let mut next_page = Some(String::new());
-                while let Some(token) = next_page {
-                    let page = client.open_runs(&task.job_type, &tenant_id, token).await?;
-                    for run in page.runs.into_iter().filter(|run| run.ended_at_ms.is_none()) {
+                let filter = RunFilter::new().types([&task.job_type]).states([Delayed, Waiting, Running, Sleeping, Retrying, Failed]);
+                let mut runs = client.api().list_runs_all(ListRunsRequest::new().filter(filter.tenant_id(&tenant_id)));
+                while let Some(run) = runs.try_next().await? {
+                    // A failed run may have ended.
+                    if run.ended_at.is_none() {
                         report.check(&client, task, run).await?;
                     }
-                    next_page = Some(page.next_page_token).filter(|token| !token.is_empty());
                 }
             }
         }
@@ -69,7 +71,7 @@ impl Worker {
 }
 
 impl ReplayReport {
-    async fn check(&mut self, client: &Client, task: &Task, run: wire::Run) -> Result<(), Error> {
+    async fn check(&mut self, client: &Client, task: &Task, run: api::Run) -> Result<(), Error> {
         let (key, id) = (run.key, Some(run.id.clone()).filter(|id| !id.is_empty()));
         let checked = async {
             let found = client.run_journal(key).await?;
@@ -92,7 +94,7 @@ impl ReplayReport {
     }
 }
 
-async fn problem_of(client: Client, task: Task, run: wire::Run, found: wire::GetRunJournalResponse) -> Result<Option<String>, Error> {
+async fn problem_of(client: Client, task: Task, run: api::Run, found: wire::GetRunJournalResponse) -> Result<Option<String>, Error> {
     let state = found.journal.unwrap_or_default();
     // Any code fits it, and a handler without steps would do its work.
     if state.settled.is_empty() && state.open.as_ref().is_none_or(|open| open.entries.is_empty()) {
@@ -119,6 +121,12 @@ async fn problem_of(client: Client, task: Task, run: wire::Run, found: wire::Get
         tenant_id: run.tenant_id,
         attempt: u32::try_from(run.attempt).ok(),
         retries: 1,
+        run: run.enqueued_at.map(|enqueued_at| RunInfo {
+            id: Some(run.id).filter(|id| !id.is_empty()),
+            enqueued_at,
+            attempts: run.attempt.unsigned_abs(),
+            tags: run.tags,
+        }),
         signal: signal.clone(),
         ..Job::with_variables(variables)
     };
@@ -141,7 +149,7 @@ async fn problem_of(client: Client, task: Task, run: wire::Run, found: wire::Get
 }
 
 /// Tells the guards of a handler that it is dropped as for parking.
-struct Parked<'a>(&'a Signal);
+pub(super) struct Parked<'a>(pub(super) &'a Signal);
 
 impl Drop for Parked<'_> {
     fn drop(&mut self) {

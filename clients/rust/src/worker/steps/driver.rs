@@ -216,7 +216,7 @@ impl Run {
     }
 
     /// What becomes of the job when its handler has ended so.
-    fn outcome_of(&mut self, journal: &Entries, result: Outcome) -> Outcome {
+    pub(super) fn outcome_of(&mut self, journal: &Entries, result: Outcome) -> Outcome {
         if !is_failure(&result) {
             self.check_end(journal);
         }

@@ -18,7 +18,7 @@ use super::requests::Check;
 use super::uses::{Use, decode};
 use crate::client::object_text;
 use crate::contract::millrace::v1::latest::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
-use crate::json::read_object;
+use crate::json::read_run_result;
 use crate::worker::health::backoff_after;
 use crate::worker::held::Claim;
 use crate::worker::report::late;
@@ -47,7 +47,7 @@ impl<T> Job<T> {
         let text_of = |input: &In| object_text(input).map(|text| if text.is_empty() { "{}".to_owned() } else { text });
         let inputs: Result<Vec<_>, _> = inputs.into_iter().map(|input| text_of(input.borrow())).collect();
         Use::new(self, name.into()).call_all(inputs.and_then(|inputs| {
-            let (concurrency, fails) = (options.concurrency, options.call.fail_when_exhausted.unwrap_or(true));
+            let (concurrency, fails) = (options.concurrency, options.call.fail_when_exhausted.unwrap_or(!job.wants_incident()));
             if options.call.timeout_ms.is_some() || concurrency.is_some_and(|jobs| !(1..=CONCURRENCY_MAX).contains(&jobs)) {
                 return Err(format!("expected call_all without a timeout, and with a concurrency from 1 to {CONCURRENCY_MAX}"));
             }
@@ -76,7 +76,7 @@ impl Use {
         let result_of = |JournalEntry { value, failure, .. }| match failure {
             Some(failure) if failure.r#type == "JournalFull" => Err(failure.message),
             Some(_) => Ok(Err(JobError::of_entry(&self.name, JournalEntry { value, failure, ..entry_of(asked.id.clone()) }, None, false))),
-            None => decode(&self.coding, &value, read_object).map(Ok),
+            None => decode(&self.coding, &value, read_run_result).map(Ok),
         };
         let problem: String = match asked.outcomes().into_iter().map(result_of).collect() {
             Ok(results) => return results,

@@ -143,7 +143,7 @@ impl Entries {
         self.add(state.settled);
     }
 
-    fn add(&mut self, entries: Vec<JournalEntry>) {
+    pub(super) fn add(&mut self, entries: Vec<JournalEntry>) {
         for entry in entries {
             let next = self.settled.len();
             if *self.positions.entry(id_of(&entry)).or_insert(next) == next {

@@ -13,12 +13,16 @@ mod driver;
 mod drops;
 mod fan_out;
 mod journal;
+#[cfg(feature = "testing")]
+mod memory_journal;
 mod names;
 mod options;
 mod past;
 mod read_back;
 mod replay;
 mod requests;
+#[cfg(feature = "testing")]
+mod test_run;
 mod tries;
 mod turns;
 mod undo;
@@ -49,6 +53,8 @@ use names::{PATCH_PREFIX, RESTART};
 pub use options::{Received, Step, StepFailed, Tries, Wait};
 use read_back::read_result;
 pub(super) use replay::Replay;
+#[cfg(feature = "testing")]
+pub use test_run::TestRun;
 use undo::UndoWork;
 use uses::{Use, decode, opening, sleep_of};
 

@@ -185,7 +185,7 @@ impl Use {
     }
 
     async fn admit(&self) -> &Replay {
-        let Some(replay) = &self.replay else { return self.refuse("a wait or a call needs a broker. Use millrace::testing").await };
+        let Some(replay) = &self.replay else { return self.refuse("a wait or a call needs a broker, or millrace::testing::TestRun").await };
         let identity = self.signal.identity();
         let problem = if Scope::current() == Scope::Step(identity) {
             "it is inside a step, whose code a replay skips. Move it out, or make the outer step a plain function"

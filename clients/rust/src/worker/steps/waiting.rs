@@ -13,7 +13,7 @@ use crate::worker::signal::StopReason;
 /// Parking drops the handler with all that it awaits, so it gets this long to go on.
 pub(super) const IDLE_TIME: Duration = Duration::from_secs(60);
 /// The same for a fan-out with `FuturesUnordered` that keeps its slot. The timeouts of released programs count on it.
-const FAN_OUT_IDLE_TIME: Duration = Duration::from_secs(5);
+pub(super) const FAN_OUT_IDLE_TIME: Duration = Duration::from_secs(5);
 /// How long the broker may hold a write that parks.
 const STAY_MAX: Duration = Duration::from_secs(2);
 /// A shorter journal is cheap to replay.

@@ -46,7 +46,7 @@ async fn a_lone_job_type_uses_the_pool_if_there_is_one_and_it_has_no_max() {
         let worker = Worker::new(client).max(8).task(Task::new("lone", |_: Job<()>| async { Ok(()) }).max(max));
         let session = Session::new(worker.client, worker.settings, worker.tasks);
         let mut stream = Open { session: &session, number: 0, tasks: 0..1, others: &mut None, is_answered: false };
-        let pooled = has_pools.then_some(stream.subscription(0, &session.lock().credits).pool.is_some());
+        let pooled = has_pools.then_some(session.subscription(0, &session.lock().credits).pool.is_some());
         stream.on_subscribed(Subscribed { subscription: 1, active: true, credits_max: 1_000, pooled, ..Default::default() }, 0).await;
         let mut requests = Requests { session: session.clone(), number: 0, stream: 0 };
         let sent = timeout(FIRST_MESSAGE, requests.next()).await.expect("credits are sent").and_then(|request| request.frame);

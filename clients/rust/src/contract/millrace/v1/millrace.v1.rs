@@ -579,6 +579,2003 @@ pub struct HandOverJobRequest {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HandOverJobResponse {
 }
+/// What a handler has done since its last call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WriteJournalRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The number of settled entries that the worker knows.
+    #[prost(uint32, tag="3")]
+    pub known: u32,
+    /// Steps that have ended, and sleeps, waits and calls that begin. They are added in this order.
+    #[prost(message, repeated, tag="4")]
+    pub entries: ::prost::alloc::vec::Vec<NewEntry>,
+    /// The handler can only go on when an open entry settles. Unless the answer has settled entries, the
+    /// lease ends, and the job is offered again when one settles. That uses no attempt.
+    #[prost(bool, tag="5")]
+    pub park: bool,
+    /// Above 0: the handler has gone on after its job was parked, so the job is offered again at once,
+    /// and `park_delay_ms` of its journal is raised to this value, ms. Up to one hour.
+    #[prost(uint32, tag="6")]
+    pub resume_with_park_delay_ms: u32,
+    /// With `park`: the worker can keep the waiting handler for so long, ms, up to 5,000. The broker may hold
+    /// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
+    #[prost(uint32, optional, tag="7")]
+    pub stay_ms: ::core::option::Option<u32>,
+}
+/// The state of the journal after the call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct WriteJournalResponse {
+    /// The settled entries after the first `known`, in order, including those of this call.
+    #[prost(message, repeated, tag="1")]
+    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
+    /// true: the job is parked, and the worker sends no outcome.
+    #[prost(bool, tag="2")]
+    pub parked: bool,
+    /// Time until the next open sleep or time-out is due, ms. Absent if there is none.
+    #[prost(int64, optional, tag="3")]
+    pub next_due_in_ms: ::core::option::Option<i64>,
+}
+/// The journal as a worker gets it with the job.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct JournalState {
+    /// In the order in which they have settled.
+    #[prost(message, repeated, tag="1")]
+    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
+    /// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
+    #[prost(uint32, tag="2")]
+    pub park_delay_ms: u32,
+    /// Present when calls are open. From feature level 4, as is the following field.
+    #[prost(message, optional, tag="3")]
+    pub open: ::core::option::Option<OpenEntries>,
+    /// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
+    /// undoes the steps with `has_undo`.
+    #[prost(bool, optional, tag="4")]
+    pub undoing: ::core::option::Option<bool>,
+}
+/// Entries that have not settled.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OpenEntries {
+    /// The oldest first, without values.
+    #[prost(message, repeated, tag="1")]
+    pub entries: ::prost::alloc::vec::Vec<JournalEntry>,
+}
+/// A settled entry. Kind, name and occurrence identify it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JournalEntry {
+    /// What has made it.
+    #[prost(enumeration="EntryKind", tag="1")]
+    pub kind: i32,
+    /// The name that the handler gave.
+    #[prost(string, tag="2")]
+    pub name: ::prost::alloc::string::String,
+    /// Counts the uses of this kind and name by the handler, from 1.
+    #[prost(uint32, tag="3")]
+    pub occurrence: u32,
+    /// JSON text: the result of a step or a call, or the variables of a message. Empty for a step
+    /// without a result, a sleep, and a wait that has timed out.
+    #[prost(string, tag="4")]
+    pub value: ::prost::alloc::string::String,
+    /// Why it has failed. Absent if it has not. A wait fails only with `JournalFull` or `Lost`.
+    #[prost(message, optional, tag="5")]
+    pub failure: ::core::option::Option<EntryFailure>,
+    /// true: a step that was written with `has_undo`.
+    #[prost(bool, optional, tag="6")]
+    pub has_undo: ::core::option::Option<bool>,
+    /// Of a CallAllEntry, whose value is empty: where its outcomes are.
+    #[prost(message, optional, tag="7")]
+    pub fan_out: ::core::option::Option<FanOut>,
+}
+/// The outcomes of a CallAllEntry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FanOut {
+    /// Names it in ReadOutcomes, within its job.
+    #[prost(uint32, tag="1")]
+    pub number: u32,
+    /// How many there are.
+    #[prost(uint32, tag="2")]
+    pub total: u32,
+    /// The `digest` of the entry.
+    #[prost(uint32, tag="3")]
+    pub digest: u32,
+}
+/// A failure, as a handler in any language sees it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EntryFailure {
+    /// The name of the error's class. `BpmnError` for a BPMN error, whose variables are the value of
+    /// the entry; `Canceled` for a call whose instance was canceled; `JournalFull` for a message or a
+    /// result for which the journal has no room. Cut after 256 characters.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Text for people. Cut after 10,000 characters.
+    #[prost(string, tag="2")]
+    pub message: ::prost::alloc::string::String,
+    /// The code of the error. Default: none.
+    #[prost(string, tag="3")]
+    pub code: ::prost::alloc::string::String,
+}
+/// An entry to add.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NewEntry {
+    /// 1 to 256 characters.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// Counts the uses of this kind and name by the handler, from 1.
+    #[prost(uint32, tag="2")]
+    pub occurrence: u32,
+    /// An entry of the kind WAIT. From feature level 4, as are the following fields.
+    #[prost(message, optional, tag="7")]
+    pub receive: ::core::option::Option<ReceiveEntry>,
+    /// An entry of the kind CALL.
+    #[prost(message, optional, tag="8")]
+    pub call_all: ::core::option::Option<CallAllEntry>,
+    /// It ends the journal.
+    #[prost(message, optional, tag="9")]
+    pub restart: ::core::option::Option<RestartEntry>,
+    /// It announces or ends the undoing of steps.
+    #[prost(message, optional, tag="10")]
+    pub undo: ::core::option::Option<UndoEntry>,
+    /// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
+    #[prost(oneof="new_entry::Kind", tags="3, 4, 5, 6")]
+    pub kind: ::core::option::Option<new_entry::Kind>,
+}
+/// Nested message and enum types in `NewEntry`.
+pub mod new_entry {
+    /// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        /// It is settled at once.
+        #[prost(message, tag="3")]
+        Step(super::StepEntry),
+        /// It is open until its time is over.
+        #[prost(message, tag="4")]
+        Sleep(super::SleepEntry),
+        /// It is open until its message comes, or its time is over.
+        #[prost(message, tag="5")]
+        Wait(super::WaitEntry),
+        /// It is open until its instance has ended.
+        #[prost(message, tag="6")]
+        Call(super::CallEntry),
+    }
+}
+/// A step that has ended.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StepEntry {
+    /// JSON text of its result. Default (empty): none.
+    #[prost(string, tag="1")]
+    pub value: ::prost::alloc::string::String,
+    /// Why it has failed. Default: it has not.
+    #[prost(message, optional, tag="2")]
+    pub failure: ::core::option::Option<EntryFailure>,
+    /// How long it ran, ms. Default: 0.
+    #[prost(int64, tag="3")]
+    pub duration_ms: i64,
+    /// true: it has succeeded, and the handler can undo it. An UndoEntry must precede it.
+    #[prost(bool, optional, tag="4")]
+    pub has_undo: ::core::option::Option<bool>,
+}
+/// A sleep, by the clock of the broker. One that is over already settles at once.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SleepEntry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="sleep_entry::End", tags="1, 2")]
+    pub end: ::core::option::Option<sleep_entry::End>,
+}
+/// Nested message and enum types in `SleepEntry`.
+pub mod sleep_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum End {
+        /// Its length, ms.
+        #[prost(int64, tag="1")]
+        DurationMs(i64),
+        /// Its end, ms since the epoch.
+        #[prost(int64, tag="2")]
+        UntilMs(i64),
+    }
+}
+/// A wait for a message of the job's tenant.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WaitEntry {
+    /// Name of the message. Default (empty): the name of the entry.
+    #[prost(string, tag="1")]
+    pub message_name: ::prost::alloc::string::String,
+    /// Correlation key of the message.
+    #[prost(string, tag="2")]
+    pub correlation_key: ::prost::alloc::string::String,
+    /// Longest wait, ms. Default: no limit.
+    #[prost(int64, optional, tag="3")]
+    pub timeout_ms: ::core::option::Option<i64>,
+}
+/// A call. Its instance is canceled when the calling job ends first.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallEntry {
+    /// JSON text of an object. Default (empty): `{}`.
+    #[prost(string, tag="3")]
+    pub variables: ::prost::alloc::string::String,
+    /// Of a job: how often it is tried. Default (0): as for an enqueued job.
+    #[prost(int32, tag="4")]
+    pub attempts: i32,
+    /// Of a job: the wait after its first failure, ms. Default (0): as for an enqueued job.
+    #[prost(int64, tag="5")]
+    pub backoff_from_ms: i64,
+    /// Of a job: the longest wait after a failure, ms. Default (0): as for an enqueued job.
+    #[prost(int64, tag="6")]
+    pub backoff_to_ms: i64,
+    /// Of a job: higher ones are served first. Default: 0.
+    #[prost(int32, tag="7")]
+    pub priority: i32,
+    /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
+    #[prost(bool, optional, tag="8")]
+    pub fail_when_exhausted: ::core::option::Option<bool>,
+    /// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
+    /// that field, then finds no target and refuses the call.
+    #[prost(string, optional, tag="9")]
+    pub newer_job_type: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
+    #[prost(string, optional, tag="10")]
+    pub queue: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of a job: time until workers get it, ms. From feature level 4, as are the following fields.
+    #[prost(int64, optional, tag="11")]
+    pub delay_ms: ::core::option::Option<i64>,
+    /// Of a job: when workers get it, ms since the epoch. With `delay_ms`, the later time counts.
+    #[prost(int64, optional, tag="12")]
+    pub at_ms: ::core::option::Option<i64>,
+    /// Of a job: tags beside those of its caller.
+    #[prost(message, optional, tag="13")]
+    pub tags: ::core::option::Option<CallTags>,
+    /// Of a job: as in JobOptions, ms.
+    #[prost(int64, optional, tag="14")]
+    pub keep_completed_ms: ::core::option::Option<i64>,
+    /// Of a job: as in JobOptions, ms.
+    #[prost(int64, optional, tag="15")]
+    pub keep_failed_ms: ::core::option::Option<i64>,
+    /// Of a job: after so long it is canceled, and the entry fails with the type `TimeoutError`, ms.
+    #[prost(int64, optional, tag="16")]
+    pub timeout_ms: ::core::option::Option<i64>,
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[prost(oneof="call_entry::Target", tags="1, 2")]
+    pub target: ::core::option::Option<call_entry::Target>,
+}
+/// Nested message and enum types in `CallEntry`.
+pub mod call_entry {
+    /// INVALID_ARGUMENT unless exactly one is set.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Target {
+        /// A job of this type is enqueued.
+        #[prost(string, tag="1")]
+        JobType(::prost::alloc::string::String),
+        /// The latest version of this process is started.
+        #[prost(string, tag="2")]
+        ProcessId(::prost::alloc::string::String),
+    }
+}
+/// The tags of a called run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallTags {
+    /// As in RunTags.
+    #[prost(string, repeated, tag="1")]
+    pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
+/// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. If another entry settles first, and the handler
+/// then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReceiveEntry {
+    /// 1 to 100 names.
+    #[prost(string, repeated, tag="1")]
+    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Longest wait, ms. Default: no limit.
+    #[prost(int64, optional, tag="2")]
+    pub timeout_ms: ::core::option::Option<i64>,
+}
+/// Calls a job for each input, and settles when all have ended. Many inputs are sent in parts, in order, as
+/// entries with the same name and occurrence. The first job starts when the last part has come.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallAllEntry {
+    /// The job and its options. `variables` and `timeout_ms` must be absent.
+    #[prost(message, optional, tag="1")]
+    pub call: ::core::option::Option<CallEntry>,
+    /// The number of inputs in all parts.
+    #[prost(uint32, tag="2")]
+    pub total: u32,
+    /// The number of inputs in the parts before this one.
+    #[prost(uint32, tag="3")]
+    pub offset: u32,
+    /// Each is JSON text of an object.
+    #[prost(string, repeated, tag="4")]
+    pub inputs: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The most jobs that are open at a time, up to 1,000. Default (0): 100.
+    #[prost(uint32, tag="5")]
+    pub concurrency: u32,
+    /// A checksum of all inputs, by which a replay notices that they have changed. 0: none.
+    #[prost(uint32, tag="6")]
+    pub digest: u32,
+}
+/// Begins a run anew, with an empty journal and other idempotency keys. Its key, id, options and mailbox
+/// stay. The answer is `parked`, also without `park`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RestartEntry {
+    /// The new input: JSON text of an object. Default (empty): `{}`.
+    #[prost(string, tag="1")]
+    pub variables: ::prost::alloc::string::String,
+}
+/// Only for a run.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UndoEntry {
+    /// false: steps with `has_undo` follow, and the entry settles at once as a step. true: they are all
+    /// undone, so the run ends, and the answer is `parked`.
+    #[prost(bool, tag="1")]
+    pub finished: bool,
+}
+/// The outcomes to read.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadOutcomesRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job. Without it, the call needs the permission to read.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The `number` of the FanOut.
+    #[prost(uint32, tag="3")]
+    pub fan_out: u32,
+    /// How many the caller has.
+    #[prost(uint32, tag="4")]
+    pub offset: u32,
+}
+/// About 1 MiB of outcomes, and at least one while any is left.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReadOutcomesResponse {
+    /// In the order of the inputs. Only `value` and `failure` are set, as for a call.
+    #[prost(message, repeated, tag="1")]
+    pub outcomes: ::prost::alloc::vec::Vec<JournalEntry>,
+}
+/// What has made an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum EntryKind {
+    /// No kind.
+    Unspecified = 0,
+    /// Code that the worker has run.
+    Step = 1,
+    /// A sleep.
+    Sleep = 2,
+    /// A wait for a message.
+    Wait = 3,
+    /// A call of a job or a process.
+    Call = 4,
+}
+impl EntryKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ENTRY_KIND_UNSPECIFIED",
+            Self::Step => "ENTRY_KIND_STEP",
+            Self::Sleep => "ENTRY_KIND_SLEEP",
+            Self::Wait => "ENTRY_KIND_WAIT",
+            Self::Call => "ENTRY_KIND_CALL",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ENTRY_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "ENTRY_KIND_STEP" => Some(Self::Step),
+            "ENTRY_KIND_SLEEP" => Some(Self::Sleep),
+            "ENTRY_KIND_WAIT" => Some(Self::Wait),
+            "ENTRY_KIND_CALL" => Some(Self::Call),
+            _ => None,
+        }
+    }
+}
+/// What a handler has said since the last call.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReportProgressRequest {
+    /// Key of the job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The `jobLeaseToken` of the job.
+    #[prost(string, tag="2")]
+    pub lease_token: ::prost::alloc::string::String,
+    /// The latest progress. Default: it stays as it is.
+    #[prost(message, optional, tag="3")]
+    pub progress: ::core::option::Option<JobProgress>,
+    /// In the order in which they were written. The broker drops all but the last 100, and counts them.
+    #[prost(message, repeated, tag="4")]
+    pub lines: ::prost::alloc::vec::Vec<LogLine>,
+    /// How many lines the worker has dropped. Default: 0.
+    #[prost(uint32, tag="5")]
+    pub dropped_lines: u32,
+}
+/// The report is written.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReportProgressResponse {
+}
+/// How far a job has come, in units of the handler's choice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobProgress {
+    /// Units that are done.
+    #[prost(int64, tag="1")]
+    pub done: i64,
+    /// All units. Default (0): unknown.
+    #[prost(int64, tag="2")]
+    pub total: i64,
+    /// Text for people. Cut after 1,000 characters. Default: none.
+    #[prost(string, tag="3")]
+    pub message: ::prost::alloc::string::String,
+}
+/// A line of a job's log. Its time is that at which the broker gets it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogLine {
+    /// How serious it is.
+    #[prost(enumeration="LogLevel", tag="1")]
+    pub level: i32,
+    /// Text for people. Cut after 1,000 characters.
+    #[prost(string, tag="2")]
+    pub message: ::prost::alloc::string::String,
+}
+/// How serious a line is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum LogLevel {
+    /// The same as LOG_LEVEL_INFO.
+    Unspecified = 0,
+    /// Information.
+    Info = 1,
+    /// A warning.
+    Warn = 2,
+    /// An error.
+    Error = 3,
+}
+impl LogLevel {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "LOG_LEVEL_UNSPECIFIED",
+            Self::Info => "LOG_LEVEL_INFO",
+            Self::Warn => "LOG_LEVEL_WARN",
+            Self::Error => "LOG_LEVEL_ERROR",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "LOG_LEVEL_UNSPECIFIED" => Some(Self::Unspecified),
+            "LOG_LEVEL_INFO" => Some(Self::Info),
+            "LOG_LEVEL_WARN" => Some(Self::Warn),
+            "LOG_LEVEL_ERROR" => Some(Self::Error),
+            _ => None,
+        }
+    }
+}
+/// One criterion of an order. The first one decides first.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SortField {
+    /// A field of the items by its name in the REST API, such as `startDate`.
+    #[prost(string, tag="1")]
+    pub field: ::prost::alloc::string::String,
+    /// true: the largest value first.
+    #[prost(bool, tag="2")]
+    pub descending: bool,
+}
+/// A running or finished process instance.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProcessInstanceInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="2")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The key of its version of the process.
+    #[prost(int64, tag="3")]
+    pub process_definition_key: i64,
+    /// The number of that version.
+    #[prost(int32, tag="4")]
+    pub process_definition_version: i32,
+    /// Where it stands.
+    #[prost(enumeration="InstanceState", tag="5")]
+    pub state: i32,
+    /// true: it, or an instance that it has called, has an open incident.
+    #[prost(bool, tag="6")]
+    pub has_incident: bool,
+    /// When it began.
+    #[prost(int64, tag="7")]
+    pub start_date_ms: i64,
+    /// Absent until it has ended.
+    #[prost(int64, optional, tag="8")]
+    pub end_date_ms: ::core::option::Option<i64>,
+    /// Absent if it has none.
+    #[prost(string, optional, tag="9")]
+    pub business_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Those of its start.
+    #[prost(string, repeated, tag="10")]
+    pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The instance that has called it.
+    #[prost(int64, optional, tag="11")]
+    pub parent_process_instance_key: ::core::option::Option<i64>,
+    /// After a move, it runs on with this key.
+    #[prost(int64, optional, tag="12")]
+    pub moved_to_key: ::core::option::Option<i64>,
+    /// Its tenant.
+    #[prost(string, tag="13")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects process instances. All conditions must hold.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ProcessInstanceFilter {
+    /// Of the process with this id.
+    #[prost(string, optional, tag="1")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of this version of a process.
+    #[prost(int64, optional, tag="2")]
+    pub process_definition_key: ::core::option::Option<i64>,
+    /// In this state.
+    #[prost(enumeration="InstanceState", optional, tag="3")]
+    pub state: ::core::option::Option<i32>,
+    /// With or without an open incident.
+    #[prost(bool, optional, tag="4")]
+    pub has_incident: ::core::option::Option<bool>,
+    /// With this business id.
+    #[prost(string, optional, tag="5")]
+    pub business_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Called by this instance.
+    #[prost(int64, optional, tag="6")]
+    pub parent_process_instance_key: ::core::option::Option<i64>,
+    /// With all of these tags.
+    #[prost(string, repeated, tag="7")]
+    pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// With all of these variables.
+    #[prost(message, repeated, tag="8")]
+    pub variables: ::prost::alloc::vec::Vec<VariableMatch>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="9")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="10")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The process instances to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchProcessInstancesRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<ProcessInstanceFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of process instances.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchProcessInstancesResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<ProcessInstanceInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// A variable with a value.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct VariableMatch {
+    /// Its name.
+    #[prost(string, tag="1")]
+    pub name: ::prost::alloc::string::String,
+    /// JSON text of the value. A value that the codec has sealed or offloaded does not match.
+    #[prost(string, tag="2")]
+    pub value: ::prost::alloc::string::String,
+}
+/// The process instance to get.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetProcessInstanceRequest {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+}
+/// The process instance.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetProcessInstanceResponse {
+    /// As it is now.
+    #[prost(message, optional, tag="1")]
+    pub process_instance: ::core::option::Option<ProcessInstanceInfo>,
+}
+/// One execution of an element.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ElementInstanceInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub element_instance_key: i64,
+    /// The id of its element in the model.
+    #[prost(string, tag="2")]
+    pub element_id: ::prost::alloc::string::String,
+    /// The name in the diagram, or else the id.
+    #[prost(string, tag="3")]
+    pub element_name: ::prost::alloc::string::String,
+    /// Such as SERVICE_TASK.
+    #[prost(string, tag="4")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Where it stands.
+    #[prost(enumeration="InstanceState", tag="5")]
+    pub state: i32,
+    /// When it began.
+    #[prost(int64, tag="6")]
+    pub start_date_ms: i64,
+    /// Absent until it has ended.
+    #[prost(int64, optional, tag="7")]
+    pub end_date_ms: ::core::option::Option<i64>,
+    /// Its open incident.
+    #[prost(int64, optional, tag="8")]
+    pub incident_key: ::core::option::Option<i64>,
+    /// Its process instance or run.
+    #[prost(int64, tag="9")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="10")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="11")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects element instances. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ElementInstanceFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="2")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// At the element with this id.
+    #[prost(string, optional, tag="3")]
+    pub element_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// In this state.
+    #[prost(enumeration="InstanceState", optional, tag="4")]
+    pub state: ::core::option::Option<i32>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="5")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="6")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The element instances to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchElementInstancesRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<ElementInstanceFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of element instances.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchElementInstancesResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<ElementInstanceInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// The scope whose variables are wanted.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetVariablesRequest {
+    /// Key of a process instance or an element instance.
+    #[prost(int64, tag="1")]
+    pub scope_key: i64,
+    /// Only these variables. Default: all.
+    #[prost(string, repeated, tag="2")]
+    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// The variables of a scope and of those around it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetVariablesResponse {
+    /// JSON text of an object. Of several variables with one name, it has the innermost.
+    #[prost(string, tag="1")]
+    pub variables: ::prost::alloc::string::String,
+}
+/// Why an instance cannot go on.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct IncidentInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub incident_key: i64,
+    /// Where it stands.
+    #[prost(enumeration="IncidentState", tag="2")]
+    pub state: i32,
+    /// Such as JOB_NO_RETRIES.
+    #[prost(string, tag="3")]
+    pub error_type: ::prost::alloc::string::String,
+    /// Text for people.
+    #[prost(string, tag="4")]
+    pub error_message: ::prost::alloc::string::String,
+    /// When it was raised.
+    #[prost(int64, tag="5")]
+    pub creation_time_ms: i64,
+    /// Absent while it is open.
+    #[prost(int64, optional, tag="6")]
+    pub resolution_time_ms: ::core::option::Option<i64>,
+    /// The job that has failed.
+    #[prost(int64, optional, tag="7")]
+    pub job_key: ::core::option::Option<i64>,
+    /// Its process instance or run.
+    #[prost(int64, tag="8")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="9")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The id of its element in the model.
+    #[prost(string, tag="10")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its element instance.
+    #[prost(int64, tag="11")]
+    pub element_instance_key: i64,
+    /// Its tenant.
+    #[prost(string, tag="12")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects incidents. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct IncidentFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="2")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// At the element with this id.
+    #[prost(string, optional, tag="3")]
+    pub element_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// In this state.
+    #[prost(enumeration="IncidentState", optional, tag="4")]
+    pub state: ::core::option::Option<i32>,
+    /// Of this type, such as JOB_NO_RETRIES.
+    #[prost(string, optional, tag="5")]
+    pub error_type: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="7")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The incidents to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchIncidentsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<IncidentFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of incidents.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchIncidentsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<IncidentInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// An open or finished job.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The job type.
+    #[prost(string, tag="2")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Absent after its end.
+    #[prost(enumeration="JobPhase", optional, tag="3")]
+    pub phase: ::core::option::Option<i32>,
+    /// Its last event, such as CREATED, FAILED, COMPLETED or CANCELED.
+    #[prost(string, tag="4")]
+    pub state: ::prost::alloc::string::String,
+    /// The last worker that had it. Empty before the first.
+    #[prost(string, tag="5")]
+    pub worker: ::prost::alloc::string::String,
+    /// The number of the attempt that runs or has completed it, or else of the next one.
+    #[prost(int32, tag="6")]
+    pub attempt: i32,
+    /// Attempts that are left.
+    #[prost(int32, tag="7")]
+    pub retries: i32,
+    /// Of its last failure.
+    #[prost(string, optional, tag="8")]
+    pub error_message: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of the BPMN error that it has thrown.
+    #[prost(string, optional, tag="9")]
+    pub error_code: ::core::option::Option<::prost::alloc::string::String>,
+    /// When it was created.
+    #[prost(int64, tag="10")]
+    pub creation_time_ms: i64,
+    /// When the lease of the worker ends.
+    #[prost(int64, optional, tag="11")]
+    pub deadline_ms: ::core::option::Option<i64>,
+    /// Absent until it has ended.
+    #[prost(int64, optional, tag="12")]
+    pub end_time_ms: ::core::option::Option<i64>,
+    /// Its process instance or run.
+    #[prost(int64, tag="13")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="14")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The id of its element in the model.
+    #[prost(string, tag="15")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its element instance.
+    #[prost(int64, tag="16")]
+    pub element_instance_key: i64,
+    /// Its tenant.
+    #[prost(string, tag="17")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects jobs. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="2")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of this job type.
+    #[prost(string, optional, tag="3")]
+    pub r#type: ::core::option::Option<::prost::alloc::string::String>,
+    /// In this phase.
+    #[prost(enumeration="JobPhase", optional, tag="4")]
+    pub phase: ::core::option::Option<i32>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="5")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="6")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The jobs to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJobsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<JobFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of jobs.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJobsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<JobInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// The latest progress of a job.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobProgressInfo {
+    /// Its job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// Units that are done.
+    #[prost(int64, optional, tag="2")]
+    pub done: ::core::option::Option<i64>,
+    /// Units in all.
+    #[prost(int64, optional, tag="3")]
+    pub of: ::core::option::Option<i64>,
+    /// Text for people.
+    #[prost(string, optional, tag="4")]
+    pub message: ::core::option::Option<::prost::alloc::string::String>,
+    /// When the last progress or log line came.
+    #[prost(int64, tag="5")]
+    pub report_time_ms: i64,
+    /// Its process instance or run.
+    #[prost(int64, tag="6")]
+    pub process_instance_key: i64,
+}
+/// Selects progress reports. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobProgressFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of this job.
+    #[prost(int64, optional, tag="2")]
+    pub job_key: ::core::option::Option<i64>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="3")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="4")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The progress reports to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJobProgressRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<JobProgressFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of progress reports.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJobProgressResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<JobProgressInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// A line that a handler has logged.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobLogInfo {
+    /// Its job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// The number of the attempt, from 1.
+    #[prost(int32, tag="2")]
+    pub attempt: i32,
+    /// How serious it is.
+    #[prost(enumeration="LogLevel", tag="3")]
+    pub level: i32,
+    /// Text for people.
+    #[prost(string, tag="4")]
+    pub message: ::prost::alloc::string::String,
+    /// When the broker got it.
+    #[prost(int64, tag="5")]
+    pub time_ms: i64,
+    /// Its process instance or run.
+    #[prost(int64, tag="6")]
+    pub process_instance_key: i64,
+}
+/// Selects log lines. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobLogFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of this job.
+    #[prost(int64, optional, tag="2")]
+    pub job_key: ::core::option::Option<i64>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="3")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="4")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The log lines to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJobLogsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<JobLogFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of log lines.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJobLogsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<JobLogInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// A step, sleep, wait or call.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JournalEntryInfo {
+    /// Its job.
+    #[prost(int64, tag="1")]
+    pub job_key: i64,
+    /// What has made it.
+    #[prost(enumeration="EntryKind", tag="2")]
+    pub kind: i32,
+    /// The name that the handler gave.
+    #[prost(string, tag="3")]
+    pub name: ::prost::alloc::string::String,
+    /// Counts the uses of this kind and name, from 1.
+    #[prost(int32, tag="4")]
+    pub occurrence: i32,
+    /// Where it stands.
+    #[prost(enumeration="JournalEntryState", tag="5")]
+    pub state: i32,
+    /// Its result as stored: JSON text, or the beginning of it.
+    #[prost(string, optional, tag="6")]
+    pub value: ::core::option::Option<::prost::alloc::string::String>,
+    /// true: `value` is only the beginning.
+    #[prost(bool, tag="7")]
+    pub is_value_cut: bool,
+    /// Why it has failed.
+    #[prost(string, optional, tag="8")]
+    pub failure_message: ::core::option::Option<::prost::alloc::string::String>,
+    /// When it began.
+    #[prost(int64, tag="9")]
+    pub start_time_ms: i64,
+    /// Absent while it is open.
+    #[prost(int64, optional, tag="10")]
+    pub end_time_ms: ::core::option::Option<i64>,
+    /// When a sleep ends, or a wait times out.
+    #[prost(int64, optional, tag="11")]
+    pub due_date_ms: ::core::option::Option<i64>,
+    /// What a call has started.
+    #[prost(int64, optional, tag="12")]
+    pub called_instance_key: ::core::option::Option<i64>,
+    /// Its process instance or run.
+    #[prost(int64, tag="13")]
+    pub process_instance_key: i64,
+}
+/// Selects journal entries. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JournalEntryFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of this job.
+    #[prost(int64, optional, tag="2")]
+    pub job_key: ::core::option::Option<i64>,
+    /// In this state.
+    #[prost(enumeration="JournalEntryState", optional, tag="3")]
+    pub state: ::core::option::Option<i32>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="4")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="5")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The journal entries to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJournalEntriesRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<JournalEntryFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of journal entries.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchJournalEntriesResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<JournalEntryInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// An open or finished user task.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UserTaskInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub user_task_key: i64,
+    /// The name in the diagram.
+    #[prost(string, optional, tag="2")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
+    /// Where it stands.
+    #[prost(enumeration="UserTaskState", tag="3")]
+    pub state: i32,
+    /// Absent while nobody has it.
+    #[prost(string, optional, tag="4")]
+    pub assignee: ::core::option::Option<::prost::alloc::string::String>,
+    /// The groups that it is offered to.
+    #[prost(string, repeated, tag="5")]
+    pub candidate_groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The people that it is offered to.
+    #[prost(string, repeated, tag="6")]
+    pub candidate_users: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// From 0 to 100.
+    #[prost(int32, tag="7")]
+    pub priority: i32,
+    /// When it was created.
+    #[prost(int64, tag="8")]
+    pub creation_date_ms: i64,
+    /// When it should be done.
+    #[prost(int64, optional, tag="9")]
+    pub due_date_ms: ::core::option::Option<i64>,
+    /// When somebody should look at it again.
+    #[prost(int64, optional, tag="10")]
+    pub follow_up_date_ms: ::core::option::Option<i64>,
+    /// Absent until it has ended.
+    #[prost(int64, optional, tag="11")]
+    pub completion_date_ms: ::core::option::Option<i64>,
+    /// Its deployed form.
+    #[prost(int64, optional, tag="12")]
+    pub form_key: ::core::option::Option<i64>,
+    /// Its form in another system.
+    #[prost(string, optional, tag="13")]
+    pub external_form_reference: ::core::option::Option<::prost::alloc::string::String>,
+    /// JSON text of an object: its headers in the model.
+    #[prost(string, tag="14")]
+    pub custom_headers: ::prost::alloc::string::String,
+    /// Its process instance or run.
+    #[prost(int64, tag="15")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="16")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The id of its element in the model.
+    #[prost(string, tag="17")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its element instance.
+    #[prost(int64, tag="18")]
+    pub element_instance_key: i64,
+    /// Its tenant.
+    #[prost(string, tag="19")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects user tasks. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UserTaskFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="2")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// At the element with this id.
+    #[prost(string, optional, tag="3")]
+    pub element_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// In this state.
+    #[prost(enumeration="UserTaskState", optional, tag="4")]
+    pub state: ::core::option::Option<i32>,
+    /// Assigned to this person.
+    #[prost(string, optional, tag="5")]
+    pub assignee: ::core::option::Option<::prost::alloc::string::String>,
+    /// Offered to this group.
+    #[prost(string, optional, tag="6")]
+    pub candidate_group: ::core::option::Option<::prost::alloc::string::String>,
+    /// Offered to this person.
+    #[prost(string, optional, tag="7")]
+    pub candidate_user: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="8")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="9")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The user tasks to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchUserTasksRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<UserTaskFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of user tasks.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchUserTasksResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<UserTaskInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// The user task to get.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetUserTaskRequest {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub user_task_key: i64,
+}
+/// The user task.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetUserTaskResponse {
+    /// As it is now.
+    #[prost(message, optional, tag="1")]
+    pub user_task: ::core::option::Option<UserTaskInfo>,
+}
+/// One version of a process.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProcessDefinitionInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub process_definition_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="2")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The name in the diagram.
+    #[prost(string, optional, tag="3")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
+    /// Its number, from 1.
+    #[prost(int32, tag="4")]
+    pub version: i32,
+    /// The tag in the model.
+    #[prost(string, optional, tag="5")]
+    pub version_tag: ::core::option::Option<::prost::alloc::string::String>,
+    /// The name of its file.
+    #[prost(string, tag="6")]
+    pub resource_name: ::prost::alloc::string::String,
+    /// When it was deployed.
+    #[prost(int64, tag="7")]
+    pub deployment_time_ms: i64,
+    /// Its tenant.
+    #[prost(string, tag="8")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects process definitions. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProcessDefinitionFilter {
+    /// Of the process with this id.
+    #[prost(string, optional, tag="1")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// true: only the latest version of each process.
+    #[prost(bool, optional, tag="2")]
+    pub is_latest_version: ::core::option::Option<bool>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="3")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="4")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The process definitions to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchProcessDefinitionsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<ProcessDefinitionFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of process definitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchProcessDefinitionsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<ProcessDefinitionInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// Where a process instance or an element instance stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum InstanceState {
+    /// None of the others.
+    Unspecified = 0,
+    /// It has not ended.
+    Active = 1,
+    /// It has reached its end.
+    Completed = 2,
+    /// It was canceled or interrupted, or has moved.
+    Terminated = 3,
+    /// A process instance that waits to be resumed.
+    Suspended = 4,
+}
+impl InstanceState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "INSTANCE_STATE_UNSPECIFIED",
+            Self::Active => "INSTANCE_STATE_ACTIVE",
+            Self::Completed => "INSTANCE_STATE_COMPLETED",
+            Self::Terminated => "INSTANCE_STATE_TERMINATED",
+            Self::Suspended => "INSTANCE_STATE_SUSPENDED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "INSTANCE_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "INSTANCE_STATE_ACTIVE" => Some(Self::Active),
+            "INSTANCE_STATE_COMPLETED" => Some(Self::Completed),
+            "INSTANCE_STATE_TERMINATED" => Some(Self::Terminated),
+            "INSTANCE_STATE_SUSPENDED" => Some(Self::Suspended),
+            _ => None,
+        }
+    }
+}
+/// Where an incident stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum IncidentState {
+    /// None of the others.
+    Unspecified = 0,
+    /// It is open.
+    Active = 1,
+    /// It was resolved, or its element has ended.
+    Resolved = 2,
+}
+impl IncidentState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "INCIDENT_STATE_UNSPECIFIED",
+            Self::Active => "INCIDENT_STATE_ACTIVE",
+            Self::Resolved => "INCIDENT_STATE_RESOLVED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "INCIDENT_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "INCIDENT_STATE_ACTIVE" => Some(Self::Active),
+            "INCIDENT_STATE_RESOLVED" => Some(Self::Resolved),
+            _ => None,
+        }
+    }
+}
+/// What an open job does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum JobPhase {
+    /// None of the others.
+    Unspecified = 0,
+    /// It waits for a worker.
+    Waiting = 1,
+    /// A worker has it.
+    Running = 2,
+    /// It is delayed, or its handler waits for a time, a message or a call.
+    Sleeping = 3,
+    /// An attempt has failed, and the next one is not due yet.
+    BackingOff = 4,
+    /// It has an incident.
+    Stopped = 5,
+}
+impl JobPhase {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "JOB_PHASE_UNSPECIFIED",
+            Self::Waiting => "JOB_PHASE_WAITING",
+            Self::Running => "JOB_PHASE_RUNNING",
+            Self::Sleeping => "JOB_PHASE_SLEEPING",
+            Self::BackingOff => "JOB_PHASE_BACKING_OFF",
+            Self::Stopped => "JOB_PHASE_STOPPED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "JOB_PHASE_UNSPECIFIED" => Some(Self::Unspecified),
+            "JOB_PHASE_WAITING" => Some(Self::Waiting),
+            "JOB_PHASE_RUNNING" => Some(Self::Running),
+            "JOB_PHASE_SLEEPING" => Some(Self::Sleeping),
+            "JOB_PHASE_BACKING_OFF" => Some(Self::BackingOff),
+            "JOB_PHASE_STOPPED" => Some(Self::Stopped),
+            _ => None,
+        }
+    }
+}
+/// Where an entry of a journal stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum JournalEntryState {
+    /// None of the others.
+    Unspecified = 0,
+    /// It has not settled.
+    Open = 1,
+    /// It has succeeded.
+    Completed = 2,
+    /// It has failed.
+    Failed = 3,
+    /// Its time was over first.
+    TimedOut = 4,
+    /// Its job has ended first.
+    Withdrawn = 5,
+}
+impl JournalEntryState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "JOURNAL_ENTRY_STATE_UNSPECIFIED",
+            Self::Open => "JOURNAL_ENTRY_STATE_OPEN",
+            Self::Completed => "JOURNAL_ENTRY_STATE_COMPLETED",
+            Self::Failed => "JOURNAL_ENTRY_STATE_FAILED",
+            Self::TimedOut => "JOURNAL_ENTRY_STATE_TIMED_OUT",
+            Self::Withdrawn => "JOURNAL_ENTRY_STATE_WITHDRAWN",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "JOURNAL_ENTRY_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "JOURNAL_ENTRY_STATE_OPEN" => Some(Self::Open),
+            "JOURNAL_ENTRY_STATE_COMPLETED" => Some(Self::Completed),
+            "JOURNAL_ENTRY_STATE_FAILED" => Some(Self::Failed),
+            "JOURNAL_ENTRY_STATE_TIMED_OUT" => Some(Self::TimedOut),
+            "JOURNAL_ENTRY_STATE_WITHDRAWN" => Some(Self::Withdrawn),
+            _ => None,
+        }
+    }
+}
+/// Where a user task stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum UserTaskState {
+    /// None of the others.
+    Unspecified = 0,
+    /// Listeners of its creation run.
+    Creating = 1,
+    /// It waits for a person.
+    Created = 2,
+    /// Listeners of an assignment run.
+    Assigning = 3,
+    /// Listeners of an update run.
+    Updating = 4,
+    /// Listeners of its completion run.
+    Completing = 5,
+    /// It is done.
+    Completed = 6,
+    /// Listeners of its cancellation run.
+    Canceling = 7,
+    /// Its element was terminated.
+    Canceled = 8,
+    /// It has failed.
+    Failed = 9,
+}
+impl UserTaskState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "USER_TASK_STATE_UNSPECIFIED",
+            Self::Creating => "USER_TASK_STATE_CREATING",
+            Self::Created => "USER_TASK_STATE_CREATED",
+            Self::Assigning => "USER_TASK_STATE_ASSIGNING",
+            Self::Updating => "USER_TASK_STATE_UPDATING",
+            Self::Completing => "USER_TASK_STATE_COMPLETING",
+            Self::Completed => "USER_TASK_STATE_COMPLETED",
+            Self::Canceling => "USER_TASK_STATE_CANCELING",
+            Self::Canceled => "USER_TASK_STATE_CANCELED",
+            Self::Failed => "USER_TASK_STATE_FAILED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "USER_TASK_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "USER_TASK_STATE_CREATING" => Some(Self::Creating),
+            "USER_TASK_STATE_CREATED" => Some(Self::Created),
+            "USER_TASK_STATE_ASSIGNING" => Some(Self::Assigning),
+            "USER_TASK_STATE_UPDATING" => Some(Self::Updating),
+            "USER_TASK_STATE_COMPLETING" => Some(Self::Completing),
+            "USER_TASK_STATE_COMPLETED" => Some(Self::Completed),
+            "USER_TASK_STATE_CANCELING" => Some(Self::Canceling),
+            "USER_TASK_STATE_CANCELED" => Some(Self::Canceled),
+            "USER_TASK_STATE_FAILED" => Some(Self::Failed),
+            _ => None,
+        }
+    }
+}
+/// Leads from one element to another.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ElementMapping {
+    /// The id of the element where an instance is.
+    #[prost(string, tag="1")]
+    pub source_element_id: ::prost::alloc::string::String,
+    /// The id of the element where it goes on.
+    #[prost(string, tag="2")]
+    pub target_element_id: ::prost::alloc::string::String,
+}
+/// What to do, and with what. Set either `instances` or `incidents`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CreateBatchOperationRequest {
+    /// What is done with each item.
+    #[prost(enumeration="BatchType", tag="1")]
+    pub r#type: i32,
+    /// Selects running instances; for a deletion, finished ones.
+    #[prost(message, optional, tag="2")]
+    pub instances: ::core::option::Option<ProcessInstanceFilter>,
+    /// Selects open incidents. Only for RESOLVE_INCIDENT.
+    #[prost(message, optional, tag="3")]
+    pub incidents: ::core::option::Option<IncidentFilter>,
+    /// Only so many items, the oldest first. Default: all.
+    #[prost(int32, optional, tag="4")]
+    pub limit: ::core::option::Option<i32>,
+    /// true: only counts the items.
+    #[prost(bool, tag="5")]
+    pub is_preview: bool,
+    /// Most items per second in each cluster. Default: as many as the broker has room for.
+    #[prost(int32, optional, tag="6")]
+    pub rate: ::core::option::Option<i32>,
+    /// For RESOLVE_INCIDENT: the retries that a job without any gets. Default: 1.
+    #[prost(int32, optional, tag="7")]
+    pub retries: ::core::option::Option<i32>,
+    /// For MIGRATE_PROCESS_INSTANCE: the new definition.
+    #[prost(int64, optional, tag="8")]
+    pub target_process_definition_key: ::core::option::Option<i64>,
+    /// For MIGRATE_PROCESS_INSTANCE: the elements of the old and the new definition.
+    #[prost(message, repeated, tag="9")]
+    pub mapping_instructions: ::prost::alloc::vec::Vec<ElementMapping>,
+    /// For MODIFY_PROCESS_INSTANCE: the moves.
+    #[prost(message, repeated, tag="10")]
+    pub move_instructions: ::prost::alloc::vec::Vec<ElementMapping>,
+    /// For ADD_VARIABLE: JSON text of an object.
+    #[prost(string, tag="11")]
+    pub variables: ::prost::alloc::string::String,
+}
+/// The operation has begun.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateBatchOperationResponse {
+    /// Absent for a preview.
+    #[prost(int64, optional, tag="1")]
+    pub batch_operation_key: ::core::option::Option<i64>,
+    /// The number of its items.
+    #[prost(int32, tag="2")]
+    pub total: i32,
+}
+/// The batch operation to get.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetBatchOperationRequest {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub batch_operation_key: i64,
+}
+/// The batch operation.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetBatchOperationResponse {
+    /// As it is now.
+    #[prost(message, optional, tag="1")]
+    pub batch_operation: ::core::option::Option<BatchOperationInfo>,
+}
+/// The batch operation to cancel.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelBatchOperationRequest {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub batch_operation_key: i64,
+}
+/// The batch operation is canceled.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelBatchOperationResponse {
+}
+/// The batch operation to suspend.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SuspendBatchOperationRequest {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub batch_operation_key: i64,
+}
+/// The batch operation is paused.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SuspendBatchOperationResponse {
+}
+/// The batch operation to resume.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeBatchOperationRequest {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub batch_operation_key: i64,
+}
+/// The batch operation is active again.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeBatchOperationResponse {
+}
+/// An action with many items.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BatchOperationInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub batch_operation_key: i64,
+    /// UNSPECIFIED for a move to another cluster.
+    #[prost(enumeration="BatchType", tag="2")]
+    pub batch_operation_type: i32,
+    /// Where it stands.
+    #[prost(enumeration="BatchOperationState", tag="3")]
+    pub state: i32,
+    /// When it began.
+    #[prost(int64, tag="4")]
+    pub start_date_ms: i64,
+    /// Absent until it has ended.
+    #[prost(int64, optional, tag="5")]
+    pub end_date_ms: ::core::option::Option<i64>,
+    /// Who has started it.
+    #[prost(string, optional, tag="6")]
+    pub actor_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// All its items.
+    #[prost(int32, tag="7")]
+    pub operations_total_count: i32,
+    /// Items that are done.
+    #[prost(int32, tag="8")]
+    pub operations_completed_count: i32,
+    /// Items whose command was refused.
+    #[prost(int32, tag="9")]
+    pub operations_failed_count: i32,
+}
+/// Selects batch operations. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BatchOperationFilter {
+    /// In this state.
+    #[prost(enumeration="BatchOperationState", optional, tag="1")]
+    pub state: ::core::option::Option<i32>,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="2")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The batch operations to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchBatchOperationsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<BatchOperationFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of batch operations.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchBatchOperationsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<BatchOperationInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// One item of a batch operation.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BatchItemInfo {
+    /// Its operation.
+    #[prost(int64, tag="1")]
+    pub batch_operation_key: i64,
+    /// Key of the incident or the process instance.
+    #[prost(int64, tag="2")]
+    pub item_key: i64,
+    /// Its process instance or run.
+    #[prost(int64, tag="3")]
+    pub process_instance_key: i64,
+    /// What became of it.
+    #[prost(enumeration="BatchItemState", tag="4")]
+    pub state: i32,
+    /// When its turn was.
+    #[prost(int64, optional, tag="5")]
+    pub processed_date_ms: ::core::option::Option<i64>,
+    /// Why its command was refused.
+    #[prost(string, optional, tag="6")]
+    pub error_message: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// Selects items of batch operations. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BatchItemFilter {
+    /// Of this operation.
+    #[prost(int64, optional, tag="1")]
+    pub batch_operation_key: ::core::option::Option<i64>,
+    /// In this state.
+    #[prost(enumeration="BatchItemState", optional, tag="2")]
+    pub state: ::core::option::Option<i32>,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="3")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The items of batch operations to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchBatchOperationItemsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<BatchItemFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of items of batch operations.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchBatchOperationItemsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<BatchItemInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// What is done with each item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum BatchType {
+    /// None of the others.
+    Unspecified = 0,
+    /// Cancels running instances.
+    CancelProcessInstance = 1,
+    /// Tries what has failed again.
+    ResolveIncident = 2,
+    /// Migrates running instances to another process definition.
+    MigrateProcessInstance = 3,
+    /// Moves running instances from some elements to others.
+    ModifyProcessInstance = 4,
+    /// Sets variables of running instances.
+    AddVariable = 5,
+    /// Deletes finished instances from the history.
+    DeleteProcessInstance = 6,
+    /// Suspends active instances.
+    SuspendProcessInstance = 7,
+    /// Resumes suspended instances.
+    ResumeProcessInstance = 8,
+}
+impl BatchType {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "BATCH_TYPE_UNSPECIFIED",
+            Self::CancelProcessInstance => "BATCH_TYPE_CANCEL_PROCESS_INSTANCE",
+            Self::ResolveIncident => "BATCH_TYPE_RESOLVE_INCIDENT",
+            Self::MigrateProcessInstance => "BATCH_TYPE_MIGRATE_PROCESS_INSTANCE",
+            Self::ModifyProcessInstance => "BATCH_TYPE_MODIFY_PROCESS_INSTANCE",
+            Self::AddVariable => "BATCH_TYPE_ADD_VARIABLE",
+            Self::DeleteProcessInstance => "BATCH_TYPE_DELETE_PROCESS_INSTANCE",
+            Self::SuspendProcessInstance => "BATCH_TYPE_SUSPEND_PROCESS_INSTANCE",
+            Self::ResumeProcessInstance => "BATCH_TYPE_RESUME_PROCESS_INSTANCE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "BATCH_TYPE_UNSPECIFIED" => Some(Self::Unspecified),
+            "BATCH_TYPE_CANCEL_PROCESS_INSTANCE" => Some(Self::CancelProcessInstance),
+            "BATCH_TYPE_RESOLVE_INCIDENT" => Some(Self::ResolveIncident),
+            "BATCH_TYPE_MIGRATE_PROCESS_INSTANCE" => Some(Self::MigrateProcessInstance),
+            "BATCH_TYPE_MODIFY_PROCESS_INSTANCE" => Some(Self::ModifyProcessInstance),
+            "BATCH_TYPE_ADD_VARIABLE" => Some(Self::AddVariable),
+            "BATCH_TYPE_DELETE_PROCESS_INSTANCE" => Some(Self::DeleteProcessInstance),
+            "BATCH_TYPE_SUSPEND_PROCESS_INSTANCE" => Some(Self::SuspendProcessInstance),
+            "BATCH_TYPE_RESUME_PROCESS_INSTANCE" => Some(Self::ResumeProcessInstance),
+            _ => None,
+        }
+    }
+}
+/// Where a batch operation stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum BatchOperationState {
+    /// None of the others.
+    Unspecified = 0,
+    /// Its items are still being listed.
+    Created = 1,
+    /// The broker works on its items.
+    Active = 2,
+    /// It is paused.
+    Suspended = 3,
+    /// It was stopped for good.
+    Canceled = 4,
+    /// Each item has completed or failed.
+    Completed = 5,
+}
+impl BatchOperationState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "BATCH_OPERATION_STATE_UNSPECIFIED",
+            Self::Created => "BATCH_OPERATION_STATE_CREATED",
+            Self::Active => "BATCH_OPERATION_STATE_ACTIVE",
+            Self::Suspended => "BATCH_OPERATION_STATE_SUSPENDED",
+            Self::Canceled => "BATCH_OPERATION_STATE_CANCELED",
+            Self::Completed => "BATCH_OPERATION_STATE_COMPLETED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "BATCH_OPERATION_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "BATCH_OPERATION_STATE_CREATED" => Some(Self::Created),
+            "BATCH_OPERATION_STATE_ACTIVE" => Some(Self::Active),
+            "BATCH_OPERATION_STATE_SUSPENDED" => Some(Self::Suspended),
+            "BATCH_OPERATION_STATE_CANCELED" => Some(Self::Canceled),
+            "BATCH_OPERATION_STATE_COMPLETED" => Some(Self::Completed),
+            _ => None,
+        }
+    }
+}
+/// What became of an item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum BatchItemState {
+    /// None of the others.
+    Unspecified = 0,
+    /// Its turn has not come.
+    Active = 1,
+    /// It is done.
+    Completed = 2,
+    /// Its command was refused.
+    Failed = 3,
+    /// The operation was stopped first.
+    Canceled = 4,
+}
+impl BatchItemState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "BATCH_ITEM_STATE_UNSPECIFIED",
+            Self::Active => "BATCH_ITEM_STATE_ACTIVE",
+            Self::Completed => "BATCH_ITEM_STATE_COMPLETED",
+            Self::Failed => "BATCH_ITEM_STATE_FAILED",
+            Self::Canceled => "BATCH_ITEM_STATE_CANCELED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "BATCH_ITEM_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "BATCH_ITEM_STATE_ACTIVE" => Some(Self::Active),
+            "BATCH_ITEM_STATE_COMPLETED" => Some(Self::Completed),
+            "BATCH_ITEM_STATE_FAILED" => Some(Self::Failed),
+            "BATCH_ITEM_STATE_CANCELED" => Some(Self::Canceled),
+            _ => None,
+        }
+    }
+}
 /// A message from the client.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct StreamCommandsRequest {
@@ -1037,11 +3034,29 @@ pub struct PinClockResponse {
     pub positions: ::prost::alloc::vec::Vec<PositionToken>,
 }
 /// The time by which the clock moves.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AdvanceClockRequest {
     /// The time, ms, 0 or more.
     #[prost(int64, tag="1")]
     pub duration_ms: i64,
+    /// Waits until the workers are idle: before the move, at each due date on the way, and at the end. Only at a
+    /// single broker. FAILED_PRECONDITION, with what is still busy, when a wait times out. Default: it moves at once.
+    #[prost(message, optional, tag="2")]
+    pub when_idle: ::core::option::Option<IdleWait>,
+}
+/// Workers are idle when nothing is due, and no connected worker has a job or could get one. A job whose type
+/// has no worker is waited for during the first 2 s of the call, because its worker may be starting.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct IdleWait {
+    /// Limit of each wait in real time, ms, up to 10 minutes. Default (0): 10 s.
+    #[prost(int64, tag="1")]
+    pub timeout_ms: i64,
+    /// Job types that may be under way: those of paused workers, or of handlers that hang or hand their jobs over.
+    #[prost(string, repeated, tag="2")]
+    pub ignored_job_types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Job types whose waiting jobs are waited for, however late their worker connects.
+    #[prost(string, repeated, tag="3")]
+    pub awaited_job_types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// The clock was moved.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1495,403 +3510,6 @@ impl ClusterState {
             "CLUSTER_STATE_ACTIVE" => Some(Self::Active),
             "CLUSTER_STATE_DRAINING" => Some(Self::Draining),
             "CLUSTER_STATE_LOST" => Some(Self::Lost),
-            _ => None,
-        }
-    }
-}
-/// What a handler has done since its last call.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct WriteJournalRequest {
-    /// Key of the job.
-    #[prost(int64, tag="1")]
-    pub job_key: i64,
-    /// The `jobLeaseToken` of the job.
-    #[prost(string, tag="2")]
-    pub lease_token: ::prost::alloc::string::String,
-    /// The number of settled entries that the worker knows.
-    #[prost(uint32, tag="3")]
-    pub known: u32,
-    /// Steps that have ended, and sleeps, waits and calls that begin. They are added in this order.
-    #[prost(message, repeated, tag="4")]
-    pub entries: ::prost::alloc::vec::Vec<NewEntry>,
-    /// The handler can only go on when an open entry settles. Unless the answer has settled entries, the
-    /// lease ends, and the job is offered again when one settles. That uses no attempt.
-    #[prost(bool, tag="5")]
-    pub park: bool,
-    /// Above 0: the handler has gone on after its job was parked, so the job is offered again at once,
-    /// and `park_delay_ms` of its journal is raised to this value, ms. Up to one hour.
-    #[prost(uint32, tag="6")]
-    pub resume_with_park_delay_ms: u32,
-    /// With `park`: the worker can keep the waiting handler for so long, ms, up to 5,000. The broker may hold
-    /// the call meanwhile, and the lease goes on. It answers when an entry settles, or else parks the job.
-    #[prost(uint32, optional, tag="7")]
-    pub stay_ms: ::core::option::Option<u32>,
-}
-/// The state of the journal after the call.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct WriteJournalResponse {
-    /// The settled entries after the first `known`, in order, including those of this call.
-    #[prost(message, repeated, tag="1")]
-    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
-    /// true: the job is parked, and the worker sends no outcome.
-    #[prost(bool, tag="2")]
-    pub parked: bool,
-    /// Time until the next open sleep or time-out is due, ms. Absent if there is none.
-    #[prost(int64, optional, tag="3")]
-    pub next_due_in_ms: ::core::option::Option<i64>,
-}
-/// The journal as a worker gets it with the job.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct JournalState {
-    /// In the order in which they have settled.
-    #[prost(message, repeated, tag="1")]
-    pub settled: ::prost::alloc::vec::Vec<JournalEntry>,
-    /// How long the handler must have been idle before the worker parks the job, ms. Default: 0.
-    #[prost(uint32, tag="2")]
-    pub park_delay_ms: u32,
-    /// Present when calls are open. From feature level 4, as is the following field.
-    #[prost(message, optional, tag="3")]
-    pub open: ::core::option::Option<OpenEntries>,
-    /// true: the run was canceled or has failed for good. Its handler must begin nothing, and the worker
-    /// undoes the steps with `has_undo`.
-    #[prost(bool, optional, tag="4")]
-    pub undoing: ::core::option::Option<bool>,
-}
-/// Entries that have not settled.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct OpenEntries {
-    /// The oldest first, without values.
-    #[prost(message, repeated, tag="1")]
-    pub entries: ::prost::alloc::vec::Vec<JournalEntry>,
-}
-/// A settled entry. Kind, name and occurrence identify it.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct JournalEntry {
-    /// What has made it.
-    #[prost(enumeration="EntryKind", tag="1")]
-    pub kind: i32,
-    /// The name that the handler gave.
-    #[prost(string, tag="2")]
-    pub name: ::prost::alloc::string::String,
-    /// Counts the uses of this kind and name by the handler, from 1.
-    #[prost(uint32, tag="3")]
-    pub occurrence: u32,
-    /// JSON text: the result of a step or a call, or the variables of a message. Empty for a step
-    /// without a result, a sleep, and a wait that has timed out.
-    #[prost(string, tag="4")]
-    pub value: ::prost::alloc::string::String,
-    /// Why it has failed. Absent if it has not. A wait fails only with `JournalFull` or `Lost`.
-    #[prost(message, optional, tag="5")]
-    pub failure: ::core::option::Option<EntryFailure>,
-    /// true: a step that was written with `has_undo`.
-    #[prost(bool, optional, tag="6")]
-    pub has_undo: ::core::option::Option<bool>,
-    /// Of a CallAllEntry, whose value is empty: where its outcomes are.
-    #[prost(message, optional, tag="7")]
-    pub fan_out: ::core::option::Option<FanOut>,
-}
-/// The outcomes of a CallAllEntry.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct FanOut {
-    /// Names it in ReadOutcomes, within its job.
-    #[prost(uint32, tag="1")]
-    pub number: u32,
-    /// How many there are.
-    #[prost(uint32, tag="2")]
-    pub total: u32,
-    /// The `digest` of the entry.
-    #[prost(uint32, tag="3")]
-    pub digest: u32,
-}
-/// A failure, as a handler in any language sees it.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct EntryFailure {
-    /// The name of the error's class. `BpmnError` for a BPMN error, whose variables are the value of
-    /// the entry; `Canceled` for a call whose instance was canceled; `JournalFull` for a message or a
-    /// result for which the journal has no room. Cut after 256 characters.
-    #[prost(string, tag="1")]
-    pub r#type: ::prost::alloc::string::String,
-    /// Text for people. Cut after 10,000 characters.
-    #[prost(string, tag="2")]
-    pub message: ::prost::alloc::string::String,
-    /// The code of the error. Default: none.
-    #[prost(string, tag="3")]
-    pub code: ::prost::alloc::string::String,
-}
-/// An entry to add.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct NewEntry {
-    /// 1 to 256 characters.
-    #[prost(string, tag="1")]
-    pub name: ::prost::alloc::string::String,
-    /// Counts the uses of this kind and name by the handler, from 1.
-    #[prost(uint32, tag="2")]
-    pub occurrence: u32,
-    /// An entry of the kind WAIT. From feature level 4, as are the following fields.
-    #[prost(message, optional, tag="7")]
-    pub receive: ::core::option::Option<ReceiveEntry>,
-    /// An entry of the kind CALL.
-    #[prost(message, optional, tag="8")]
-    pub call_all: ::core::option::Option<CallAllEntry>,
-    /// It ends the journal.
-    #[prost(message, optional, tag="9")]
-    pub restart: ::core::option::Option<RestartEntry>,
-    /// It announces or ends the undoing of steps.
-    #[prost(message, optional, tag="10")]
-    pub undo: ::core::option::Option<UndoEntry>,
-    /// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
-    #[prost(oneof="new_entry::Kind", tags="3, 4, 5, 6")]
-    pub kind: ::core::option::Option<new_entry::Kind>,
-}
-/// Nested message and enum types in `NewEntry`.
-pub mod new_entry {
-    /// INVALID_ARGUMENT unless exactly one of these and the following fields is set.
-    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum Kind {
-        /// It is settled at once.
-        #[prost(message, tag="3")]
-        Step(super::StepEntry),
-        /// It is open until its time is over.
-        #[prost(message, tag="4")]
-        Sleep(super::SleepEntry),
-        /// It is open until its message comes, or its time is over.
-        #[prost(message, tag="5")]
-        Wait(super::WaitEntry),
-        /// It is open until its instance has ended.
-        #[prost(message, tag="6")]
-        Call(super::CallEntry),
-    }
-}
-/// A step that has ended.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct StepEntry {
-    /// JSON text of its result. Default (empty): none.
-    #[prost(string, tag="1")]
-    pub value: ::prost::alloc::string::String,
-    /// Why it has failed. Default: it has not.
-    #[prost(message, optional, tag="2")]
-    pub failure: ::core::option::Option<EntryFailure>,
-    /// How long it ran, ms. Default: 0.
-    #[prost(int64, tag="3")]
-    pub duration_ms: i64,
-    /// true: it has succeeded, and the handler can undo it. An UndoEntry must precede it.
-    #[prost(bool, optional, tag="4")]
-    pub has_undo: ::core::option::Option<bool>,
-}
-/// A sleep, by the clock of the broker. One that is over already settles at once.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct SleepEntry {
-    /// INVALID_ARGUMENT unless exactly one is set.
-    #[prost(oneof="sleep_entry::End", tags="1, 2")]
-    pub end: ::core::option::Option<sleep_entry::End>,
-}
-/// Nested message and enum types in `SleepEntry`.
-pub mod sleep_entry {
-    /// INVALID_ARGUMENT unless exactly one is set.
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum End {
-        /// Its length, ms.
-        #[prost(int64, tag="1")]
-        DurationMs(i64),
-        /// Its end, ms since the epoch.
-        #[prost(int64, tag="2")]
-        UntilMs(i64),
-    }
-}
-/// A wait for a message of the job's tenant.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct WaitEntry {
-    /// Name of the message. Default (empty): the name of the entry.
-    #[prost(string, tag="1")]
-    pub message_name: ::prost::alloc::string::String,
-    /// Correlation key of the message.
-    #[prost(string, tag="2")]
-    pub correlation_key: ::prost::alloc::string::String,
-    /// Longest wait, ms. Default: no limit.
-    #[prost(int64, optional, tag="3")]
-    pub timeout_ms: ::core::option::Option<i64>,
-}
-/// A call. Its instance is canceled when the calling job ends first.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CallEntry {
-    /// JSON text of an object. Default (empty): `{}`.
-    #[prost(string, tag="3")]
-    pub variables: ::prost::alloc::string::String,
-    /// Of a job: how often it is tried. Default (0): as for an enqueued job.
-    #[prost(int32, tag="4")]
-    pub attempts: i32,
-    /// Of a job: the wait after its first failure, ms. Default (0): as for an enqueued job.
-    #[prost(int64, tag="5")]
-    pub backoff_from_ms: i64,
-    /// Of a job: the longest wait after a failure, ms. Default (0): as for an enqueued job.
-    #[prost(int64, tag="6")]
-    pub backoff_to_ms: i64,
-    /// Of a job: higher ones are served first. Default: 0.
-    #[prost(int32, tag="7")]
-    pub priority: i32,
-    /// Of a job: after its last attempt it ends, and the entry fails with the type `Failed`. From feature level 4.
-    #[prost(bool, optional, tag="8")]
-    pub fail_when_exhausted: ::core::option::Option<bool>,
-    /// In place of `target`, for a job with a field of feature level 4. An older gateway, which would ignore
-    /// that field, then finds no target and refuses the call.
-    #[prost(string, optional, tag="9")]
-    pub newer_job_type: ::core::option::Option<::prost::alloc::string::String>,
-    /// Of a job: its queue, as in EnqueueJobRequest. From feature level 4.
-    #[prost(string, optional, tag="10")]
-    pub queue: ::core::option::Option<::prost::alloc::string::String>,
-    /// Of a job: time until workers get it, ms. From feature level 4, as are the following fields.
-    #[prost(int64, optional, tag="11")]
-    pub delay_ms: ::core::option::Option<i64>,
-    /// Of a job: when workers get it, ms since the epoch. With `delay_ms`, the later time counts.
-    #[prost(int64, optional, tag="12")]
-    pub at_ms: ::core::option::Option<i64>,
-    /// Of a job: tags beside those of its caller.
-    #[prost(message, optional, tag="13")]
-    pub tags: ::core::option::Option<CallTags>,
-    /// Of a job: as in JobOptions, ms.
-    #[prost(int64, optional, tag="14")]
-    pub keep_completed_ms: ::core::option::Option<i64>,
-    /// Of a job: as in JobOptions, ms.
-    #[prost(int64, optional, tag="15")]
-    pub keep_failed_ms: ::core::option::Option<i64>,
-    /// Of a job: after so long it is canceled, and the entry fails with the type `TimeoutError`, ms.
-    #[prost(int64, optional, tag="16")]
-    pub timeout_ms: ::core::option::Option<i64>,
-    /// INVALID_ARGUMENT unless exactly one is set.
-    #[prost(oneof="call_entry::Target", tags="1, 2")]
-    pub target: ::core::option::Option<call_entry::Target>,
-}
-/// Nested message and enum types in `CallEntry`.
-pub mod call_entry {
-    /// INVALID_ARGUMENT unless exactly one is set.
-    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum Target {
-        /// A job of this type is enqueued.
-        #[prost(string, tag="1")]
-        JobType(::prost::alloc::string::String),
-        /// The latest version of this process is started.
-        #[prost(string, tag="2")]
-        ProcessId(::prost::alloc::string::String),
-    }
-}
-/// The tags of a called run.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CallTags {
-    /// As in RunTags.
-    #[prost(string, repeated, tag="1")]
-    pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-}
-/// Takes the oldest message with one of these names out of the mailbox of a run. The value of the entry is
-/// `{"name":NAME,"data":OBJECT}`, or empty after the time-out. If another entry settles first, and the handler
-/// then adds one, the receive has lost a race: it fails with the type `Lost`, and has taken nothing.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ReceiveEntry {
-    /// 1 to 100 names.
-    #[prost(string, repeated, tag="1")]
-    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Longest wait, ms. Default: no limit.
-    #[prost(int64, optional, tag="2")]
-    pub timeout_ms: ::core::option::Option<i64>,
-}
-/// Calls a job for each input, and settles when all have ended. Many inputs are sent in parts, in order, as
-/// entries with the same name and occurrence. The first job starts when the last part has come.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CallAllEntry {
-    /// The job and its options. `variables` and `timeout_ms` must be absent.
-    #[prost(message, optional, tag="1")]
-    pub call: ::core::option::Option<CallEntry>,
-    /// The number of inputs in all parts.
-    #[prost(uint32, tag="2")]
-    pub total: u32,
-    /// The number of inputs in the parts before this one.
-    #[prost(uint32, tag="3")]
-    pub offset: u32,
-    /// Each is JSON text of an object.
-    #[prost(string, repeated, tag="4")]
-    pub inputs: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The most jobs that are open at a time, up to 1,000. Default (0): 100.
-    #[prost(uint32, tag="5")]
-    pub concurrency: u32,
-    /// A checksum of all inputs, by which a replay notices that they have changed. 0: none.
-    #[prost(uint32, tag="6")]
-    pub digest: u32,
-}
-/// Begins a run anew, with an empty journal and other idempotency keys. Its key, id, options and mailbox
-/// stay. The answer is `parked`, also without `park`.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RestartEntry {
-    /// The new input: JSON text of an object. Default (empty): `{}`.
-    #[prost(string, tag="1")]
-    pub variables: ::prost::alloc::string::String,
-}
-/// Only for a run.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct UndoEntry {
-    /// false: steps with `has_undo` follow, and the entry settles at once as a step. true: they are all
-    /// undone, so the run ends, and the answer is `parked`.
-    #[prost(bool, tag="1")]
-    pub finished: bool,
-}
-/// The outcomes to read.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ReadOutcomesRequest {
-    /// Key of the job.
-    #[prost(int64, tag="1")]
-    pub job_key: i64,
-    /// The `jobLeaseToken` of the job. Without it, the call needs the permission to read.
-    #[prost(string, tag="2")]
-    pub lease_token: ::prost::alloc::string::String,
-    /// The `number` of the FanOut.
-    #[prost(uint32, tag="3")]
-    pub fan_out: u32,
-    /// How many the caller has.
-    #[prost(uint32, tag="4")]
-    pub offset: u32,
-}
-/// About 1 MiB of outcomes, and at least one while any is left.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct ReadOutcomesResponse {
-    /// In the order of the inputs. Only `value` and `failure` are set, as for a call.
-    #[prost(message, repeated, tag="1")]
-    pub outcomes: ::prost::alloc::vec::Vec<JournalEntry>,
-}
-/// What has made an entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum EntryKind {
-    /// No kind.
-    Unspecified = 0,
-    /// Code that the worker has run.
-    Step = 1,
-    /// A sleep.
-    Sleep = 2,
-    /// A wait for a message.
-    Wait = 3,
-    /// A call of a job or a process.
-    Call = 4,
-}
-impl EntryKind {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "ENTRY_KIND_UNSPECIFIED",
-            Self::Step => "ENTRY_KIND_STEP",
-            Self::Sleep => "ENTRY_KIND_SLEEP",
-            Self::Wait => "ENTRY_KIND_WAIT",
-            Self::Call => "ENTRY_KIND_CALL",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "ENTRY_KIND_UNSPECIFIED" => Some(Self::Unspecified),
-            "ENTRY_KIND_STEP" => Some(Self::Step),
-            "ENTRY_KIND_SLEEP" => Some(Self::Sleep),
-            "ENTRY_KIND_WAIT" => Some(Self::Wait),
-            "ENTRY_KIND_CALL" => Some(Self::Call),
             _ => None,
         }
     }
@@ -2808,89 +4426,6 @@ pub struct UnmovableInstance {
     /// The cause and the cure.
     #[prost(string, tag="2")]
     pub reason: ::prost::alloc::string::String,
-}
-/// What a handler has said since the last call.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct ReportProgressRequest {
-    /// Key of the job.
-    #[prost(int64, tag="1")]
-    pub job_key: i64,
-    /// The `jobLeaseToken` of the job.
-    #[prost(string, tag="2")]
-    pub lease_token: ::prost::alloc::string::String,
-    /// The latest progress. Default: it stays as it is.
-    #[prost(message, optional, tag="3")]
-    pub progress: ::core::option::Option<JobProgress>,
-    /// In the order in which they were written. The broker drops all but the last 100, and counts them.
-    #[prost(message, repeated, tag="4")]
-    pub lines: ::prost::alloc::vec::Vec<LogLine>,
-    /// How many lines the worker has dropped. Default: 0.
-    #[prost(uint32, tag="5")]
-    pub dropped_lines: u32,
-}
-/// The report is written.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ReportProgressResponse {
-}
-/// How far a job has come, in units of the handler's choice.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct JobProgress {
-    /// Units that are done.
-    #[prost(int64, tag="1")]
-    pub done: i64,
-    /// All units. Default (0): unknown.
-    #[prost(int64, tag="2")]
-    pub total: i64,
-    /// Text for people. Cut after 1,000 characters. Default: none.
-    #[prost(string, tag="3")]
-    pub message: ::prost::alloc::string::String,
-}
-/// A line of a job's log. Its time is that at which the broker gets it.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct LogLine {
-    /// How serious it is.
-    #[prost(enumeration="LogLevel", tag="1")]
-    pub level: i32,
-    /// Text for people. Cut after 1,000 characters.
-    #[prost(string, tag="2")]
-    pub message: ::prost::alloc::string::String,
-}
-/// How serious a line is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum LogLevel {
-    /// The same as LOG_LEVEL_INFO.
-    Unspecified = 0,
-    /// Information.
-    Info = 1,
-    /// A warning.
-    Warn = 2,
-    /// An error.
-    Error = 3,
-}
-impl LogLevel {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "LOG_LEVEL_UNSPECIFIED",
-            Self::Info => "LOG_LEVEL_INFO",
-            Self::Warn => "LOG_LEVEL_WARN",
-            Self::Error => "LOG_LEVEL_ERROR",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "LOG_LEVEL_UNSPECIFIED" => Some(Self::Unspecified),
-            "LOG_LEVEL_INFO" => Some(Self::Info),
-            "LOG_LEVEL_WARN" => Some(Self::Warn),
-            "LOG_LEVEL_ERROR" => Some(Self::Error),
-            _ => None,
-        }
-    }
 }
 /// Which records to send.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -1,0 +1,41 @@
+//! JSON values in requests and responses.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tonic::Code;
+
+use crate::Error;
+use crate::json::{read_run_result, text_of};
+
+/// A JSON value. It is kept as text, so no number loses a digit.
+#[derive(Debug, Default, Clone, PartialEq, Eq)]
+pub struct Json {
+    pub(super) text: String,
+    /// Why it could not be written or opened.
+    pub(super) problem: Option<(Code, String)>,
+    /// It has had sealed values, which no error may quote.
+    pub(super) is_secret: bool,
+}
+
+impl Json {
+    /// A value that JSON cannot hold, such as NaN, fails the call that sends it with `InvalidArgument`.
+    pub fn of(value: &impl Serialize) -> Self {
+        match text_of(value) {
+            Ok(text) => Self { text, ..Self::default() },
+            Err(problem) => Self { problem: Some((Code::InvalidArgument, problem)), ..Self::default() },
+        }
+    }
+
+    /// Its text, which is empty for an absent value. Fails if the codec could not open it; the rest of its response is still valid.
+    pub fn text(&self) -> Result<&str, Error> {
+        self.problem.as_ref().map_or(Ok(&self.text), |(code, problem)| Err(Error::new(*code, "", problem)))
+    }
+
+    /// Reads it. Fails as [`text`](Self::text) does, and with `DataLoss` if it does not fit the type.
+    pub fn read<T: DeserializeOwned>(&self) -> Result<T, Error> {
+        read_run_result(self.text()?).map_err(|error| {
+            let problem = if self.is_secret { format!("it differs at column {}", error.column()) } else { error.to_string() };
+            Error::new(Code::DataLoss, "", format!("expected a value that fits the type, but {problem}"))
+        })
+    }
+}

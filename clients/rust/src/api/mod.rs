@@ -1,0 +1,69 @@
+//! Every call of the contract for applications, as a typed method of [`Client::api`].
+//!
+//! `new` takes the required fields of a request, and each other field has a setter. Calls have the retries, tenant, codec and
+//! errors of their client.
+//!
+//! ```no_run
+//! use millrace::api::{ListRunsRequest, RetryRunRequest, RunFilter, RunRef, RunState};
+//!
+//! # async fn example(client: millrace::Client) -> Result<(), millrace::Error> {
+//! let mut failed = client.api().list_runs_all(ListRunsRequest::new().filter(RunFilter::new().states([RunState::Failed])));
+//! while let Some(run) = failed.try_next().await? {
+//!     client.api().retry_run(RetryRunRequest::new(RunRef::new().key(run.key))).await?;
+//! }
+//! # Ok(())
+//! # }
+//! ```
+
+#[rustfmt::skip]
+#[path = "generated/calls.rs"]
+mod calls;
+#[rustfmt::skip]
+#[path = "generated/conversions.rs"]
+mod conversions;
+mod items;
+mod json;
+mod parts;
+#[rustfmt::skip]
+#[path = "generated/types.rs"]
+mod types;
+mod wire;
+
+use prost::Message;
+use tonic::Code;
+
+use crate::client::Rpc;
+use crate::{Client, Error};
+pub use items::Items;
+pub use json::Json;
+use parts::{Parts, Visit};
+pub use types::*;
+use wire::{FromWire, IntoWire};
+
+/// The calls of the contract. Zeebe has only those of its gateway.
+#[derive(Debug, Clone, Copy)]
+#[must_use]
+pub struct Api<'a>(&'a Client);
+
+impl Client {
+    /// All [calls for applications](crate::api), among them runs, searches, user tasks and batch operations.
+    pub fn api(&self) -> Api<'_> {
+        Api(self)
+    }
+}
+
+impl Api<'_> {
+    async fn send<Q: Message, A: Message + Default, Out: FromWire<A> + Visit>(
+        self,
+        rpc: Rpc,
+        mut request: impl IntoWire<Q> + Visit,
+    ) -> Result<Out, Error> {
+        Parts::of(&mut request, self.0.tenant_id()).encode(self.0, rpc.carries_trace).await?;
+        let bytes = request.into_wire()?.encode_to_vec();
+        let answer = Box::pin(self.0.unary(&rpc, bytes.into())).await?;
+        let unreadable = |error| Error::new(Code::Internal, rpc.method, format!("expected an answer of the contract, but {error}"));
+        let mut response = Out::from_wire(A::decode(answer).map_err(unreadable)?);
+        Parts::of(&mut response, "").decode(self.0).await;
+        Ok(response)
+    }
+}

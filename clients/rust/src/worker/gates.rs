@@ -1,0 +1,116 @@
+//! Whether the worker takes jobs of a type: not while that is paused, or its circuit is open.
+
+use std::sync::Arc;
+
+use tokio::sync::watch;
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+use super::circuit_breaker::Circuit;
+use super::metrics::Monitor;
+use super::session::{Session, State};
+use crate::Error;
+use crate::contract::worker::millrace::v1::outcome::Kind;
+
+#[derive(Default)]
+pub(super) struct Gate {
+    is_paused: bool,
+    circuit: Circuit,
+    shut: watch::Sender<bool>,
+}
+
+impl Gate {
+    pub(super) fn is_shut(&self) -> bool {
+        self.is_paused || matches!(self.circuit, Circuit::Open | Circuit::Trying(_))
+    }
+}
+
+impl Monitor {
+    /// Stops this worker from taking jobs of a type, also before it runs. Running handlers go on, and jobs that still arrive are
+    /// given back with all their attempts. Fails with `InvalidArgument` if the worker has no such type.
+    pub fn pause(&self, job_type: &str) -> Result<(), Error> {
+        self.set_paused(job_type, true)
+    }
+
+    /// Ends a [pause](Self::pause), if there is one. Fails with `InvalidArgument` if the worker has no such type.
+    pub fn resume(&self, job_type: &str) -> Result<(), Error> {
+        self.set_paused(job_type, false)
+    }
+
+    fn set_paused(&self, job_type: &str, is_paused: bool) -> Result<(), Error> {
+        let mut types = self.types.lock().expect("no call panics here");
+        let unknown = || Error::invalid(format!("expected a job type of the worker, but it has no handler for '{job_type}'"));
+        let task = types.iter().position(|(name, _)| name == job_type).ok_or_else(unknown)?;
+        types[task].1 = is_paused;
+        if let Some(session) = self.session.get() {
+            session.set_paused(task, is_paused);
+        }
+        Ok(())
+    }
+
+    pub(super) fn add_type(&self, job_type: &str) {
+        self.types.lock().expect("no call panics here").push((job_type.to_owned(), false));
+    }
+
+    pub(super) fn attach(&self, session: &Arc<Session>) {
+        let types = self.types.lock().expect("no call panics here");
+        (0..types.len()).filter(|&task| types[task].1).for_each(|task| session.set_paused(task, true));
+        self.session.get_or_init(|| session.clone());
+    }
+}
+
+impl Session {
+    fn set_paused(self: &Arc<Self>, task: usize, is_paused: bool) {
+        // The caller may be on any thread.
+        let _runtime = self.runtime.enter();
+        let mut state = self.lock();
+        state.gates[task].is_paused = is_paused;
+        self.follow_gate(&mut state, task);
+    }
+
+    fn follow_gate(self: &Arc<Self>, state: &mut State, task: usize) {
+        let is_shut = state.gates[task].is_shut();
+        state.gates[task].shut.send_replace(is_shut);
+        state.credits.set_shut(task, is_shut);
+        self.update_subscription(state, task);
+        self.distribute(state);
+    }
+
+    pub(super) async fn until_shut(&self, task: usize) {
+        let mut shut = self.lock().gates[task].shut.subscribe();
+        let _ = shut.wait_for(|is_shut| *is_shut).await;
+    }
+
+    /// The handler of this job begins.
+    pub(super) fn note_admitted(self: &Arc<Self>, state: &mut State, task: usize, key: i64) {
+        if matches!(state.gates[task].circuit, Circuit::HalfOpen) {
+            self.set_circuit(state, task, Circuit::Trying(key));
+        }
+    }
+
+    pub(super) fn note_outcome(self: &Arc<Self>, state: &mut State, task: usize, key: i64, outcome: Option<&Kind>) {
+        let Some(rules) = self.settings.circuit_breaker else { return };
+        let has_failed = outcome.filter(|kind| !matches!(kind, Kind::GiveBack(_))).map(|kind| matches!(kind, Kind::Fail(_)));
+        let Some(next) = state.gates[task].circuit.record(&rules, key, has_failed) else { return };
+        let job_type = &self.tasks[task].job_type;
+        match next {
+            Circuit::Open => {
+                warn!(code = "worker-circuit-open", r#type = job_type, open_for = ?rules.open_for, "too many jobs have failed");
+                let session = self.clone();
+                self.runtime.spawn(async move {
+                    if session.demand.run_until_cancelled(sleep(rules.open_for)).await.is_some() {
+                        session.set_circuit(&mut session.lock(), task, Circuit::HalfOpen);
+                    }
+                });
+            }
+            Circuit::Closed(_) => info!(code = "worker-circuit-closed", r#type = job_type, "the trial job has succeeded"),
+            Circuit::HalfOpen | Circuit::Trying(_) => {}
+        }
+        self.set_circuit(state, task, next);
+    }
+
+    fn set_circuit(self: &Arc<Self>, state: &mut State, task: usize, circuit: Circuit) {
+        state.gates[task].circuit = circuit;
+        self.follow_gate(state, task);
+    }
+}

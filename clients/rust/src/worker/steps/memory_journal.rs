@@ -1,0 +1,158 @@
+//! The broker's side of one journal, for tests. Its clock jumps to the next event whenever the job is parked.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use super::journal::Write;
+use super::names::{EntryId, entry_of, id_of, label_of};
+use crate::JobError;
+use crate::contract::millrace::v1::latest::call_entry::Target;
+use crate::contract::millrace::v1::latest::new_entry::Kind;
+use crate::contract::millrace::v1::latest::sleep_entry::End;
+use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, FanOut, JournalEntry, NewEntry};
+
+/// Gets the JSON text of a call's input.
+pub(super) type Answer = Box<dyn FnMut(&str) -> Result<String, JobError> + Send>;
+
+pub(super) struct Mail {
+    pub(super) name: String,
+    pub(super) data: String,
+    pub(super) arrives_at: Duration,
+}
+
+#[derive(Default)]
+struct Open {
+    /// What it settles as when it is due.
+    entry: JournalEntry,
+    due_at: Option<Duration>,
+    /// The messages that end it.
+    names: Vec<String>,
+    /// Of a receive: how many entries had settled before it.
+    receives_after: Option<usize>,
+}
+
+/// Its times count from the start of the run.
+#[derive(Default)]
+pub(super) struct MemoryJournal {
+    pub(super) started_at_ms: i64,
+    pub(super) now: Duration,
+    pub(super) settled: Vec<JournalEntry>,
+    pub(super) mailbox: Vec<Mail>,
+    /// By job type or process id.
+    pub(super) answers: HashMap<String, Answer>,
+    /// By the number of their fan-out.
+    pub(super) outcomes: Vec<Vec<JournalEntry>>,
+    open: Vec<Open>,
+}
+
+impl MemoryJournal {
+    pub(super) fn restart(&mut self) {
+        self.settled.clear();
+        self.open.clear();
+    }
+
+    /// Returns the entries that the writer does not know.
+    pub(super) fn write(&mut self, write: Write) -> Vec<JournalEntry> {
+        let known = write.known as usize;
+        for new in write.entries {
+            let id = id_of_new(&new);
+            if !self.settled.iter().chain(self.open.iter().map(|open| &open.entry)).any(|entry| id_of(entry) == id) {
+                let lost = JobError::of_type("Lost", "it has lost a race".to_owned());
+                let losers = self.open.extract_if(.., |open| open.receives_after.is_some_and(|count| count < known));
+                self.settled.extend(losers.map(|open| lost.written_into(open.entry)));
+                let open = self.begin(entry_of(id), new);
+                self.open.push(open);
+            }
+        }
+        while self.settle_next(self.now) {}
+        self.settled[known..].to_vec()
+    }
+
+    /// Moves the clock until an entry settles. The error says that none ever will.
+    pub(super) fn wake(&mut self) -> Result<(), JobError> {
+        if self.settle_next(Duration::MAX) {
+            return Ok(());
+        }
+        let labels: Vec<_> = self.open.iter().map(|open| label_of(open.entry.kind(), &open.entry.name)).collect();
+        Err(JobError::permanent(format!("the run waits for ever for {}. Use TestRun::send or TestRun::on_call", labels.join(" and "))))
+    }
+
+    fn begin(&mut self, entry: JournalEntry, new: NewEntry) -> Open {
+        let now = self.now;
+        let time = |ms: i64| Duration::from_millis(ms.try_into().unwrap_or(0));
+        let after = |ms: Option<i64>| ms.map(|ms| now + time(ms));
+        let due = |entry, due_at| Open { entry, due_at, ..Open::default() };
+        if let Some(receive) = new.receive {
+            return Open { names: receive.names, receives_after: Some(self.settled.len()), ..due(entry, after(receive.timeout_ms)) };
+        }
+        if let Some(all) = new.call_all {
+            let call = all.call.unwrap_or_default();
+            let outcomes: Option<_> = all.inputs.iter().map(|input| self.answer(&call, input, JournalEntry::default())).collect();
+            let fan_out = Some(FanOut { number: self.outcomes.len() as u32, total: all.total, digest: all.digest });
+            let due_at = outcomes.is_some().then_some(now);
+            self.outcomes.push(outcomes.unwrap_or_default());
+            return due(JournalEntry { fan_out, ..entry }, due_at);
+        }
+        match new.kind {
+            Some(Kind::Step(step)) => {
+                due(JournalEntry { value: step.value, failure: step.failure, has_undo: step.has_undo, ..entry }, Some(now))
+            }
+            Some(Kind::Sleep(sleep)) => {
+                let end = sleep.end.map(|end| match end {
+                    End::DurationMs(ms) => now + time(ms),
+                    End::UntilMs(ms) => time(ms - self.started_at_ms),
+                });
+                due(entry, end)
+            }
+            Some(Kind::Wait(wait)) => {
+                let name = if wait.message_name.is_empty() { new.name } else { wait.message_name };
+                Open { names: vec![name], ..due(entry, after(wait.timeout_ms)) }
+            }
+            Some(Kind::Call(call)) => match self.answer(&call, &call.variables, entry.clone()) {
+                Some(entry) => due(entry, Some(time(call.at_ms() - self.started_at_ms).max(now + time(call.delay_ms())))),
+                None => {
+                    due(JobError::of_type("TimeoutError", "the call has timed out".to_owned()).written_into(entry), after(call.timeout_ms))
+                }
+            },
+            // It announces an undo.
+            None => due(entry, Some(now)),
+        }
+    }
+
+    /// `None` if the call does not end: it has no answer, or would get an incident.
+    fn answer(&mut self, call: &CallEntry, input: &str, entry: JournalEntry) -> Option<JournalEntry> {
+        let target = call.target.as_ref().map_or(call.newer_job_type(), |(Target::JobType(name) | Target::ProcessId(name))| name);
+        match self.answers.get_mut(target)?(input) {
+            Ok(value) => Some(JournalEntry { value, ..entry }),
+            Err(error) if error.bpmn_code().is_some() => Some(error.written_into(entry)),
+            Err(error) => call.fail_when_exhausted().then(|| JobError::of_type("Failed", error.to_string()).written_into(entry)),
+        }
+    }
+
+    /// Settles the first entry that ends by this time, and returns whether there is one. A message beats a timeout of the same time.
+    fn settle_next(&mut self, limit: Duration) -> bool {
+        let events = self.open.iter().enumerate().flat_map(|(place, open)| {
+            let mails = self.mailbox.iter().enumerate().filter(|(_, mail)| open.names.contains(&mail.name));
+            let arrivals = mails.map(move |(index, mail)| (mail.arrives_at, place, Some(index)));
+            arrivals.chain(open.due_at.map(|at| (at, place, None)))
+        });
+        let Some((at, place, mail)) = events.min_by_key(|event| event.0).filter(|event| event.0 <= limit) else { return false };
+        let Open { mut entry, receives_after, .. } = self.open.remove(place);
+        if let Some(Mail { name, data, .. }) = mail.map(|index| self.mailbox.remove(index)) {
+            entry.value = if receives_after.is_some() { format!(r#"{{"name":{},"data":{data}}}"#, serde_json::json!(name)) } else { data };
+        }
+        self.now = self.now.max(at);
+        self.settled.push(entry);
+        true
+    }
+}
+
+fn id_of_new(new: &NewEntry) -> EntryId {
+    let kind = match new {
+        NewEntry { kind: Some(Kind::Sleep(_)), .. } => EntryKind::Sleep,
+        NewEntry { kind: Some(Kind::Wait(_)), .. } | NewEntry { receive: Some(_), .. } => EntryKind::Wait,
+        NewEntry { kind: Some(Kind::Call(_)), .. } | NewEntry { call_all: Some(_), .. } => EntryKind::Call,
+        _ => EntryKind::Step,
+    };
+    (kind, new.name.clone(), new.occurrence)
+}

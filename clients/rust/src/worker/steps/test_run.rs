@@ -1,0 +1,180 @@
+//! Runs a handler through the step machine, with its journal in memory.
+
+use std::future::ready;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+use super::check_replay::Parked;
+use super::checkpoint_watch::CheckpointWatch;
+use super::checks::Rules;
+use super::journal::Write;
+use super::memory_journal::{Mail, MemoryJournal};
+use super::replay::{Action, Replay, Run, State};
+use super::turns::PolledHandler;
+use super::waiting::{FAN_OUT_IDLE_TIME, IDLE_TIME, Idle};
+use crate::client::{epoch_millis, object_text};
+use crate::coding::Coding;
+use crate::json::{read_object, read_run_result};
+use crate::worker::attempt::Contained;
+use crate::worker::job::result_text;
+use crate::{Job, JobError, RunInfo, Signal, Task};
+
+/// It ends the test of an endless loop.
+const REPLAYS_MAX: u32 = 1_000;
+/// As for an enqueued job.
+const ATTEMPTS: u32 = 20;
+
+/// Tests a handler with steps, sleeps, waits and calls, without a broker. It is replayed between any two steps, as by a strict
+/// worker, and sleeps and timeouts pass at once. Undos, checkpoints and `job.enqueue` need a [`Broker`](crate::testing::Broker).
+///
+/// ```
+/// # use std::time::Duration;
+/// # use millrace::{Job, JobError, Wait, testing::TestRun};
+/// async fn is_paid(job: Job<()>) -> Result<bool, JobError> {
+///     Ok(job.wait_for::<()>("paid", Wait::key("A-1").timeout(Duration::from_secs(60))).await.is_some())
+/// }
+/// # async fn example() -> Result<(), JobError> {
+/// assert!(TestRun::new(is_paid, &()).send("paid", &()).attempt().await?);
+/// assert!(!TestRun::new(is_paid, &()).attempt().await?);
+/// # Ok(())
+/// # }
+/// ```
+pub struct TestRun<Out> {
+    task: Task,
+    job: Job<String>,
+    journal: MemoryJournal,
+    result: PhantomData<fn() -> Out>,
+}
+
+impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
+    /// A run of the handler with this input. It panics if the input is no JSON object.
+    pub fn new<In, F, Fut>(handler: F, input: &impl Serialize) -> Self
+    where
+        In: DeserializeOwned + Send + 'static,
+        F: Fn(Job<In>) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<Out, JobError>> + Send + 'static,
+    {
+        let run = RunInfo { id: None, enqueued_at: SystemTime::now(), attempts: ATTEMPTS, tags: Vec::new() };
+        let mut journal = MemoryJournal::default();
+        journal.started_at_ms = epoch_millis(run.enqueued_at);
+        let job = Job { run: Some(run), retries: ATTEMPTS as i32, ..Job::with_variables(object_of(input)) };
+        Self { task: Task::new("test", handler), job, journal, result: PhantomData }
+    }
+
+    /// Keeps a message for the next `wait_for` or `receive` of that name, whatever its key. It panics if the data is no JSON object.
+    pub fn send(&mut self, name: &str, data: &impl Serialize) -> &mut Self {
+        self.send_after(Duration::ZERO, name, data)
+    }
+
+    /// Like [`send`](Self::send), so much later by the clock of the run.
+    pub fn send_after(&mut self, delay: Duration, name: &str, data: &impl Serialize) -> &mut Self {
+        self.journal.mailbox.push(Mail { name: name.to_owned(), data: object_of(data), arrives_at: self.journal.now + delay });
+        self
+    }
+
+    /// Answers the further calls of a job type or process. A failure counts as that of the last attempt, so it reaches the handler only
+    /// with [`OnExhausted::Fail`](crate::OnExhausted::Fail). A call without an answer runs into its timeout.
+    pub fn on_call<In: DeserializeOwned, V: Serialize>(
+        &mut self,
+        target: &str,
+        mut answer: impl FnMut(In) -> Result<V, JobError> + Send + 'static,
+    ) -> &mut Self {
+        let answer = move |input: &str| result_text(&answer(read_object(input).expect("the input of the call fits its answer"))?, true);
+        self.journal.answers.insert(target.to_owned(), Box::new(answer));
+        self
+    }
+
+    /// Runs the handler until it returns. After an error, a further call goes on from the journal. It also fails if the worker would
+    /// refuse the handler, if nothing can end its wait, and after 1,000 replays.
+    pub async fn attempt(&mut self) -> Result<Out, JobError> {
+        for _ in 0..REPLAYS_MAX {
+            if let Some(result) = self.replay().await? {
+                (self.job.attempt, self.job.retries) = (Some(self.job.attempt() + 1), (self.job.retries - 1).max(1));
+                return Ok(read_run_result(&result?)?);
+            }
+        }
+        Err(JobError::permanent(format!("expected the handler to end within {REPLAYS_MAX} replays, but it goes on")))
+    }
+
+    /// The names of the steps, sleeps, waits and calls that have ended, in that order.
+    pub fn entries(&self) -> Vec<&str> {
+        self.journal.settled.iter().map(|entry| entry.name.as_str()).filter(|name| !name.starts_with("millrace:")).collect()
+    }
+
+    /// How far the clock of the run has moved.
+    pub fn elapsed(&self) -> Duration {
+        self.journal.now
+    }
+
+    /// Calls the handler once. Returns `None` if it must be replayed.
+    async fn replay(&mut self) -> Result<Option<Result<String, JobError>>, JobError> {
+        let (signal, rules) = (Signal::default(), Rules { is_strict: true, replays_each_step: true, ..Rules::default() });
+        let replay = signal.replay().get_or_init(|| Replay::new(Arc::default(), Coding::default(), rules));
+        replay.journal.lock().add(self.journal.settled.clone());
+        replay.with(|run, journal| run.begin(journal, CheckpointWatch::default()));
+        let work = (self.task.handler)(Job { signal: signal.clone(), ..self.job.clone() });
+        let mut handler = PolledHandler::new(Contained::new(work), &signal, replay);
+        let _parked = Parked(&signal);
+        let result = loop {
+            if let Some(result) = handler.until_idle().await {
+                break result;
+            }
+            let time = if replay.lock().has_lazy_branches() { FAN_OUT_IDLE_TIME } else { IDLE_TIME };
+            let idle =
+                Idle { since: handler.idle_since, time: if handler.is_at_rest() { Duration::ZERO } else { time }, is_draining: false };
+            match replay.with(|run, journal| if run.refusal.is_some() { Action::Finish } else { run.advance(journal, &idle) }) {
+                Action::Wake(uses) => handler.wake(uses),
+                Action::Write(write) => {
+                    if !self.write(replay, write)? {
+                        return Ok(None);
+                    }
+                }
+                Action::ReadOutcomes(number, fan_out) => {
+                    let outcomes = &self.journal.outcomes[fan_out.number as usize];
+                    replay.read_outcomes(number, fan_out, |_| ready(Ok(outcomes.clone()))).await?;
+                }
+                Action::Wait(until) => {
+                    let began_at = Instant::now();
+                    replay.wait(until).await;
+                    // A sleep must win its race with a step that hangs.
+                    self.journal.now += until.filter(|at| *at <= Instant::now()).map_or(Duration::ZERO, |at| at - began_at);
+                }
+                Action::Finish => break Err(JobError::permanent("the handler was dropped before its end")),
+                Action::GiveBack => return Ok(None),
+            }
+        };
+        replay.lock().enter(State::Ending);
+        let result = replay.with(|run, journal| run.outcome_of(journal, result));
+        if let Some(write) = replay.with(Run::write_results) {
+            self.journal.write(write);
+        }
+        Ok(Some(result))
+    }
+
+    /// Returns whether the handler goes on.
+    fn write(&mut self, replay: &Replay, mut write: Write) -> Result<bool, JobError> {
+        if let Some(restart) = write.entries.iter_mut().find_map(|entry| entry.restart.take()) {
+            (self.job.variables, self.job.key) = (restart.variables, self.job.key + 1);
+            self.journal.restart();
+            return Ok(false);
+        }
+        let (parks, settled) = (write.parks_after.is_some(), self.journal.write(write));
+        if parks && settled.is_empty() {
+            return self.journal.wake().map(|()| false);
+        }
+        let mut journal = replay.journal.lock();
+        journal.add(settled);
+        journal.is_writing = false;
+        Ok(true)
+    }
+}
+
+fn object_of(value: &impl Serialize) -> String {
+    let text = object_text(value).unwrap_or_else(|problem| panic!("{problem}"));
+    if text.is_empty() { "{}".to_owned() } else { text }
+}

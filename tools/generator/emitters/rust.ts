@@ -1,0 +1,75 @@
+/** Writes the module `api` of the Rust crate. Its hand-written part is in clients/rust/src/api. */
+import type { Call, Emitter } from '../model.ts';
+import { GENERATED, prefixed, snake } from '../text.ts';
+import { conversions } from './rust/conversions.ts';
+import { block, docOf, identifier, itemType, wireType } from './rust/syntax.ts';
+import { enumOf, structOf } from './rust/types.ts';
+
+/** The calls that start or continue instances, whose variables take the trace to the workers. */
+const CARRIES_TRACE = /^(CreateProcessInstance|PublishMessage|CorrelateMessage|BroadcastSignal|EnqueueJob)/;
+
+export const emitter: Emitter = {
+  methodName: (call) => snake(call.name),
+  emit(model) {
+    const methods = model.calls.flatMap((call) => [...methodOf(call), ...pagerOf(call)]);
+    const wire = ['use super::types::*;', 'use crate::{Error, contract};'];
+    return [
+      file('types', [
+        'use std::time::{Duration, SystemTime};',
+        'use super::Json;',
+        ...model.enums.flatMap(enumOf),
+        ...model.messages.flatMap(structOf),
+      ]),
+      file('conversions', [
+        'use super::parts::{Parts, Visit};',
+        'use super::wire::{FromWire, IntoWire, one_of};',
+        ...wire,
+        ...conversions(model),
+      ]),
+      file('calls', ['use super::{Api, Items};', 'use crate::client::Rpc;', ...wire, '', ...block("impl<'a> Api<'a>", methods.slice(1))]),
+    ];
+  },
+};
+
+function file(name: string, lines: readonly string[]) {
+  const head = [`// ${GENERATED}`, '#![allow(missing_docs, deprecated, clippy::all, rustdoc::all)]', ''];
+  return { path: `src/api/generated/${name}.rs`, content: [...head, ...lines, ''].join('\n') };
+}
+
+function methodOf(call: Call): string[] {
+  const { request, response, requestId, wait } = call;
+  const rpc = [
+    `Rpc::new("${call.path}")`,
+    call.idempotent ? '.idempotent()' : '',
+    CARRIES_TRACE.test(call.name) ? '.carrying_trace()' : '',
+    requestId ? `.with_id(&mut request.${requestId.name}${requestId.hasPresence ? '.get_or_insert_default()' : ''})` : '',
+    wait ? `.waiting(request.${identifier(wait.field.name)}, ${wait.defaultMs})` : '',
+  ];
+  const parameter = `${requestId ? 'mut ' : ''}request: ${request.name}`;
+  return [
+    '',
+    ...docOf(call.doc),
+    ...block(`pub async fn ${snake(call.name)}(self, ${parameter}) -> Result<${response.name}, Error>`, [
+      `let rpc = ${rpc.join('')};`,
+      `self.send::<${wireType(request.wire)}, ${wireType(response.wire)}, _>(rpc, request).await`,
+    ]),
+  ];
+}
+
+function pagerOf({ name, request, pages }: Call): string[] {
+  if (pages === undefined) return [];
+  const { items, token, nextToken } = pages;
+  const text = (path: string, hasPresence: boolean) => (hasPresence ? `${path}.unwrap_or_default()` : path);
+  return [
+    '',
+    `/// The \`${items.name}\` of all pages of [\`${snake(name)}\`](Self::${snake(name)}). A page is fetched when it is needed.`,
+    ...block(`pub fn ${snake(name)}_all(self, request: ${request.name}) -> Items<'a, ${itemType(items.type)}>`, [
+      `Items::new(${text(`request.${token.name}.clone()`, token.hasPresence)}, move |token| {`,
+      ...prefixed('    ', [
+        `let page = self.${snake(name)}(request.clone().${token.name}(token));`,
+        `async { page.await.map(|page| (page.${identifier(items.name)}, ${text(`page.${nextToken.name}`, nextToken.hasPresence)})) }`,
+      ]),
+      '})',
+    ]),
+  ];
+}

@@ -1,0 +1,107 @@
+/** Converts between the types of `api` and those of prost, and finds what the client fills in or encodes. */
+import type { Enum, Field, Message, Model } from '../../model.ts';
+import { pascal } from '../../text.ts';
+import { block, identifier, isOption, wireType } from './syntax.ts';
+
+/** Texts that the broker matches. The codec checks that they have no sealed value. */
+const PLAIN_KEY = /^(id|name|signal_name|correlation_key|message_id|business_id|error_code|tags|values|sequence|queue)$/;
+
+export function conversions({ enums, messages }: Model): string[] {
+  // Within the messages of millrace.v1, those of the gateway have their released types.
+  const embedded = new Set(messages.filter(({ wire }) => wire.package === 'millrace.v1').flatMap(descendantsOf));
+  const ofMessage = (message: Message) => {
+    const forms = embedded.has(message) && message.wire.package !== 'millrace.v1' ? [false, true] : [false];
+    return [
+      ...(message.isSent ? forms.flatMap((isReleased) => intoWire(message, isReleased)) : []),
+      ...(message.isReceived ? forms.flatMap((isReleased) => fromWire(message, isReleased)) : []),
+      ...visitOf(message),
+    ];
+  };
+  return [...enums.flatMap(ofEnum), ...messages.flatMap(ofMessage)];
+}
+
+function descendantsOf({ fields }: Message): Message[] {
+  return fields.flatMap(({ type }) => (type.kind === 'message' ? [type.message, ...descendantsOf(type.message)] : []));
+}
+
+function implOf(trait: string, name: string, method: string, body: readonly string[]): string[] {
+  return ['', ...block(`impl ${trait} for ${name}`, block(`fn ${method}`, body))];
+}
+
+function ofEnum({ name, values }: Enum): string[] {
+  const numbers = [...values.map((value) => `Self::${pascal(value.name)} => ${value.number},`), 'Self::Unrecognized(number) => number,'];
+  const variants = [...values.map((value) => `${value.number} => Self::${pascal(value.name)},`), '_ => Self::Unrecognized(wire),'];
+  return [
+    ...implOf('IntoWire<i32>', name, 'into_wire(self) -> Result<i32, Error>', block('Ok(match self', numbers, ')')),
+    ...implOf('FromWire<i32>', name, 'from_wire(wire: i32) -> Self', block('match wire', variants)),
+  ];
+}
+
+function isSameOnWire({ type }: Field): boolean {
+  return type.kind === 'scalar' || type.kind === 'key';
+}
+
+function variantOf({ wire }: Message, { oneof = '', wireName }: Field, isReleased: boolean): string {
+  return `${wireType({ ...wire, path: [...wire.path, oneof] }, isReleased)}::${pascal(wireName)}`;
+}
+
+function intoWire(message: Message, isReleased: boolean): string[] {
+  const type = wireType(message.wire, isReleased);
+  const sent = (field: Field) => {
+    const zero = field.type.kind === 'time' ? 'std::time::UNIX_EPOCH' : '0';
+    const own = `self.${identifier(field.name)}${isOption(field, message) && !field.hasPresence ? `.unwrap_or(${zero})` : ''}`;
+    const value = isSameOnWire(field) ? own : `${own}.into_wire()?`;
+    return field.hasPresence && field.isRequired ? `Some(${value})` : value;
+  };
+  const plain = message.fields.filter(({ oneof }) => oneof === undefined).map((field) => `${identifier(field.wireName)}: ${sent(field)},`);
+  const oneofs = [...new Set(message.fields.flatMap(({ oneof }) => oneof ?? []))].map((oneof) => {
+    const members = message.fields.filter((field) => field.oneof === oneof);
+    const values = members.map((field) => `Option::map(${sent(field)}, ${variantOf(message, field, isReleased)})`);
+    return `${identifier(oneof)}: one_of("${members.map(({ name }) => name).join(', ')}", [${values.join(', ')}])?,`;
+  });
+  const body = block(`Ok(${type}`, [...plain, ...oneofs, '..Default::default()'], ')');
+  return implOf(`IntoWire<${type}>`, message.name, `into_wire(self) -> Result<${type}, Error>`, body);
+}
+
+function fromWire(message: Message, isReleased: boolean): string[] {
+  const type = wireType(message.wire, isReleased);
+  const values = message.fields.map((field) => {
+    let value = `wire.${identifier(field.oneof ?? field.wireName)}`;
+    if (field.oneof) value = `match &${value} { Some(${variantOf(message, field, isReleased)}(one)) => Some(one.clone()), _ => None }`;
+    if (field.hasPresence && field.isRequired) value = `${value}.unwrap_or_default()`;
+    if (!field.hasPresence && isOption(field, message)) value = `Some(${value}).filter(|number| *number != 0)`;
+    return `${identifier(field.name)}: ${isSameOnWire(field) ? value : `FromWire::from_wire(${value})`},`;
+  });
+  return implOf(
+    `FromWire<${type}>`,
+    message.name,
+    `from_wire(${values.length > 0 ? 'wire' : '_'}: ${type}) -> Self`,
+    block('Self', values),
+  );
+}
+
+function visitOf(message: Message): string[] {
+  const body = visitsOf(message);
+  if (body.length === 0) return ['', `impl Visit for ${message.name} {}`];
+  return implOf('Visit', message.name, "visit<'a>(&'a mut self, parts: &mut Parts<'a>)", body);
+}
+
+/** The tenant comes first, because the other parts belong to it. */
+function visitsOf(message: Message): string[] {
+  const fields = message.fields.toSorted((one, other) => Number(other.isTenant) - Number(one.isTenant));
+  return fields.flatMap((field) => {
+    const { type } = field;
+    const own = `self.${identifier(field.name)}`;
+    if (message.isSent && field.isTenant) return [`parts.${isOption(field, message) ? 'optional_tenant' : 'tenant'}(&mut ${own});`];
+    const isKey = message.isSent && type.kind === 'scalar' && type.scalar === 'string' && PLAIN_KEY.test(field.name);
+    const hasParts = type.kind === 'message' && visitsOf(type.message).length > 0;
+    if (hasParts && field.isList) return [`parts.items(&mut ${own});`];
+    const filled = message.isSent && isOption(field, message) && isTenantFilter(field) ? [`parts.filter(&mut ${own});`] : undefined;
+    return filled ?? (isKey || hasParts || type.kind === 'variables' ? [`${own}.visit(parts);`] : []);
+  });
+}
+
+function isTenantFilter({ name, type }: Field): boolean {
+  const fields = name === 'filter' && type.kind === 'message' ? type.message.fields : [];
+  return fields.some((field) => field.isTenant) && !fields.some((field) => field.isRequired);
+}
