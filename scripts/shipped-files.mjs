@@ -29,7 +29,7 @@ export const publicPackages = [
 
 /** What the tools of Go, Python, Java and Rust leave in their folders, and what a project does not need of an SDK. */
 const NOT_OF_SDK =
-  /(^|\/)(\.[^/]+|target|venv|build|dist|__pycache__|[^/]+\.egg-info|src\/test|spring-boot-starter)$|_test\.go$|\.sh$|^python\/tests$/;
+  /(^|\/)(\.[^/]+|target|venv|build|dist|__pycache__|[^/]+\.egg-info|src\/test|spring-boot-starter)$|_test\.go$|\.sh$|^python\/tests$|^java\/application$/;
 const NOT_OF_PACKAGE = /\.(test|suite)\.ts$|\.tsbuildinfo$/;
 
 /** @param {string} folder from the top of the repository */

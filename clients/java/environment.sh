@@ -23,8 +23,8 @@ compile_contract() {
 # work and seldom change, so all clones share them.
 build() {
   stamp="client/target/built-$(pwd | digest)-$(sources_digest .)"
-  # A class that is newer than the stamp comes from another build.
-  if [ -f "$stamp" ] && [ -z "$(find ./*/target -name '*.class' -newer "$stamp")" ]; then return; fi
+  # A class that is newer than the stamp comes from another build. The application is built only by its test.
+  if [ -f "$stamp" ] && [ -z "$(find ./*/target -path ./application/target -prune -o -name '*.class' -newer "$stamp" -print)" ]; then return; fi
   contract="$TOOLS/contract-$(sources_digest pom.xml contract)"
   fill_once "$contract" compile_contract
   rm -rf ./*/target

@@ -36,6 +36,8 @@
     <protobuf.oldest.version>3.25.5</protobuf.oldest.version>
     <protobuf.version>4.36.2</protobuf.version>
     <jackson.version>2.21.9</jackson.version>
+    <jackson3.version>3.0.4</jackson3.version>
+    <aws.version>2.61.7</aws.version>
     <opentelemetry.version>1.55.0</opentelemetry.version>
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>5.14.5</junit.version>
@@ -107,6 +109,11 @@
           <version>3.11.0</version>
           <configuration>
             <java>
+              <!-- Generated code. -->
+              <excludes>
+                <exclude>**/dev/millrace/api/*.java</exclude>
+                <exclude>**/NotIdempotent.java</exclude>
+              </excludes>
               <googleJavaFormat>
                 <version>1.28.0</version>
               </googleJavaFormat>
@@ -118,6 +125,12 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>application</id>
+      <modules>
+        <module>application</module>
+      </modules>
+    </profile>
     <!-- `mvn -P release package` adds the archives that Maven Central wants. -->
     <profile>
       <id>release</id>

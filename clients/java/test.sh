@@ -5,10 +5,10 @@ set -e
 
 if [ "$1" = full ]; then
   rm -rf ./*/target
-  maven --activate-profiles release package dependency:build-classpath
+  maven --activate-profiles release,application package dependency:build-classpath
 else
   build
-  maven -Dprotobuf.skip -Dmaven.main.skip test
+  maven --activate-profiles application -Dprotobuf.skip -Dmaven.main.skip test
 fi
 worker="java $MAVEN_OPTS -cp client/target/classes:client/target/test-classes:$(cat client/target/classpath) dev.millrace.ConformanceWorker"
 

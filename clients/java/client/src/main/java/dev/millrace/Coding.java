@@ -1,23 +1,15 @@
 package dev.millrace;
 
-import com.fasterxml.jackson.annotation.JsonAnySetter;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.deser.BeanDeserializer;
-import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
-import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import java.lang.reflect.Type;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Puts a codec between a mapper and the broker, for a client or for one job. */
 final class Coding {
   private final VariableCodec codec;
-  private final ObjectMapper mapper;
+  private final JsonMapping mapper;
 
   /** Null outside of a job, where each call has its own. */
   private final Subjects ofJob;
@@ -27,11 +19,11 @@ final class Coding {
 
   final JobTexts texts;
 
-  Coding(VariableCodec codec, ObjectMapper mapper) {
+  Coding(VariableCodec codec, JsonMapping mapper) {
     this(codec, mapper, null, false);
   }
 
-  private Coding(VariableCodec codec, ObjectMapper mapper, Subjects ofJob, boolean hidesSubject) {
+  private Coding(VariableCodec codec, JsonMapping mapper, Subjects ofJob, boolean hidesSubject) {
     this.codec = codec;
     this.mapper = mapper;
     this.ofJob = ofJob;
@@ -102,7 +94,7 @@ final class Coding {
     if (isOfJob && hidesSubject) {
       ((Map<?, ?>) tree).remove(codec.subjectName);
     }
-    var isWanted = namesOf(mapper, text.contains(Envelope.MEMBER) ? type : Object.class);
+    var isWanted = mapper.namesOf(text.contains(Envelope.MEMBER) ? type : Object.class);
     return Tree.text(new CodecReader(subjects()).variables(tree, isWanted), binaries);
   }
 
@@ -112,13 +104,13 @@ final class Coding {
   }
 
   /** For a worker without a codec: fails if this type would get an envelope of the text. */
-  static void refuseEnvelopes(ObjectMapper mapper, String text, Type type) {
+  static void refuseEnvelopes(JsonMapping mapper, String text, Type type) {
     if (!text.contains(Envelope.MEMBER)) {
       return;
     }
     var tree = treeOf(text);
     var isNamed = tree instanceof Map<?, ?> own && !own.containsKey(Envelope.MEMBER);
-    var isRead = namesOf(mapper, isNamed ? type : Object.class);
+    var isRead = mapper.namesOf(isNamed ? type : Object.class);
     for (var member : (isNamed ? (Map<?, ?>) tree : Map.of("result", tree)).entrySet()) {
       if (isRead.test((String) member.getKey()) && hasEnvelope(member.getValue())) {
         throw new IllegalArgumentException(
@@ -143,34 +135,5 @@ final class Coding {
 
   private Subjects subjects() {
     return ofJob == null ? new Subjects(codec, Map.of()) : ofJob;
-  }
-
-  /** The properties of a plain record or bean. Any other type may read all names. */
-  private static Predicate<String> namesOf(ObjectMapper mapper, Type type) {
-    var config = mapper.getDeserializationConfig();
-    var javaType = mapper.constructType(type);
-    var context =
-        ((DefaultDeserializationContext) mapper.getDeserializationContext())
-            .createDummyInstance(config);
-    try {
-      if (context.findRootValueDeserializer(javaType) instanceof BeanDeserializer bean
-          && !bean.getValueInstantiator().canCreateUsingDelegate()) {
-        var description = config.introspect(javaType);
-        if (description.findAnySetterAccessor() == null
-            && description.findProperties().stream().noneMatch(Coding::readsOtherNames)) {
-          return name -> bean.findProperty(name) != null;
-        }
-      }
-      return name -> true;
-    } catch (JsonMappingException e) {
-      throw new IllegalArgumentException(
-          "expected a type that can be read, but " + e.getOriginalMessage(), e);
-    }
-  }
-
-  private static boolean readsOtherNames(BeanPropertyDefinition property) {
-    var member = property.getPrimaryMember();
-    return member != null
-        && (member.hasAnnotation(JsonUnwrapped.class) || member.hasAnnotation(JsonAnySetter.class));
   }
 }

@@ -15,13 +15,15 @@ final class Counts {
     GIVEN_BACK,
     GONE,
     UNKNOWN,
-    REFUSED;
+    REFUSED,
+    LATER;
 
     static Ending of(Outcome outcome) {
       return switch (outcome.getKindCase()) {
         case COMPLETE -> COMPLETED;
         case FAIL -> FAILED;
         case THROW_ERROR -> ERROR_THROWN;
+        case EXTEND_LEASE -> LATER;
         default -> GIVEN_BACK;
       };
     }

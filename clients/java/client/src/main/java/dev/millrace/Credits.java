@@ -78,8 +78,8 @@ final class Credits {
       return taken;
     }
 
-    /** Frees all requested credits: it wants no more. */
-    void reset() {
+    /** Frees its own credits. Those of its pool stay, as they do at the broker. */
+    void clear() {
       limit = 0;
       requested = 0;
       granted = 0;
@@ -87,6 +87,11 @@ final class Credits {
       returning = 0;
       windowMax = 0;
       windowOpen = 0;
+    }
+
+    /** Frees all requested credits: it wants no more. */
+    void reset() {
+      clear();
       var left = pool;
       pool = null;
       if (left != null && --left.members == 0) {
@@ -149,8 +154,10 @@ final class Credits {
 
   /** Lets the jobs of a share use the pool of its stream, where the broker keeps so many. */
   void joinPool(Share share, int creditsMax) {
-    share.pool = pool(share.task);
-    share.pool.members++;
+    if (share.pool == null) {
+      share.pool = pool(share.task);
+      share.pool.members++;
+    }
     share.pool.limit = creditsMax;
     share.windowMax = isLimited(share.task) ? creditsMax : 0;
   }

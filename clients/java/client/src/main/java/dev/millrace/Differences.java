@@ -76,7 +76,7 @@ final class Differences {
     if (original instanceof Optional<?> one && copy instanceof Optional<?> other) {
       return of(one.orElse(null), other.orElse(null));
     }
-    if (original instanceof JsonNode && copy instanceof JsonNode) {
+    if (isTree(original) && isTree(copy)) {
       return original.toString().equals(copy.toString()) ? null : CHANGED;
     }
     if (original.getClass() != copy.getClass()) {
@@ -91,6 +91,11 @@ final class Differences {
     return Objects.deepEquals(original, copy) || original.toString().equals(copy.toString())
         ? null
         : CHANGED;
+  }
+
+  private static boolean isTree(Object value) {
+    return value instanceof JsonNode
+        || "tools.jackson.databind.node".equals(value.getClass().getPackageName());
   }
 
   private static boolean isOpen(Class<?> type) {

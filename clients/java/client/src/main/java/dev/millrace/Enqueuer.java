@@ -7,6 +7,7 @@ import dev.millrace.contract.v1.EnqueueJobsResult;
 import dev.millrace.contract.v1.GetResultRequest;
 import dev.millrace.contract.v1.JobsGrpc;
 import dev.millrace.contract.v1.ResultState;
+import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -48,9 +49,11 @@ final class Enqueuer {
   /** Enqueues for a step, which may run twice. Returns the key of the run. */
   long enqueueOnce(NewJob<?> job, Step step, Json json, String tenantId) {
     try {
-      var request =
-          requestOf(job, json).setTenantId(tenantId).setRequestId(UUID.randomUUID().toString());
-      if (request.getId().isEmpty() && request.getDebounceMs() == 0) {
+      var request = requestOf(job, json, tenantId).setRequestId(UUID.randomUUID().toString());
+      if (request.hasSequence() || request.hasIfExists()) {
+        // No id tells a repeat of these.
+        request.setRequestId("step:" + hashOf(step.id()));
+      } else if (request.getId().isEmpty() && request.getDebounceMs() == 0) {
         request.setId("step:" + hashOf(step.id())).clearKeepIdMs();
       }
       return client.call(JobsGrpc.getEnqueueJobMethod(), request.build()).getProcessInstanceKey();
@@ -70,13 +73,16 @@ final class Enqueuer {
   }
 
   EnqueueJobRequest.Builder requestOf(NewJob<?> job) {
-    return requestOf(job, client.json).setTenantId(client.tenant(null));
+    return requestOf(job, client.json, client.tenant(null));
   }
 
-  private static EnqueueJobRequest.Builder requestOf(NewJob<?> job, Json json) {
+  private static EnqueueJobRequest.Builder requestOf(NewJob<?> job, Json json, String usualTenant) {
+    var tenant = job.tenantOr(usualTenant);
+    var ofTenant = tenant.equals(usualTenant) ? json : json.forTenant(tenant);
     return job.request
         .clone()
-        .setVariables(json.writeForCall(job.input, true, job.keys()))
+        .setTenantId(tenant)
+        .setVariables(ofTenant.writeForCall(job.input, true, job.keys()))
         .setRequestPart(job.isNewer() ? NEWER_PART : 0);
   }
 
@@ -103,7 +109,7 @@ final class Enqueuer {
       var size = item.getSerializedSize();
       if (batch.size() == BATCH_MAX
           || bytes + size > BATCH_BYTES_MAX
-          || replacesAny(item, batch.stream().map(items::get))) {
+          || followsAny(item, batch.stream().map(items::get))) {
         send(batch, jobs, items, results);
         batch.clear();
         bytes = 0;
@@ -116,9 +122,15 @@ final class Enqueuer {
     return results;
   }
 
-  /** A retried item follows the others of its call, but the last input of a debounce must win. */
-  private static boolean replacesAny(EnqueueJobRequest item, Stream<EnqueueJobRequest> others) {
-    return item.getDebounceMs() > 0
+  /**
+   * A retried item follows the others of its call, so those whose order counts go in separate
+   * calls.
+   */
+  private static boolean followsAny(EnqueueJobRequest item, Stream<EnqueueJobRequest> others) {
+    if (item.hasSequence()) {
+      return others.anyMatch(other -> other.getSequence().equals(item.getSequence()));
+    }
+    return (item.getDebounceMs() > 0 || item.hasIfExists())
         && others.anyMatch(
             other -> other.getId().equals(item.getId()) && other.getType().equals(item.getType()));
   }
@@ -174,7 +186,7 @@ final class Enqueuer {
         : new Enqueued<>(null, error.limited(false, error.isMaybeWritten()));
   }
 
-  <T> T result(long key, Class<T> type, Duration wait) {
+  <T> T result(long key, Type type, Duration wait) {
     var beganAt = System.nanoTime();
     var request = GetResultRequest.newBuilder().setProcessInstanceKey(key).setAcceptsFailed(true);
     var left = wait;
@@ -187,7 +199,10 @@ final class Enqueuer {
               client.timeout.plusMillis(waitMs),
               true);
       if (answer.getState() == ResultState.RESULT_STATE_COMPLETED) {
-        return Void.class.equals(type) ? null : client.read(answer.getResult(), type, "GetResult");
+        return Void.class.equals(type)
+            ? null
+            : Json.runResult(
+                answer.getResult(), type, as -> client.read(answer.getResult(), as, "GetResult"));
       }
       if (answer.getState() != ResultState.RESULT_STATE_RUNNING) {
         throw new NoResult(answer);

@@ -105,6 +105,7 @@ final class Entries {
 
   /** The job and the options of a call, without its input. */
   static CallEntry.Builder target(NewJob<?> job, Duration timeout) {
+    job.refuseEnqueueOptions();
     var wire = job.request;
     if (!wire.getId().isEmpty() || wire.getDebounceMs() != 0) {
       throw new IllegalArgumentException(
@@ -200,7 +201,12 @@ final class Entries {
   /** The value of an entry; null if it has none. */
   static <T> T valueOf(Json json, JournalEntry entry, Type type) {
     var isNothing = entry.getValue().isEmpty() && entry.getKind() != EntryKind.ENTRY_KIND_CALL;
-    return isNothing || Void.class.equals(type) ? null : json.decode(entry.getValue(), type);
+    if (isNothing || Void.class.equals(type)) {
+      return null;
+    }
+    return entry.getKind() == EntryKind.ENTRY_KIND_STEP
+        ? json.decode(entry.getValue(), type)
+        : Json.runResult(entry.getValue(), Types.of(type), as -> json.decode(entry.getValue(), as));
   }
 
   /** What the handler gets for a failure. */

@@ -122,4 +122,12 @@ record Envelope(boolean isBytes, Seal seal, byte[] data, Reference reference) {
     }
     return Map.of(MEMBER, fields);
   }
+
+  /** An id comes from a variable, and must not lead out of its store. */
+  static String checkedObjectId(String id) {
+    if (!OBJECT_ID.matcher(id).matches()) {
+      throw CodecException.malformed("its object has no valid id");
+    }
+    return id;
+  }
 }

@@ -92,10 +92,11 @@ final class ExactNumbers extends JsonParserDelegate {
   }
 
   private boolean isRounded() throws IOException {
-    if (!hasToken(JsonToken.VALUE_NUMBER_FLOAT)) {
-      return false;
-    }
-    var exact = decimal();
+    return hasToken(JsonToken.VALUE_NUMBER_FLOAT) && isRounded(decimal());
+  }
+
+  /** Whether a double would change this number. */
+  static boolean isRounded(BigDecimal exact) {
     var nearest = exact.doubleValue();
     return Double.isInfinite(nearest)
         || new BigDecimal(nearest, new MathContext(exact.stripTrailingZeros().precision()))

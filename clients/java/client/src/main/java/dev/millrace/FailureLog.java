@@ -35,8 +35,7 @@ final class FailureLog {
       return;
     }
     var line =
-        log.atLevel(fail.getRetries() <= 0 ? Level.ERROR : Level.WARN)
-            .addKeyValue("code", "worker-job-failed")
+        new LogLine(log, fail.getRetries() <= 0 ? Level.ERROR : Level.WARN, "worker-job-failed")
             .addKeyValue("type", job.getType())
             .addKeyValue("jobKey", job.getKey())
             .addKeyValue("processInstanceKey", job.getProcessInstanceKey())
@@ -45,6 +44,7 @@ final class FailureLog {
             .addKeyValue("cluster", cluster)
             .addKeyValue("retriesLeft", fail.getRetries())
             .addKeyValue("failuresNotShown", hidden)
+            .addKeyValue("error", fail.getMessage().lines().findFirst().orElse(""))
             .setCause(cause);
     if (!Outcomes.hasStoredBackoff(job)) {
       line = line.addKeyValue("nextTryInMs", fail.getBackoffMs());

@@ -26,9 +26,7 @@ record FolderObjects(Path folder) implements ObjectStore {
   }
 
   private Path fileOf(String id) throws IOException {
-    if (!Envelope.OBJECT_ID.matcher(id).matches()) {
-      throw CodecException.malformed("its object has no valid id");
-    }
-    return StoreFiles.existing(folder).resolve(id);
+    var name = Envelope.checkedObjectId(id);
+    return StoreFiles.existing(folder).resolve(name);
   }
 }

@@ -2,6 +2,7 @@ package dev.millrace;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,7 @@ final class Health {
   /** 0 while the cluster answers. */
   private int failures;
 
+  private String lastProblem;
   private boolean isProbing;
   private long probeAt;
 
@@ -29,6 +31,11 @@ final class Health {
   /** Gets the first failure of each outage. */
   Health(Consumer<MillraceException> onDown) {
     this.onDown = onDown;
+  }
+
+  /** Why the cluster is down, if it is. */
+  synchronized Optional<String> problem() {
+    return isDown() ? Optional.of(lastProblem) : Optional.empty();
   }
 
   synchronized boolean isDown() {
@@ -128,6 +135,7 @@ final class Health {
     boolean isFirst;
     synchronized (this) {
       isFirst = failures == 0;
+      lastProblem = failure.getMessage();
       // Calls that were under way when the cluster went down say nothing new.
       if (isFirst || isProbing) {
         failures++;

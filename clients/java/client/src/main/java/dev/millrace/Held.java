@@ -33,6 +33,9 @@ final class Held {
 
   long redeliveredAt;
 
+  /** The failure that the broker is told, or null. */
+  volatile Observers.Failure failure;
+
   /** Null until a thread works on the job. */
   Run run;
 

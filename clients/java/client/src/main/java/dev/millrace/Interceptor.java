@@ -1,5 +1,7 @@
 package dev.millrace;
 
+import org.slf4j.MDC;
+
 /**
  * Wraps the handlers, for example to log, to measure or to change errors.
  *
@@ -22,4 +24,22 @@ package dev.millrace;
 public interface Interceptor {
   /** Works on a job; {@code next} is the next interceptor, or the handler. */
   Object intercept(Job job, JobHandler next) throws Exception;
+
+  /**
+   * Puts {@code jobKey}, {@code type}, {@code attempt}, {@code processId}, {@code
+   * processInstanceKey}, {@code elementId} and {@code tenantId} into SLF4J's MDC. Steps and
+   * branches inherit them.
+   */
+  static Interceptor logContext() {
+    return (job, next) -> {
+      MDC.put("jobKey", Long.toString(job.key()));
+      MDC.put("type", job.type());
+      MDC.put("attempt", Integer.toString(job.attempt()));
+      MDC.put("processId", job.processId());
+      MDC.put("processInstanceKey", Long.toString(job.processInstanceKey()));
+      MDC.put("elementId", job.elementId());
+      MDC.put("tenantId", job.tenantId());
+      return next.handle(job);
+    };
+  }
 }

@@ -162,6 +162,51 @@ public final class Job {
     }
   }
 
+  /** The same for a generic type, such as {@code new TypeReference<Page<Item>>() {}}. */
+  public <T> T variables(TypeReference<T> type) {
+    return variables(type.getType());
+  }
+
+  /**
+   * The run of an enqueued, scheduled or called job. Empty for a task of a process, and below
+   * feature level 4.
+   */
+  public Optional<RunInfo> run() {
+    return wire.hasRunEnqueuedAt()
+        ? Optional.of(
+            new RunInfo(
+                wire.getRunId(),
+                Instant.ofEpochMilli(wire.getRunEnqueuedAt()),
+                wire.getRunAttempts(),
+                List.copyOf(wire.getTagsList())))
+        : Optional.empty();
+  }
+
+  /**
+   * Leaves the outcome to another program, which gives {@link #key()} to {@link
+   * MillraceClient#completeJob}, {@code failJob} or {@code throwError}. Write {@code return
+   * job.completeLater(time)}: the slot is free when the handler has returned.
+   *
+   * @param within without an outcome in this time, the job is offered again, and has used no
+   *     attempt
+   * @return null
+   * @throws IllegalArgumentException if the time is below 1 ms
+   */
+  public <T> T completeLater(Duration within) {
+    if (within.toMillis() < 1) {
+      throw new IllegalArgumentException(
+          "expected at least 1 ms for the outcome, but got " + within);
+    }
+    if (run != null) {
+      run.handOver(attempt, within);
+    }
+    return null;
+  }
+
+  boolean isHandedOver() {
+    return run != null && run.isHandedOver();
+  }
+
   /** The task headers of the model. */
   public Map<String, String> headers() {
     return headers;
@@ -372,6 +417,13 @@ public final class Job {
     return waitFor(name, "", correlationKey, timeout, variables);
   }
 
+  /** The same for a generic type. */
+  public <T> Optional<T> waitFor(
+      String name, String correlationKey, Duration timeout, TypeReference<T> variables)
+      throws InterruptedException {
+    return waitFor(name, correlationKey, timeout, Types.tokenOf(variables));
+  }
+
   /** Waits for a message whose name is not that of the wait. */
   public <T> Optional<T> waitFor(
       String name, String message, String correlationKey, Duration timeout, Class<T> variables)
@@ -460,6 +512,12 @@ public final class Job {
             () -> Entries.callProcess(json, processId, variables));
   }
 
+  /** The same for a generic type. */
+  public <T> T call(String name, String processId, Object variables, TypeReference<T> resultType)
+      throws InterruptedException {
+    return call(name, processId, variables, Types.tokenOf(resultType));
+  }
+
   /**
    * Calls a job for each input, 100 at a time, and returns their outcomes in order when all have
    * ended. A job that uses up its attempts has an error. The inputs must be the same in each
@@ -524,7 +582,7 @@ public final class Job {
   private Steps steps() throws InterruptedException {
     if (attempt == null) {
       throw JobFailure.permanent(
-          "expected a step in the handler of a worker, not in an interceptor. In tests, use MillraceBroker");
+          "expected a step in the handler of a worker, not in an interceptor. In tests, use MemoryBroker or MillraceBroker");
     }
     return run.steps(attempt, this);
   }

@@ -1,6 +1,8 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import dev.millrace.contract.v1.JobOptions;
+import java.lang.reflect.Type;
 import java.time.Duration;
 
 /**
@@ -11,7 +13,7 @@ import java.time.Duration;
  * @param <O> the type of the result
  */
 public final class JobDefinition<I, O> {
-  final Class<I> inputType;
+  final Type inputType;
   final JobOptions options;
   private final String type;
   private final Class<O> resultType;
@@ -28,16 +30,26 @@ public final class JobDefinition<I, O> {
     O handle(Job job, I input) throws Exception;
   }
 
-  private JobDefinition(String type, Class<I> inputType, Class<O> resultType, JobOptions options) {
+  private JobDefinition(String type, Type inputType, Class<O> resultType, JobOptions options) {
     this.type = type;
     this.inputType = inputType;
     this.resultType = resultType;
     this.options = options;
   }
 
-  /** Defines a job type. Jackson must write both types as objects; {@code Void} is no result. */
+  /**
+   * Defines a job type. The input is a JSON object. The result may be any value; {@code Void} is
+   * none.
+   */
   public static <I, O> JobDefinition<I, O> of(String type, Class<I> input, Class<O> result) {
     return new JobDefinition<>(type, input, result, JobOptions.getDefaultInstance());
+  }
+
+  /** The same with generic types, such as {@code new TypeReference<List<Item>>() {}}. */
+  public static <I, O> JobDefinition<I, O> of(
+      String type, TypeReference<I> input, TypeReference<O> result) {
+    return new JobDefinition<>(
+        type, input.getType(), Types.tokenOf(result), JobOptions.getDefaultInstance());
   }
 
   /** The job type. */
@@ -64,6 +76,14 @@ public final class JobDefinition<I, O> {
   /** A copy with this default for {@link NewJob#failWhenExhausted}. */
   public JobDefinition<I, O> withFailWhenExhausted(boolean fails) {
     return copy(options.toBuilder().setFailWhenExhausted(fails));
+  }
+
+  /** A copy with this default for {@link NewJob#keep}. */
+  public JobDefinition<I, O> withKeep(Duration completed, Duration failed) {
+    return copy(
+        options.toBuilder()
+            .setKeepCompletedMs(completed.toMillis())
+            .setKeepFailedMs(failed.toMillis()));
   }
 
   private JobDefinition<I, O> copy(JobOptions.Builder changed) {

@@ -1,40 +1,35 @@
 package dev.millrace;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.type.TypeFactory;
-import java.io.IOException;
-import java.io.StringWriter;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Reads and writes variables. */
 final class Json {
-  /** Steps of a path that an error shows, at most. That of a cycle has a thousand. */
-  private static final int PATH_STEPS_MAX = 20;
+  /** The member that holds a result which is no object. */
+  private static final String VALUE = "value";
 
-  private final ObjectMapper mapper;
+  private final JsonMapping mapper;
 
   /** Null without a codec. */
   private final Coding coding;
 
   Json(ObjectMapper mapper) {
-    this(mapper, (Coding) null);
+    this(new Jackson2Mapping(mapper), (Coding) null);
   }
 
-  Json(ObjectMapper mapper, VariableCodec codec) {
+  Json(JsonMapping mapper, VariableCodec codec) {
     this(mapper, codec == null ? null : new Coding(codec, mapper));
   }
 
-  private Json(ObjectMapper mapper, Coding coding) {
+  private Json(JsonMapping mapper, Coding coding) {
     this.mapper = mapper;
     this.coding = coding;
   }
@@ -85,9 +80,9 @@ final class Json {
 
     /** {@code keepsZones}: a time has its region, which only a typed reader takes off again. */
     Result(Object value, boolean keepsZones) {
-      var writer = keepsZones ? mapper.writer(SerializationFeature.WRITE_DATES_WITH_ZONE_ID) : null;
+
       text =
-          JsonMembers.of(write(Map.of("result", value), binaries, writer))
+          JsonMembers.of(writeAny(Map.of("result", value), binaries, keepsZones))
               .getOrDefault("result", "");
     }
 
@@ -106,8 +101,38 @@ final class Json {
     }
   }
 
-  TypeFactory types() {
-    return mapper.getTypeFactory();
+  Object typed(Object value, Type declared) {
+    return mapper.typed(value, declared);
+  }
+
+  /** Writes the result of a run. It is not merged with variables, so any value can get a name. */
+  String encodeRunResult(Object result) {
+    if (result == null) {
+      return "";
+    }
+    var binaries = coding == null ? null : new Binaries();
+    var text = writeAny(result, binaries, false);
+    var object = text.startsWith("{") ? text : JsonMembers.text(Map.of(VALUE, text));
+    return coding == null ? object : coding.encode(object, binaries);
+  }
+
+  /**
+   * Reads the result of a run with {@code reader}, and undoes the naming of {@link
+   * #encodeRunResult}.
+   */
+  @SuppressWarnings("unchecked")
+  static <T> T runResult(String text, Type type, Function<Type, Object> reader) {
+    if (Types.isValue(type)) {
+      var names = JsonMembers.of(text).keySet();
+      if (names.isEmpty()) {
+        return null;
+      }
+      if (names.equals(Set.of(VALUE))) {
+        return ((Map<String, T>) reader.apply(Types.generic(Map.class, String.class, type)))
+            .get(VALUE);
+      }
+    }
+    return (T) reader.apply(type);
   }
 
   /** Writes the variables of a BPMN error for the journal. */
@@ -138,12 +163,11 @@ final class Json {
 
   private <T> T readSecret(String plain, Type type, Binaries binaries) {
     try {
-      return read(plain, type, binaries);
-    } catch (IllegalArgumentException e) {
+      return mapper.read(plain, type, binaries);
+    } catch (JsonMapping.Mismatch e) {
       // Jackson's message may quote a sealed value, and would reach the broker.
-      var place = e.getCause() instanceof JsonMappingException mapping ? pathOf(mapping) : "";
       throw new IllegalArgumentException( // NOPMD - The cause has that message.
-          "expected JSON that fits " + type.getTypeName() + ", but '" + place + "' does not");
+          "expected JSON that fits " + type.getTypeName() + ", but '" + e.path + "' does not");
     }
   }
 
@@ -224,63 +248,32 @@ final class Json {
   }
 
   private String write(Object variables, Binaries binaries) {
-    return write(variables, binaries, null);
-  }
-
-  /** Without a writer, the mapper writes. */
-  private String write(Object variables, Binaries binaries, ObjectWriter writer) {
     if (variables == null) {
       return "";
     }
-    if (!(variables instanceof Map) && Futures.isPromise(variables.getClass())) {
-      throw new IllegalArgumentException("expected variables, but " + Futures.problem(variables));
+    var text = writeAny(variables, binaries, false);
+    if (!text.startsWith("{")) {
+      var shown = text.substring(0, Math.min(text.length(), 40));
+      throw new IllegalArgumentException(
+          "expected variables that are a JSON object, such as a record or a map, but got " + shown);
+    }
+    return text;
+  }
+
+  /** Writes any value. Null becomes an empty text. */
+  String writeValue(Object value) {
+    return value == null ? "" : writeAny(value, null, false);
+  }
+
+  private String writeAny(Object value, Binaries binaries, boolean keepsZones) {
+    if (!(value instanceof Map) && Futures.isPromise(value.getClass())) {
+      throw new IllegalArgumentException("expected variables, but " + Futures.problem(value));
     }
     try {
-      var written = new StringWriter();
-      try (var plain = mapper.createGenerator(written);
-          var generator =
-              new WholeValues(binaries == null ? plain : binaries.around(plain), mapper)) {
-        if (writer == null) {
-          mapper.writeValue(generator, variables);
-        } else {
-          writer.writeValue(generator, variables);
-        }
-      }
-      var text = written.toString();
-      if (!text.startsWith("{")) {
-        var shown = text.substring(0, Math.min(text.length(), 40));
-        throw new IllegalArgumentException(
-            "expected variables that are a JSON object, such as a record or a map, but got "
-                + shown);
-      }
-      return escapeLoneSurrogates(text);
-    } catch (IOException e) {
-      throw new IllegalArgumentException(
-          "expected variables that can be written as JSON, but " + problem(e), e);
+      return escapeLoneSurrogates(mapper.write(value, binaries, keepsZones));
+    } catch (JsonMapping.Mismatch e) {
+      throw e.expected("variables that can be written as JSON");
     }
-  }
-
-  /** What is wrong, and with which value, such as {@code items[0].price}. */
-  private static String problem(IOException failure) {
-    var text =
-        failure instanceof JsonProcessingException json ? json.getOriginalMessage() : failure;
-    if (!(failure instanceof JsonMappingException mapping) || mapping.getPath().isEmpty()) {
-      return String.valueOf(text);
-    }
-    return "at " + pathOf(mapping) + ": " + text;
-  }
-
-  private static String pathOf(JsonMappingException mapping) {
-    var path =
-        mapping.getPath().stream()
-            .limit(PATH_STEPS_MAX)
-            .map(
-                step ->
-                    step.getFieldName() == null
-                        ? "[" + step.getIndex() + "]"
-                        : "." + step.getFieldName())
-            .collect(Collectors.joining());
-    return path.replaceFirst("^\\.", "");
   }
 
   /** Half of a character has no UTF-8 and would be sent as "?", but JSON can escape it. */
@@ -307,21 +300,11 @@ final class Json {
     return read(text.isBlank() ? "{}" : text, type, null);
   }
 
-  private JsonParser parserOf(String text, Binaries binaries) throws IOException {
-    if (binaries == null) {
-      return mapper.createParser(text);
-    }
-    var parser = Tree.FACTORY.createParser(text);
-    parser.setCodec(mapper);
-    return binaries.around(parser);
-  }
-
   private <T> T read(String text, Type type, Binaries binaries) {
-    try (var parser = new ExactNumbers(parserOf(text, binaries))) {
-      return mapper.readValue(parser, mapper.constructType(type));
-    } catch (IOException e) {
-      throw new IllegalArgumentException(
-          "expected JSON that fits " + type.getTypeName() + ", but " + problem(e), e);
+    try {
+      return mapper.read(text, type, binaries);
+    } catch (JsonMapping.Mismatch e) {
+      throw e.expected("JSON that fits " + type.getTypeName());
     }
   }
 }

@@ -3,8 +3,6 @@ package dev.millrace;
 import dev.millrace.contract.v1.JobLimitUse;
 import dev.millrace.contract.v1.LimitsGrpc;
 import dev.millrace.contract.v1.ListJobLimitsRequest;
-import dev.millrace.contract.v1.RemoveJobLimitRequest;
-import dev.millrace.contract.v1.SetJobLimitRequest;
 import java.time.Duration;
 import java.util.List;
 
@@ -78,21 +76,22 @@ public final class Limits {
               + period,
           null);
     }
-    var request = SetJobLimitRequest.newBuilder();
-    request
-        .getLimitBuilder()
-        .setType(limit.type())
-        .setConcurrency(limit.concurrency())
-        .setRateCount(limit.rateCount())
-        .setRatePeriodMs((int) period.toMillis())
-        .setBy(limit.by());
-    client.call(LimitsGrpc.getSetJobLimitMethod(), request.build());
+    client
+        .api()
+        .setJobLimit(
+            call ->
+                call.limit(
+                    sent ->
+                        sent.type(limit.type())
+                            .concurrency(limit.concurrency())
+                            .rateCount(limit.rateCount())
+                            .ratePeriod(period)
+                            .by(limit.by())));
   }
 
   /** Removes the limit of a job type, and returns whether it had one. */
   public boolean remove(String jobType) {
-    var request = RemoveJobLimitRequest.newBuilder().setType(jobType).build();
-    return client.call(LimitsGrpc.getRemoveJobLimitMethod(), request).getRemoved();
+    return client.api().removeJobLimit(call -> call.type(jobType)).removed();
   }
 
   /** Lists all limits with their use. */

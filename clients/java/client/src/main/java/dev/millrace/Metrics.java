@@ -20,8 +20,8 @@ public record Metrics(
    * @param held jobs that the worker holds now
    * @param requested jobs that may come now
    * @param received jobs that arrived
-   * @param settled jobs by their end: completed, failed, error-thrown, given-back, gone, unknown
-   *     and refused
+   * @param settled jobs by their end: completed, failed, error-thrown, given-back, gone, unknown,
+   *     later and refused
    * @param unreadable jobs whose JSON could not be read
    * @param duplicates jobs that arrived again while the worker had them
    * @param surplus jobs that arrived without a credit

@@ -1,26 +1,18 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
-import dev.millrace.contract.gateway.BroadcastSignalRequest;
-import dev.millrace.contract.gateway.CancelProcessInstanceRequest;
-import dev.millrace.contract.gateway.CompleteJobRequest;
+import dev.millrace.api.MillraceApi;
 import dev.millrace.contract.gateway.CreateProcessInstanceRequest;
 import dev.millrace.contract.gateway.CreateProcessInstanceWithResultRequest;
-import dev.millrace.contract.gateway.DeleteResourceRequest;
 import dev.millrace.contract.gateway.DeployResourceRequest;
 import dev.millrace.contract.gateway.DeployResourceResponse;
 import dev.millrace.contract.gateway.EvaluateDecisionRequest;
-import dev.millrace.contract.gateway.FailJobRequest;
 import dev.millrace.contract.gateway.GatewayGrpc;
-import dev.millrace.contract.gateway.PublishMessageRequest;
-import dev.millrace.contract.gateway.ResolveIncidentRequest;
 import dev.millrace.contract.gateway.Resource;
-import dev.millrace.contract.gateway.SetVariablesRequest;
-import dev.millrace.contract.gateway.ThrowErrorRequest;
 import dev.millrace.contract.gateway.TopologyRequest;
 import dev.millrace.contract.gateway.TopologyResponse;
-import dev.millrace.contract.gateway.UpdateJobRetriesRequest;
 import dev.millrace.contract.v1.CommandsGrpc;
 import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
@@ -70,7 +62,10 @@ public final class MillraceClient implements AutoCloseable {
     streams = Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
     var owner = new StoreOwner(new StoreOwner.Cluster(commands), tenant(null));
     var codec = builder.codec == null ? null : new VariableCodec(builder.codec, owner);
-    json = new Json(builder.mapper == null ? Json.defaultMapper() : builder.mapper, codec);
+    json =
+        new Json(
+            builder.mapping == null ? new Jackson2Mapping(Json.defaultMapper()) : builder.mapping,
+            codec);
   }
 
   /** A client with the settings of the environment, such as {@code MILLRACE_ADDRESS}. */
@@ -91,7 +86,7 @@ public final class MillraceClient implements AutoCloseable {
     private SslContext tls;
     private String tenantId;
     private Duration timeout;
-    private ObjectMapper mapper;
+    private JsonMapping mapping;
     private VariableCodec codec;
 
     private Builder() {}
@@ -132,7 +127,14 @@ public final class MillraceClient implements AutoCloseable {
 
     /** Reads and writes variables. Default: one that ignores unknown properties. */
     public Builder objectMapper(ObjectMapper mapper) {
-      this.mapper = mapper;
+      return mapping(mapper == null ? null : new Jackson2Mapping(mapper));
+    }
+
+    /**
+     * Reads and writes variables in place of an {@link #objectMapper}; see {@link Jackson3Mapping}.
+     */
+    public Builder mapping(JsonMapping mapping) {
+      this.mapping = mapping;
       return this;
     }
 
@@ -160,10 +162,21 @@ public final class MillraceClient implements AutoCloseable {
   }
 
   /**
-   * Sends a command that has no method here, with the same retries and errors.
+   * All calls of applications, among them searches, batch operations and user tasks.
    *
    * <pre>{@code
-   * client.call(GatewayGrpc.getMigrateProcessInstanceMethod(), request);
+   * client.api().listRunsAll(list -> list.filter(runs -> runs.states(RunState.FAILED))).toList();
+   * }</pre>
+   */
+  public MillraceApi api() {
+    return new MillraceApi(new ApiCalls(this, tenant(null), json));
+  }
+
+  /**
+   * Sends a command that {@link #api()} lacks, with the same retries and errors.
+   *
+   * <pre>{@code
+   * client.call(RunsGrpc.getGetRunJournalMethod(), request);
    * }</pre>
    */
   public <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
@@ -205,9 +218,7 @@ public final class MillraceClient implements AutoCloseable {
 
   /** Deletes a process definition, a decision requirements graph or a form. */
   public void deleteResource(long key) {
-    call(
-        GatewayGrpc.getDeleteResourceMethod(),
-        DeleteResourceRequest.newBuilder().setResourceKey(key).build());
+    api().deleteResource(call -> call.resourceKey(key));
   }
 
   /** Starts an instance of a process. Returns when the instance has started. */
@@ -258,7 +269,12 @@ public final class MillraceClient implements AutoCloseable {
       var method = CommandsGrpc.getCreateProcessInstanceMethod();
       variables = streams.await(method, request, limit, true).getVariables();
     }
-    return read(variables, resultType, "runInstance");
+    return read(variables, Types.of(resultType), "runInstance");
+  }
+
+  /** The same for a generic type. */
+  public <T> T runInstance(NewInstance instance, TypeReference<T> resultType, Duration wait) {
+    return runInstance(instance, Types.tokenOf(resultType), wait);
   }
 
   private CreateProcessInstanceRequest create(NewInstance instance) {
@@ -290,9 +306,7 @@ public final class MillraceClient implements AutoCloseable {
    * ended already.
    */
   public void cancelInstance(long instanceKey) {
-    call(
-        GatewayGrpc.getCancelProcessInstanceMethod(),
-        CancelProcessInstanceRequest.newBuilder().setProcessInstanceKey(instanceKey).build());
+    api().cancelProcessInstance(call -> call.processInstanceKey(instanceKey));
   }
 
   /**
@@ -309,13 +323,9 @@ public final class MillraceClient implements AutoCloseable {
   }
 
   private void setVariables(long scopeKey, Object variables, boolean isLocal) {
-    call(
-        GatewayGrpc.getSetVariablesMethod(),
-        SetVariablesRequest.newBuilder()
-            .setElementInstanceKey(scopeKey)
-            .setVariables(write(variables))
-            .setLocal(isLocal)
-            .build());
+    api()
+        .setVariables(
+            call -> call.elementInstanceKey(scopeKey).variables(variables).local(isLocal));
   }
 
   /**
@@ -323,35 +333,25 @@ public final class MillraceClient implements AutoCloseable {
    * #updateJobRetries}.
    */
   public void resolveIncident(long incidentKey) {
-    call(
-        GatewayGrpc.getResolveIncidentMethod(),
-        ResolveIncidentRequest.newBuilder().setIncidentKey(incidentKey).build());
+    api().resolveIncident(call -> call.incidentKey(incidentKey));
   }
 
   /** Publishes a message, and returns its key. */
   public long publishMessage(Message message) {
-    var request =
-        PublishMessageRequest.newBuilder()
-            .setName(message.name)
-            .setCorrelationKey(message.correlationKey)
-            .setTimeToLive(message.timeToLive.toMillis())
-            .setMessageId(message.id)
-            .setVariables(
-                write(message.variables, message.name, message.correlationKey, message.id))
-            .setTenantId(tenant(null))
-            .build();
-    return call(GatewayGrpc.getPublishMessageMethod(), request).getKey();
+    return api()
+        .publishMessage(
+            call ->
+                call.name(message.name)
+                    .correlationKey(message.correlationKey)
+                    .timeToLive(message.timeToLive)
+                    .messageId(message.id)
+                    .variables(message.variables))
+        .key();
   }
 
   /** Sends a signal to all elements that wait for it, and returns its key. */
   public long broadcastSignal(String name, Object variables) {
-    var request =
-        BroadcastSignalRequest.newBuilder()
-            .setSignalName(name)
-            .setVariables(write(variables, name))
-            .setTenantId(tenant(null))
-            .build();
-    return call(GatewayGrpc.getBroadcastSignalMethod(), request).getKey();
+    return api().broadcastSignal(call -> call.signalName(name).variables(variables)).key();
   }
 
   /**
@@ -359,9 +359,7 @@ public final class MillraceClient implements AutoCloseable {
    * worker are completed when their handler returns.
    */
   public void completeJob(long jobKey, Object result) {
-    call(
-        GatewayGrpc.getCompleteJobMethod(),
-        CompleteJobRequest.newBuilder().setJobKey(jobKey).setVariables(write(result)).build());
+    api().completeJob(call -> call.jobKey(jobKey).variables(result));
   }
 
   /**
@@ -372,33 +370,26 @@ public final class MillraceClient implements AutoCloseable {
    * @param backoff the wait before the next attempt
    */
   public void failJob(long jobKey, int retries, String message, Duration backoff) {
-    call(
-        GatewayGrpc.getFailJobMethod(),
-        FailJobRequest.newBuilder()
-            .setJobKey(jobKey)
-            .setRetries(retries)
-            .setErrorMessage(message)
-            .setRetryBackOff(backoff.toMillis())
-            .build());
+    api()
+        .failJob(
+            call ->
+                call.jobKey(jobKey).retries(retries).errorMessage(message).retryBackOff(backoff));
   }
 
   /** Throws a BPMN error at the element of a job. An error event in the diagram catches it. */
   public void throwError(long jobKey, BpmnError error) {
-    call(
-        GatewayGrpc.getThrowErrorMethod(),
-        ThrowErrorRequest.newBuilder()
-            .setJobKey(jobKey)
-            .setErrorCode(error.getCode())
-            .setErrorMessage(error.getText())
-            .setVariables(write(error.getVariables(), error.getCode()))
-            .build());
+    api()
+        .throwError(
+            call ->
+                call.jobKey(jobKey)
+                    .errorCode(error.getCode())
+                    .errorMessage(error.getText())
+                    .variables(error.getVariables()));
   }
 
   /** Sets the attempts that a job has left, at least 1. */
   public void updateJobRetries(long jobKey, int retries) {
-    call(
-        GatewayGrpc.getUpdateJobRetriesMethod(),
-        UpdateJobRetriesRequest.newBuilder().setJobKey(jobKey).setRetries(retries).build());
+    api().updateJobRetries(call -> call.jobKey(jobKey).retries(retries));
   }
 
   /** Evaluates the latest version of a decision. The result is null when no rule matched. */
@@ -420,7 +411,13 @@ public final class MillraceClient implements AutoCloseable {
               + answer.getFailureMessage(),
           null);
     }
-    return json.readAnswer(answer.getDecisionOutput(), resultType, "EvaluateDecision", false);
+    return json.readAnswer(
+        answer.getDecisionOutput(), Types.of(resultType), "EvaluateDecision", false);
+  }
+
+  /** The same for a generic type, such as the list of a decision that collects. */
+  public <T> T evaluateDecision(String decisionId, Object variables, TypeReference<T> resultType) {
+    return evaluateDecision(decisionId, variables, Types.tokenOf(resultType));
   }
 
   /** Enqueues a job, which needs no deployment. Retries of the call start no second one. */
@@ -445,7 +442,12 @@ public final class MillraceClient implements AutoCloseable {
    * @throws MillraceException with {@link ErrorCode#DEADLINE_EXCEEDED} if it runs after the wait
    */
   public <T> T result(long instanceKey, Class<T> resultType, Duration wait) {
-    return new Enqueuer(this).result(instanceKey, resultType, wait);
+    return new Enqueuer(this).result(instanceKey, Types.of(resultType), wait);
+  }
+
+  /** The same for a generic type, such as {@code new TypeReference<List<Item>>() {}}. */
+  public <T> T result(long instanceKey, TypeReference<T> resultType, Duration wait) {
+    return new Enqueuer(this).result(instanceKey, resultType.getType(), wait);
   }
 
   /** Sends to, cancels and retries runs. */
@@ -482,7 +484,7 @@ public final class MillraceClient implements AutoCloseable {
 
   /** Suspends and resumes instances, processes and job types. */
   public Suspensions suspensions() {
-    return new Suspensions(this, tenant(null));
+    return new Suspensions(api());
   }
 
   /** Returns the brokers and partitions of the cluster. */

@@ -18,6 +18,21 @@ public final class NewJob<O> {
   final Object input;
   final Class<O> resultType;
 
+  /** What enqueuing does while a run has the id. */
+  public enum IfExists {
+    /** It gives that run, and starts nothing. */
+    KEEP,
+    /** It cancels that run unless it has ended, and starts a new one. */
+    REPLACE,
+    /** It fails with {@link ErrorCode#ALREADY_EXISTS}. */
+    FAIL,
+    /**
+     * The new run starts when that one has ended. One that already waits for that gets the new
+     * input.
+     */
+    AFTER
+  }
+
   NewJob(String type, Object input, Class<O> resultType, JobOptions options) {
     request.setType(type).setOptions(options);
     this.input = input;
@@ -53,6 +68,12 @@ public final class NewJob<O> {
     return this;
   }
 
+  /** The tenant of an enqueued job. Default: that of the client, or of the job that enqueues it. */
+  public NewJob<O> tenantId(String tenantId) {
+    request.setTenantId(tenantId);
+    return this;
+  }
+
   /** Attempts before an incident. Default: 20. */
   public NewJob<O> attempts(int attempts) {
     request.getOptionsBuilder().setAttempts(attempts);
@@ -78,6 +99,34 @@ public final class NewJob<O> {
    */
   public NewJob<O> failWhenExhausted(boolean fails) {
     request.getOptionsBuilder().setFailWhenExhausted(fails);
+    return this;
+  }
+
+  /** Needs an id, and no debounce. Default: {@link IfExists#KEEP}. */
+  public NewJob<O> ifExists(IfExists rule) {
+    if (rule == IfExists.KEEP) {
+      request.clearIfExists();
+    } else {
+      request.setIfExists(dev.millrace.contract.v1.IfExists.valueOf("IF_EXISTS_" + rule));
+    }
+    return this;
+  }
+
+  /**
+   * Runs with the same value, of any type, run one at a time and in order. 1 to 200 characters; it
+   * excludes an id. Default: none.
+   */
+  public NewJob<O> sequence(String value) {
+    request.setSequence(value);
+    return this;
+  }
+
+  /**
+   * A {@link #debounce} delays the job until at most so long after the first call. Default: no
+   * limit.
+   */
+  public NewJob<O> maxDebounce(Duration time) {
+    request.setDebounceMaxMs(time.toMillis());
     return this;
   }
 
@@ -112,7 +161,9 @@ public final class NewJob<O> {
 
   /** The texts that the broker gets in plain. */
   String[] keys() {
-    return Stream.concat(Stream.of(request.getId()), request.getTags().getValuesList().stream())
+    return Stream.concat(
+            Stream.of(request.getId(), request.getSequence()),
+            request.getTags().getValuesList().stream())
         .toArray(String[]::new);
   }
 
@@ -121,8 +172,26 @@ public final class NewJob<O> {
     var options = request.getOptions();
     return request.hasAtMs()
         || request.hasTags()
+        || request.hasIfExists()
+        || request.hasSequence()
+        || request.hasDebounceMaxMs()
         || request.hasQueue()
         || options.getFailWhenExhausted()
         || options.hasKeepCompletedMs();
+  }
+
+  String tenantOr(String usual) {
+    return request.getTenantId().isEmpty() ? usual : request.getTenantId();
+  }
+
+  /** A call or a schedule would drop these options. */
+  void refuseEnqueueOptions() {
+    if (request.hasIfExists()
+        || request.hasSequence()
+        || request.hasDebounceMaxMs()
+        || !request.getTenantId().isEmpty()) {
+      throw new IllegalArgumentException(
+          "expected a job without ifExists, sequence, maxDebounce and tenantId. Enqueue it for those");
+    }
   }
 }

@@ -45,6 +45,7 @@ public final class NewSchedule {
    * @throws IllegalArgumentException if the job has an id, a delay or a debounce
    */
   public static NewSchedule ofJob(String id, NewJob<?> job) {
+    job.refuseEnqueueOptions();
     var wire = job.request;
     if (!wire.getId().isEmpty() || wire.getDelayMs() != 0 || wire.getDebounceMs() != 0) {
       throw new IllegalArgumentException("expected a scheduled job without id, delay and debounce");

@@ -86,6 +86,10 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
   private final Map<Long, List<Pending>> waiting = new HashMap<>();
 
   private long batch;
+
+  /** Subscriptions whose last change the broker has confirmed, and whether each is active. */
+  private final Map<Integer, Boolean> confirmed = new HashMap<>();
+
   private boolean isFlushing;
   private boolean isClosing;
   private boolean isEnded;
@@ -386,6 +390,7 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
     }
     var share = share(answer.getSubscription());
     if (answer.getCode() != 0) {
+      session.intakes.get(share.task).refused(answer.getMessage());
       session
           .warn("worker-subscription-refused")
           .addKeyValue("type", session.tasks.get(share.task).type())
@@ -403,10 +408,15 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
       return;
     }
     refusals.reset();
+    session.intakes.get(share.task).served();
     session.locked(
         () -> {
-          share.reset();
-          if (answer.getActive() && !session.demand.isDone()) {
+          share.clear();
+          confirmed.put(answer.getSubscription(), answer.getActive());
+          followIntakes();
+          if (session.demand.isDone()) {
+            share.reset();
+          } else if (answer.getActive()) {
             var creditsMax = Math.max(1, answer.getCreditsMax());
             if (answer.getPooled()) {
               session.credits.joinPool(share, creditsMax);
@@ -420,9 +430,34 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
 
   /** Asks for no more jobs. Those that are on their way still arrive. */
   void unsubscribe() {
-    for (var index = 1; index <= shares.size(); index++) {
-      var message = Unsubscribe.newBuilder().setSubscription(index);
-      control(WorkRequest.newBuilder().setUnsubscribe(message).build());
+    session.locked(
+        () -> {
+          for (var number = 1; number <= shares.size(); number++) {
+            if (confirmed.getOrDefault(number, true)) {
+              control(unsubscribe(number));
+            } else {
+              share(number).reset();
+            }
+          }
+        });
+  }
+
+  private static WorkRequest unsubscribe(int subscription) {
+    return WorkRequest.newBuilder()
+        .setUnsubscribe(Unsubscribe.newBuilder().setSubscription(subscription))
+        .build();
+  }
+
+  /**
+   * Ends the subscriptions of paused job types, and renews those of resumed ones. The session is
+   * locked.
+   */
+  void followIntakes() {
+    for (var number = 1; number <= shares.size() && !session.demand.isDone(); number++) {
+      var isWanted = session.intakes.get(share(number).task).isWanted();
+      if (confirmed.remove(number, !isWanted)) {
+        control(isWanted ? subscribe(share(number)) : unsubscribe(number));
+      }
     }
   }
 

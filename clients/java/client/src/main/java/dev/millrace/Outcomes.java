@@ -2,10 +2,12 @@ package dev.millrace;
 
 import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.CompleteOutcome;
+import dev.millrace.contract.v1.ExtendLeaseOutcome;
 import dev.millrace.contract.v1.FailOutcome;
 import dev.millrace.contract.v1.GiveBackOutcome;
 import dev.millrace.contract.v1.Outcome;
 import dev.millrace.contract.v1.ThrowErrorOutcome;
+import java.time.Duration;
 import java.util.Objects;
 
 /** Makes outcomes of what handlers return and throw. */
@@ -49,9 +51,12 @@ final class Outcomes {
     return outcome.setJobKey(job.getKey()).build();
   }
 
-  static Verdict completed(Json json, Object result) {
+  static Verdict completed(Json json, ActivatedJob job, Object result) {
+    var isRun = "job".equals(job.getElementId()) && job.getBpmnProcessId().startsWith("job.");
     try {
-      var complete = CompleteOutcome.newBuilder().setVariables(json.encode(result));
+      var complete =
+          CompleteOutcome.newBuilder()
+              .setVariables(isRun ? json.encodeRunResult(result) : json.encode(result));
       return new Verdict(Outcome.newBuilder().setComplete(complete), null);
     } catch (IllegalArgumentException e) {
       return permanent(e);
@@ -69,6 +74,12 @@ final class Outcomes {
     } catch (IllegalArgumentException e) {
       return permanent(e);
     }
+  }
+
+  /** The last word about a job that another program ends is the lease which that gets. */
+  static Verdict later(Duration within) {
+    var lease = ExtendLeaseOutcome.newBuilder().setLeaseMs(within.toMillis());
+    return new Verdict(Outcome.newBuilder().setExtendLease(lease), null);
   }
 
   static Verdict givenBack() {

@@ -128,6 +128,7 @@ final class PollSource {
         });
     if (problem == null) {
       session.health.succeeded();
+      session.intakes.get(task).served();
       return new Result(answer.received, null, false);
     }
     if (stop.isDone()) {
@@ -137,6 +138,7 @@ final class PollSource {
     if (session.health.failed(problem)) {
       return new Result(answer.received, problem, true);
     }
+    session.intakes.get(task).refused(problem.getMessage());
     session
         .warn("worker-poll-failed")
         .addKeyValue("type", session.tasks.get(task).type())
@@ -173,6 +175,7 @@ final class PollSource {
               .build();
       try {
         var gateway = GatewayGrpc.newStub(session.client.streams.open());
+        session.intakes.get(task).connected();
         try (var open = session.calls.begin(stop)) {
           gateway
               .withInterceptors(settings.attemptRules())

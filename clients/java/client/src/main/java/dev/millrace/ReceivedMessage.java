@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import java.util.Map;
 
 /** A message that {@link Job#receive} has taken from the mailbox of its run. */
@@ -24,9 +25,14 @@ public final class ReceivedMessage {
    */
   public <T> T data(Class<T> type) {
     try {
-      return json.decode(members.getOrDefault("data", ""), type);
+      return json.decode(members.getOrDefault("data", ""), Types.of(type));
     } catch (IllegalArgumentException e) {
       throw JobFailure.permanent(e);
     }
+  }
+
+  /** The same for a generic type. */
+  public <T> T data(TypeReference<T> type) {
+    return data(Types.tokenOf(type));
   }
 }

@@ -7,7 +7,9 @@ import dev.millrace.contract.gateway.FailJobRequest;
 import dev.millrace.contract.gateway.GatewayGrpc;
 import dev.millrace.contract.gateway.ThrowErrorRequest;
 import dev.millrace.contract.gateway.UpdateJobTimeoutRequest;
+import dev.millrace.contract.v1.AttemptsGrpc;
 import dev.millrace.contract.v1.FailOutcome;
+import dev.millrace.contract.v1.HandOverJobRequest;
 import dev.millrace.contract.v1.Outcome;
 import java.time.Duration;
 import java.util.Optional;
@@ -47,6 +49,9 @@ final class Report {
 
   /** Reports an outcome, and frees the credit of the job. */
   void begin(Held job, Outcome outcome, long endsAt) {
+    if (outcome.hasExtendLease()) {
+      handOver(job);
+    }
     var deadline = latest(endsAt, System.nanoTime() + LAST_REPORT.toNanos());
     var stream = streamFor(outcome);
     if (stream == null || mustWait(outcome)) {
@@ -64,6 +69,26 @@ final class Report {
             session.threads.execute(() -> settle(job, outcome, deadline, problem));
           }
         });
+  }
+
+  /** Keeps the end of the last lease from counting as a lost one. */
+  private void handOver(Held job) {
+    try {
+      // A renewal that arrives later would replace that lease.
+      session.await(ATTEMPT_TIMEOUT, () -> !job.isRenewing);
+      if (!job.wire.getJobLeaseToken().isEmpty()) {
+        var request =
+            HandOverJobRequest.newBuilder()
+                .setJobKey(job.wire.getKey())
+                .setLeaseToken(job.wire.getJobLeaseToken());
+        session.client.callOnce(
+            AttemptsGrpc.getHandOverJobMethod(), request.build(), ATTEMPT_TIMEOUT);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException ignored) {
+      // At worst the lease counts. The outcome that follows reports a fault that lasts.
+    }
   }
 
   /** After this outcome the job could be sent to a call that is about to be cancelled. */
@@ -93,6 +118,7 @@ final class Report {
       // Only this outcome is impossible. Without a failure the job would come again for ever.
       var reason = "the broker refused the outcome: " + result.problem.getMessage();
       var fail = FailOutcome.newBuilder().setMessage(reason).build();
+      job.failure = new Observers.Failure(result.problem, true);
       session.failures.write(job.wire, fail, result.problem);
       var failed = Outcomes.addressed(Outcome.newBuilder().setFail(fail), job.wire);
       var first = attempt(failed, job.wire.getRetries(), left(deadline));
@@ -118,7 +144,10 @@ final class Report {
     while (problem != null) {
       if (problem.code() == ErrorCode.NOT_FOUND) {
         session.health.reached();
-        return new Result(Ending.GONE, problem.limited(true, isMaybeWritten));
+        // The other program may have been quicker than the handler.
+        return new Result(
+            outcome.hasExtendLease() ? Ending.LATER : Ending.GONE,
+            problem.limited(true, isMaybeWritten));
       }
       var concernsCall = problem.code().concernsOneCall() && problem.code() != ErrorCode.CANCELLED;
       if (concernsCall || problem.isTooLarge()) {

@@ -3,6 +3,7 @@ package dev.millrace;
 import dev.millrace.Counts.Ending;
 import dev.millrace.Outcomes.Verdict;
 import dev.millrace.contract.v1.LogLevel;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,9 @@ final class Run {
 
   private boolean hasReturned;
 
+  /** The time that another program gets for the outcome; zero if the handler decides it. */
+  private volatile Duration handedOverFor = Duration.ZERO;
+
   /** Both are null until the handler uses them. */
   private Journal journal;
 
@@ -71,7 +75,9 @@ final class Run {
 
   /** Calls interceptors and handler, and reports the outcome unless they were abandoned. */
   void work() {
+    session.observers.started(task);
     var verdict = verdictSafely();
+    session.observers.ended(task, job.isParked ? null : verdict, beganAt);
     checkpoints.close();
     closeReports();
     boolean isAbandoned;
@@ -133,7 +139,24 @@ final class Run {
     } catch (Throwable e) { // NOPMD - Whatever a handler throws costs only its job.
       return job.lost == null ? Outcomes.failed(job.wire, task.options(), e) : null;
     }
-    return isFinished(result) ? Outcomes.completed(json, result) : null;
+    return isFinished(result) ? returned(result) : null;
+  }
+
+  private Verdict returned(Object result) {
+    return isHandedOver()
+        ? Outcomes.later(handedOverFor)
+        : Outcomes.completed(json, job.wire, result);
+  }
+
+  /** It counts for the present attempt. Interceptors have none. */
+  void handOver(Attempt attempt, Duration within) {
+    if (attempt == null || attempt.isRunning) {
+      handedOverFor = within;
+    }
+  }
+
+  boolean isHandedOver() {
+    return !handedOverFor.isZero();
   }
 
   /** Nobody can see whether code has read its interrupt, so only work from before it counts. */
@@ -294,6 +317,7 @@ final class Run {
       }
       stopSteps(latest);
       latest = new Attempt();
+      handedOverFor = Duration.ZERO;
       return latest;
     } finally {
       session.lock.unlock();
@@ -452,6 +476,7 @@ final class Run {
     }
     var outcome = verdict.redacted(json).of(job.wire);
     if (verdict.failure() != null) {
+      job.failure = new Observers.Failure(verdict.failure(), outcome.getFail().getRetries() <= 0);
       session.failures.write(job.wire, outcome.getFail(), verdict.failure());
     }
     session.report.begin(job, outcome, job.endsAt);

@@ -36,6 +36,7 @@ public final class Runs {
     var request =
         message(RunAddress.of(job.request.getType(), job.request.getId()), name, data)
             .setOrEnqueue(new Enqueuer(client).requestOf(job));
+    request.getRefBuilder().setTenantId(request.getOrEnqueue().getTenantId());
     var answer = client.call(RunsGrpc.getSendToRunMethod(), request.build());
     return new JobRun<>(answer.getKey(), !answer.getEnqueued(), job.resultType);
   }

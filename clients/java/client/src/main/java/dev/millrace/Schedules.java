@@ -5,9 +5,6 @@ import dev.millrace.contract.v1.BackfillScheduleResponse;
 import dev.millrace.contract.v1.GetScheduleRequest;
 import dev.millrace.contract.v1.ListSchedulesRequest;
 import dev.millrace.contract.v1.ListSchedulesResponse;
-import dev.millrace.contract.v1.PauseScheduleRequest;
-import dev.millrace.contract.v1.RemoveScheduleRequest;
-import dev.millrace.contract.v1.ResumeScheduleRequest;
 import dev.millrace.contract.v1.RunScheduleRequest;
 import dev.millrace.contract.v1.RunScheduleResponse;
 import dev.millrace.contract.v1.Schedule;
@@ -63,14 +60,12 @@ public final class Schedules {
 
   /** Stops the times of a schedule; runs go on. Returns false if that has changed nothing. */
   public boolean pause(String id) {
-    var request = PauseScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
-    return client.call(SchedulesGrpc.getPauseScheduleMethod(), request.build()).getChanged();
+    return client.api().pauseSchedule(call -> call.id(id)).changed();
   }
 
   /** Ends a pause. Returns false if it was not paused. */
   public boolean resume(String id) {
-    var request = ResumeScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
-    return client.call(SchedulesGrpc.getResumeScheduleMethod(), request.build()).getChanged();
+    return client.api().resumeSchedule(call -> call.id(id)).changed();
   }
 
   /**
@@ -93,7 +88,6 @@ public final class Schedules {
 
   /** Removes a schedule; runs go on. Returns false if there was none. */
   public boolean remove(String id) {
-    var request = RemoveScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
-    return client.call(SchedulesGrpc.getRemoveScheduleMethod(), request.build()).getRemoved();
+    return client.api().removeSchedule(call -> call.id(id)).removed();
   }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.spi.LoggingEventBuilder;
+import org.slf4j.event.Level;
 
 /** One run of a worker: each job from its arrival until its outcome is settled. */
 final class Session {
@@ -33,6 +33,10 @@ final class Session {
   final Health health;
   final FailureLog failures;
   final Report report;
+  final Observers observers;
+
+  /** One for each task. */
+  final List<Intake> intakes;
 
   /** Ends when the worker stops: it then asks for no more jobs. */
   final Stop demand = new Stop();
@@ -94,6 +98,8 @@ final class Session {
             tasks.stream()
                 .map(task -> task.options().max == null ? options.max : task.options().max)
                 .toList());
+    this.observers = new Observers(this);
+    this.intakes = tasks.stream().map(task -> new Intake(this)).toList();
     this.slots = new Slots(this);
     this.health =
         new Health(
@@ -101,19 +107,19 @@ final class Session {
                 warn("worker-cluster-down").addKeyValue("problem", problem).log("cluster down"));
   }
 
-  LoggingEventBuilder warn(String code) {
-    return describe(LOG.atWarn(), code);
+  LogLine warn(String code) {
+    return describe(Level.WARN, code);
   }
 
-  LoggingEventBuilder error(String code) {
-    return describe(LOG.atError(), code);
+  LogLine error(String code) {
+    return describe(Level.ERROR, code);
   }
 
-  LoggingEventBuilder info(String code) {
-    return describe(LOG.atInfo(), code);
+  LogLine info(String code) {
+    return describe(Level.INFO, code);
   }
 
-  LoggingEventBuilder about(Held job, LoggingEventBuilder line) {
+  LogLine about(Held job, LogLine line) {
     return line.addKeyValue("type", job.wire.getType()).addKeyValue("jobKey", job.wire.getKey());
   }
 
@@ -125,8 +131,8 @@ final class Session {
     return System.nanoTime() - noJournalUntil < 0;
   }
 
-  private LoggingEventBuilder describe(LoggingEventBuilder line, String code) {
-    return line.addKeyValue("code", code).addKeyValue("cluster", client.addresses());
+  private LogLine describe(Level level, String code) {
+    return new LogLine(LOG, level, code).addKeyValue("cluster", client.addresses());
   }
 
   /** Gives free credits away after a change. The session is locked. */
@@ -260,7 +266,8 @@ final class Session {
       var hasSlot = slots.take(job, tasks.get(job.task).lease().toMillis());
       // After its lease another worker may have the job. Begun here, it would run twice.
       job.checkLease();
-      job.isReporting = job.lost != null || demand.isDone() || !hasSlot;
+      job.isReporting =
+          job.lost != null || demand.isDone() || !hasSlot || !intakes.get(job.task).admit(job);
       job.run = job.isReporting ? null : new Run(this, job);
     } finally {
       lock.unlock();
@@ -296,6 +303,10 @@ final class Session {
       task.counts().settled[how.ordinal()]++;
       held.remove(job.wire.getKey());
       slots.leave(job);
+      intakes.get(job.task).settled(job, how);
+      if (how == Ending.FAILED) {
+        observers.failed(job);
+      }
       if (how == Ending.UNKNOWN && demand.isDone()) {
         unconfirmed.add(new JobRef(task.type(), job.wire.getKey()));
       }
@@ -317,8 +328,8 @@ final class Session {
       var isLikelyDone = how == Ending.GONE && problem != null && problem.isMaybeWritten();
       var isTakenAway = how == Ending.GONE && job.lost == Lost.GONE;
       var lost = job.lost == Lost.GONE ? Lost.GONE : Lost.LEASE_ENDED;
-      var level = isTakenAway ? LOG.atInfo() : LOG.atWarn();
-      describe(isLikelyDone ? LOG.atDebug() : level, "worker-job-" + how.label())
+      var level = isTakenAway ? Level.INFO : Level.WARN;
+      describe(isLikelyDone ? Level.DEBUG : level, "worker-job-" + how.label())
           .addKeyValue("type", task.type())
           .addKeyValue("jobKey", job.wire.getKey())
           .addKeyValue("problem", problem == null ? lost : problem.getMessage())

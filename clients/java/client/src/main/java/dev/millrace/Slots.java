@@ -121,6 +121,7 @@ final class Slots {
   boolean beginStay(Held job) {
     if (!job.slot.isTaken
         || session.demand.isDone()
+        || !session.intakes.get(job.task).isWanted()
         || staying[job.task] >= Math.max(session.credits.maxOf(job.task), STAYERS_MIN)) {
       return false;
     }

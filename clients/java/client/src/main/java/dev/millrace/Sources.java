@@ -51,7 +51,14 @@ final class Sources {
     } else {
       for (var task = 0; task < session.tasks.size(); task++) {
         var index = task;
-        running.add(run("source", () -> runAlone(index, source)));
+        running.add(
+            run(
+                "source",
+                () ->
+                    session
+                        .intakes
+                        .get(index)
+                        .serve(session.demand, stop -> runAlone(index, source, stop))));
       }
     }
     return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new));
@@ -100,10 +107,17 @@ final class Sources {
     }
   }
 
-  private void pushOrPoll(int task, Stop stop) {
-    if (new PushSource(session, task, stop).run() != null) {
-      new PollSource(session, task, stop).run();
-    }
+  private void pushOrPoll(int task, Stop end) {
+    session
+        .intakes
+        .get(task)
+        .serve(
+            end,
+            stop -> {
+              if (new PushSource(session, task, stop).run() != null) {
+                new PollSource(session, task, stop).run();
+              }
+            });
   }
 
   /**
@@ -188,21 +202,22 @@ final class Sources {
   }
 
   /** Uses one source and never another. */
-  private void runAlone(int task, Source source) {
+  private void runAlone(int task, Source source, Stop stop) {
     if (source == Source.POLL) {
-      new PollSource(session, task, session.demand).run();
+      new PollSource(session, task, stop).run();
       return;
     }
-    while (!session.demand.isDone()) {
-      var problem = new PushSource(session, task, session.demand).run();
+    while (!stop.isDone()) {
+      var problem = new PushSource(session, task, stop).run();
       if (problem != null) {
         unsupported(task, problem);
-        session.demand.pause(UNSUPPORTED_WAIT_MS);
+        stop.pause(UNSUPPORTED_WAIT_MS);
       }
     }
   }
 
   private void unsupported(int task, MillraceException problem) {
+    session.intakes.get(task).refused(problem.getMessage());
     session
         .error("worker-source-unsupported")
         .addKeyValue("type", session.tasks.get(task).type())

@@ -1,12 +1,6 @@
 package dev.millrace;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonSerializable;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import dev.millrace.contract.v1.JournalEntry;
-import java.io.IOException;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -40,25 +34,6 @@ final class StepResults {
    */
   record Written(String text, String exactType, String change) {}
 
-  /** Inside a map, Jackson would leave out the type ids that the declared type asks for. */
-  private record Typed(Object value, JavaType declared) implements JsonSerializable {
-    @Override
-    public void serialize(JsonGenerator generator, SerializerProvider provider) throws IOException {
-      var type =
-          declared.isContainerType()
-              ? declared
-              : provider.constructSpecializedType(declared, value.getClass());
-      provider.findTypedValueSerializer(type, true, null).serialize(value, generator, provider);
-    }
-
-    @Override
-    public void serializeWithType(
-        JsonGenerator generator, SerializerProvider provider, TypeSerializer types)
-        throws IOException {
-      serialize(generator, provider);
-    }
-  }
-
   private StepResults() {}
 
   /** Throws if the value cannot be written, or not be read as its type. */
@@ -66,18 +41,15 @@ final class StepResults {
     if (value == null) {
       return new Written("", null, null);
     }
-    var declared = json.types().constructType(type);
+    var isUntyped = Object.class.equals(Types.rawOf(type));
     var isTyped = !(type instanceof Class<?> plain) || isOfApplication(plain);
     var result =
-        json
-        .new Result(
-            isTyped ? new Typed(value, declared) : value,
-            !declared.isJavaLangObject() && !isRaw(type));
-    if (declared.isJavaLangObject() || fits(result, value, type)) {
+        json.new Result(isTyped ? json.typed(value, type) : value, !isUntyped && !isRaw(type));
+    if (isUntyped || fits(result, value, type)) {
       return new Written(result.encoded(), null, null);
     }
     var exact = exactClassOf(value, type);
-    if (fits(result, value, narrowed(json, type, exact))) {
+    if (fits(result, value, narrowed(type, exact))) {
       return new Written(result.encoded(), exact, null);
     }
     var change = Differences.between(value, result.readAs(type));
@@ -86,8 +58,7 @@ final class StepResults {
 
   /** What the value of an entry is read as. The journal is locked. */
   static Type typeOf(Journal journal, JournalEntry entry, Type declared) {
-    return narrowed(
-        journal.json, declared, journal.note(EntryNames.typeNote(Entries.Id.of(entry))));
+    return narrowed(declared, journal.note(EntryNames.typeNote(Entries.Id.of(entry))));
   }
 
   private static boolean fits(Json.Result result, Object value, Type type) {
@@ -111,7 +82,7 @@ final class StepResults {
   }
 
   /** A journal can name only a number, or a subclass of a declared class of the application. */
-  private static Type narrowed(Json json, Type type, String exact) {
+  private static Type narrowed(Type type, String exact) {
     if (exact == null || !(type instanceof Class<?> declared)) {
       return type;
     }
@@ -121,8 +92,8 @@ final class StepResults {
           .<Type>map(
               number ->
                   Map.class.isAssignableFrom(declared)
-                      ? json.types().constructParametricType(declared, number, Object.class)
-                      : json.types().constructParametricType(declared, number))
+                      ? Types.generic(declared, number, Object.class)
+                      : Types.generic(declared, number))
           .findFirst()
           .orElse(type);
     }

@@ -1,12 +1,6 @@
 package dev.millrace;
 
-import dev.millrace.contract.v1.ResumeJobTypeRequest;
-import dev.millrace.contract.v1.ResumeProcessInstanceRequest;
-import dev.millrace.contract.v1.ResumeProcessRequest;
-import dev.millrace.contract.v1.SuspendJobTypeRequest;
-import dev.millrace.contract.v1.SuspendProcessInstanceRequest;
-import dev.millrace.contract.v1.SuspendProcessRequest;
-import dev.millrace.contract.v1.SuspensionsGrpc;
+import dev.millrace.api.MillraceApi;
 
 /**
  * Suspends and resumes process instances, processes and job types. Timers, messages, signals and
@@ -15,12 +9,10 @@ import dev.millrace.contract.v1.SuspensionsGrpc;
  * MillraceClient#suspensions()} returns it.
  */
 public final class Suspensions {
-  private final MillraceClient client;
-  private final String tenantId;
+  private final MillraceApi api;
 
-  Suspensions(MillraceClient client, String tenantId) {
-    this.client = client;
-    this.tenantId = tenantId;
+  Suspensions(MillraceApi api) {
+    this.api = api;
   }
 
   /**
@@ -30,9 +22,7 @@ public final class Suspensions {
    *     ErrorCode#FAILED_PRECONDITION} if it is suspended already
    */
   public void suspendInstance(long key, String reason) {
-    var request = SuspendProcessInstanceRequest.newBuilder().setProcessInstanceKey(key);
-    client.call(
-        SuspensionsGrpc.getSuspendProcessInstanceMethod(), request.setReason(reason).build());
+    api.suspendProcessInstance(call -> call.processInstanceKey(key).reason(reason));
   }
 
   /**
@@ -41,8 +31,7 @@ public final class Suspensions {
    * @throws MillraceException with {@link ErrorCode#FAILED_PRECONDITION} if it has none of its own
    */
   public void resumeInstance(long key) {
-    var request = ResumeProcessInstanceRequest.newBuilder().setProcessInstanceKey(key);
-    client.call(SuspensionsGrpc.getResumeProcessInstanceMethod(), request.build());
+    api.resumeProcessInstance(call -> call.processInstanceKey(key));
   }
 
   /**
@@ -52,27 +41,21 @@ public final class Suspensions {
    * @throws MillraceException with {@link ErrorCode#NOT_FOUND} if it is not deployed
    */
   public boolean suspendProcess(String processId, String reason) {
-    var request = SuspendProcessRequest.newBuilder().setProcessId(processId).setTenantId(tenantId);
-    request.setReason(reason);
-    return client.call(SuspensionsGrpc.getSuspendProcessMethod(), request.build()).getChanged();
+    return api.suspendProcess(call -> call.processId(processId).reason(reason)).changed();
   }
 
   /** Ends the suspension of a process. Returns false if it had none. */
   public boolean resumeProcess(String processId) {
-    var request = ResumeProcessRequest.newBuilder().setProcessId(processId).setTenantId(tenantId);
-    return client.call(SuspensionsGrpc.getResumeProcessMethod(), request.build()).getChanged();
+    return api.resumeProcess(call -> call.processId(processId)).changed();
   }
 
   /** Stops the activation of the jobs of a type. Returns false if it was suspended already. */
   public boolean suspendJobType(String jobType, String reason) {
-    var request = SuspendJobTypeRequest.newBuilder().setJobType(jobType).setTenantId(tenantId);
-    request.setReason(reason);
-    return client.call(SuspensionsGrpc.getSuspendJobTypeMethod(), request.build()).getChanged();
+    return api.suspendJobType(call -> call.jobType(jobType).reason(reason)).changed();
   }
 
   /** Ends the suspension of a job type. Returns false if it had none. */
   public boolean resumeJobType(String jobType) {
-    var request = ResumeJobTypeRequest.newBuilder().setJobType(jobType).setTenantId(tenantId);
-    return client.call(SuspensionsGrpc.getResumeJobTypeMethod(), request.build()).getChanged();
+    return api.resumeJobType(call -> call.jobType(jobType)).changed();
   }
 }

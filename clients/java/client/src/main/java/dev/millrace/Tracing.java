@@ -104,7 +104,7 @@ public final class Tracing {
       var outcome = "fail";
       try (var ignored = span.makeCurrent()) {
         var result = next.handle(job);
-        outcome = "complete";
+        outcome = job.isHandedOver() ? "later" : "complete";
         return result;
       } catch (BpmnError e) {
         outcome = "error";

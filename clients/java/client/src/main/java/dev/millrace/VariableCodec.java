@@ -114,7 +114,7 @@ public final class VariableCodec {
    * @throws CodecException if a value cannot be sealed or stored
    */
   public String encode(Object variables) {
-    return new Json(Json.defaultMapper(), this).encode(variables);
+    return new Json(new Jackson2Mapping(Json.defaultMapper()), this).encode(variables);
   }
 
   /**
@@ -123,6 +123,6 @@ public final class VariableCodec {
    * @throws CodecException if a value cannot be opened or loaded
    */
   public <T> T decode(String variables, Class<T> type) {
-    return new Json(Json.defaultMapper(), this).decode(variables, type);
+    return new Json(new Jackson2Mapping(Json.defaultMapper()), this).decode(variables, type);
   }
 }

@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.Set;
+import org.slf4j.LoggerFactory;
 
 /**
  * A Jackson module that refuses to cut a fraction in the places that the client cannot see by
@@ -50,7 +51,14 @@ public final class VariablesModule extends SimpleModule {
     @Override
     public JsonDeserializer<?> modifyDeserializer(
         DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> deserializer) {
-      var primitive = ClassUtil.primitiveType(bean.getBeanClass());
+      var type = bean.getBeanClass();
+      if (Types.isAnnotatedOnlyFor(type, Types.JACKSON_3, Types.JACKSON_2)) {
+        LoggerFactory.getLogger(VariablesModule.class)
+            .warn(
+                "{} has annotations of Jackson 3, which this client ignores. Give it a Jackson3Mapping",
+                type);
+      }
+      var primitive = ClassUtil.primitiveType(type);
       return primitive != null && INTEGERS.contains(primitive)
           ? new Exact(deserializer)
           : deserializer;

@@ -30,9 +30,10 @@ final class WholeValues extends JsonGeneratorDelegate {
           "com.google.common.collect.Multimap",
           "com.google.common.collect.Table",
           "org.json.JSONArray",
-          "org.json.JSONObject");
+          "org.json.JSONObject",
+          "tools.jackson.databind.JsonNode");
 
-  private static final ClassValue<Boolean> IS_OPAQUE =
+  static final ClassValue<Boolean> IS_OPAQUE =
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
@@ -63,7 +64,7 @@ final class WholeValues extends JsonGeneratorDelegate {
     return serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer;
   }
 
-  private static String problem(Object value) {
+  static String problem(Object value) {
     if (Futures.isPromise(value.getClass())) {
       return Futures.problem(value);
     }

@@ -204,6 +204,24 @@ public final class Worker implements AutoCloseable {
       return this;
     }
 
+    /** Adds a listener for failed attempts, including time-outs and results that cannot be sent. */
+    public Builder onFailure(FailureListener listener) {
+      options.failureListeners.add(Objects.requireNonNull(listener));
+      return this;
+    }
+
+    /** Adds a recorder of metrics, such as an {@link OpenTelemetryRecorder}. */
+    public Builder recorder(JobRecorder recorder) {
+      options.recorders.add(Objects.requireNonNull(recorder));
+      return this;
+    }
+
+    /** Gives each job type a circuit breaker of its own. Default: none. */
+    public Builder circuitBreaker(CircuitBreaker settings) {
+      options.circuitBreaker = settings;
+      return this;
+    }
+
     /** Adds a job type. */
     public Builder handle(String type, JobHandler handler) {
       return handle(type, handler, settings -> {});
@@ -220,7 +238,10 @@ public final class Worker implements AutoCloseable {
         JobDefinition<I, O> definition,
         JobDefinition.Handler<I, O> handler,
         Consumer<TaskOptions> customizer) {
-      return handle(definition.type(), definition.inputType, handler::handle, customizer);
+      return handle(
+          definition.type(),
+          job -> handler.handle(job, job.variables(definition.inputType)),
+          customizer);
     }
 
     /** Adds a job type whose variables are read as a type of their own. */
@@ -270,6 +291,57 @@ public final class Worker implements AutoCloseable {
         throw new IllegalStateException("expected a worker with a handler, but it has none");
       }
       return new Worker(this);
+    }
+  }
+
+  /** Whether the worker can get jobs. It makes no call. */
+  public WorkerHealth health() {
+    var problem =
+        session.demand.isDone()
+            ? "the worker is closed"
+            : session
+                .health
+                .problem()
+                .map(why -> "the cluster is down: " + why)
+                .orElseGet(this::sourceProblem);
+    return new WorkerHealth(problem.isEmpty(), problem);
+  }
+
+  private String sourceProblem() {
+    for (var index = 0; index < session.tasks.size(); index++) {
+      var problem = session.intakes.get(index).problem();
+      if (!problem.isEmpty()) {
+        return "the source of '" + session.tasks.get(index).type() + "' " + problem;
+      }
+    }
+    return "";
+  }
+
+  /**
+   * Asks for no more jobs of these types, or of all if none is named. Running handlers go on; jobs
+   * that have not begun go back with all their attempts.
+   *
+   * @throws IllegalArgumentException if the worker has no such type
+   */
+  public void pause(String... types) {
+    setPaused(List.of(types), true);
+  }
+
+  /**
+   * Ends a {@link #pause} of these types, or of all if none is named. An open circuit stays open.
+   */
+  public void resume(String... types) {
+    setPaused(List.of(types), false);
+  }
+
+  private void setPaused(List<String> types, boolean isPaused) {
+    var known = session.tasks.stream().map(Task::type).toList();
+    if (!known.containsAll(types)) {
+      throw new IllegalArgumentException(
+          "expected job types out of " + known + ", but got " + types);
+    }
+    for (var type : types.isEmpty() ? known : types) {
+      session.locked(() -> session.intakes.get(known.indexOf(type)).setPaused(isPaused));
     }
   }
 
@@ -364,7 +436,10 @@ public final class Worker implements AutoCloseable {
   }
 
   private boolean isSettled() {
-    return session.held.isEmpty() && session.givingBack == 0 && session.calls.isEmpty();
+    return session.held.isEmpty()
+        && session.givingBack == 0
+        && session.calls.isEmpty()
+        && session.observers.isIdle();
   }
 
   private List<OpenStream> streams() {

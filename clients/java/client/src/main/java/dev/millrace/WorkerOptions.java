@@ -3,6 +3,7 @@ package dev.millrace;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,6 +23,9 @@ final class WorkerOptions {
   boolean isDry;
 
   TransactionProbe transactions = Optional::empty;
+  final List<JobRecorder> recorders = new ArrayList<>();
+  final List<FailureListener> failureListeners = new ArrayList<>();
+  CircuitBreaker circuitBreaker;
   Source source = Source.AUTO;
   String name = hostName() + "-" + ProcessHandle.current().pid();
   List<String> tenants = List.of();

@@ -77,7 +77,9 @@ class CodecVectorsTest {
     var sleep = NewEntry.newBuilder().setName("Zoë").setSleep(SleepEntry.getDefaultInstance());
     for (var hasJournal : List.of(false, true)) {
       var texts =
-          new Coding(codec.sealTexts(), MAPPER).forJob("{\"customerId\":17}", List.of()).texts;
+          new Coding(codec.sealTexts(), new Jackson2Mapping(MAPPER))
+              .forJob("{\"customerId\":17}", List.of())
+              .texts;
       texts.prepare();
       if (hasJournal) {
         texts.continueJournal();
@@ -118,7 +120,8 @@ class CodecVectorsTest {
   }
 
   private void write(JsonNode vector) throws IOException {
-    var json = new Json(MAPPER, codec).forJob(vector.path("job").asText(), List.of());
+    var json =
+        new Json(new Jackson2Mapping(MAPPER), codec).forJob(vector.path("job").asText(), List.of());
     if (vector.has("failure")) {
       expect(failureOf(vector), () -> json.encode(valueOf(vector)));
       return;
@@ -135,7 +138,7 @@ class CodecVectorsTest {
   void redacts() {
     for (var one : vectors.get("texts")) {
       var wire = codec.encode(Map.of("customerId", 17, "iban", one.get("value").asText()));
-      var json = new Json(MAPPER, codec).forJob(wire, List.of());
+      var json = new Json(new Jackson2Mapping(MAPPER), codec).forJob(wire, List.of());
       json.plainText(wire);
       assertEquals(one.get("redacted").asText(), json.redact(one.get("text").asText()));
     }

@@ -1,18 +1,25 @@
 package dev.millrace.spring;
 
+import dev.millrace.CircuitBreaker;
+import dev.millrace.FailureListener;
 import dev.millrace.Interceptor;
 import dev.millrace.Job;
 import dev.millrace.JobHandler;
+import dev.millrace.JobRecorder;
 import dev.millrace.MillraceClient;
 import dev.millrace.TaskOptions;
 import dev.millrace.Worker;
+import dev.millrace.WorkerHealth;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ObjectProvider;
@@ -20,13 +27,18 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.util.ClassUtils;
 
-/** Runs one worker for all methods with {@link JobWorker}, as long as the application runs. */
-final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered {
+/**
+ * Runs one worker for all methods with {@link JobWorker}, as long as the application runs. It is a
+ * bean.
+ */
+public final class JobWorkers
+    implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered {
   /** After the beans that handlers use have started, and stopped before them. */
   static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 100;
 
@@ -34,7 +46,8 @@ final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClo
   private final MillraceClient client;
   private final ConfigurableListableBeanFactory beans;
   private final ObjectProvider<Interceptor> interceptors;
-  private Worker worker;
+  private volatile Worker worker;
+  private volatile boolean hasNoHandlers;
 
   JobWorkers(
       MillraceProperties.Worker settings,
@@ -45,6 +58,22 @@ final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClo
     this.client = client;
     this.beans = beans;
     this.interceptors = interceptors;
+  }
+
+  /**
+   * The worker, for its health, metrics and pauses. Empty unless the application runs and has a
+   * {@link JobWorker}.
+   */
+  public Optional<Worker> worker() {
+    return Optional.ofNullable(worker);
+  }
+
+  /** An application without handlers has nothing to wait for. */
+  WorkerHealth health() {
+    return worker()
+        .map(Worker::health)
+        .orElseGet(
+            () -> new WorkerHealth(hasNoHandlers, hasNoHandlers ? "" : "the worker does not run"));
   }
 
   @Override
@@ -64,20 +93,41 @@ final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClo
       builder.transactions(new SpringTransactions());
     }
     interceptors.orderedStream().forEach(builder::intercept);
-    var isEmpty = true;
-    for (var name : beans.getBeanNamesForType(Object.class, false, false)) {
-      for (var entry : methodsOf(name).entrySet()) {
-        var annotation = entry.getValue();
-        builder.handle(
-            beans.resolveEmbeddedValue(annotation.value()),
-            handler(name, entry.getKey()),
-            options -> apply(annotation, options));
-        isEmpty = false;
-      }
-    }
-    if (!isEmpty) {
+    beans.getBeanProvider(JobRecorder.class).orderedStream().forEach(builder::recorder);
+    beans.getBeanProvider(FailureListener.class).orderedStream().forEach(builder::onFailure);
+    beans.getBeanProvider(CircuitBreaker.class).ifAvailable(builder::circuitBreaker);
+    hasNoHandlers = addHandlers(builder).isEmpty();
+    if (!hasNoHandlers) {
       worker = builder.start();
     }
+  }
+
+  /**
+   * Returns the job types. A singleton wins over a bean of another scope, whose proxy it may be.
+   */
+  private Set<String> addHandlers(Worker.Builder builder) {
+    var ofSingletons = addHandlers(builder, false, Set.of());
+    var all = addHandlers(builder, true, ofSingletons);
+    all.addAll(ofSingletons);
+    return all;
+  }
+
+  private Set<String> addHandlers(
+      Worker.Builder builder, boolean isOfAllScopes, Set<String> served) {
+    var added = new HashSet<String>();
+    for (var name : beans.getBeanNamesForType(Object.class, isOfAllScopes, false)) {
+      methodsOf(name)
+          .forEach(
+              (method, annotation) -> {
+                var type = beans.resolveEmbeddedValue(annotation.value());
+                if (!served.contains(type)) {
+                  builder.handle(
+                      type, handler(name, method), options -> apply(annotation, options));
+                  added.add(type);
+                }
+              });
+    }
+    return added;
   }
 
   /** The annotated methods of a bean, which need not exist yet. */
@@ -92,7 +142,11 @@ final class JobWorkers implements SmartLifecycle, ApplicationListener<ContextClo
   }
 
   private JobHandler handler(String beanName, Method method) {
-    var parameters = method.getGenericParameterTypes();
+    var beanClass = AutoProxyUtils.determineTargetClass(beans, beanName);
+    var parameters =
+        Arrays.stream(method.getGenericParameterTypes())
+            .map(type -> GenericTypeResolver.resolveType(type, beanClass))
+            .toArray(Type[]::new);
     var own = Arrays.stream(parameters).filter(type -> type != Job.class).count();
     if (own > 1 || parameters.length - own > 1) {
       throw new IllegalStateException(

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.millrace.Authentication;
 import dev.millrace.Interceptor;
+import dev.millrace.JsonMapping;
 import dev.millrace.MillraceClient;
 import dev.millrace.VariableCodec;
 import dev.millrace.VariablesModule;
@@ -15,17 +16,29 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.core.io.support.ResourcePatternResolver;
 
 /**
  * Makes a {@link MillraceClient}, and a worker for all methods with {@link JobWorker}. A bean of
  * type {@link Authentication} replaces that of the environment, and beans of type {@link
- * Interceptor} wrap the methods. Variables are read and written with the {@link ObjectMapper} of
- * the application, if it has one.
+ * Interceptor} wrap the methods. Variables are read and written with the application's mapper of
+ * Jackson 2, or else that of Jackson 3.
  */
-@AutoConfiguration
+@AutoConfiguration(
+    afterName = {
+      "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
+      "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration",
+      "org.springframework.boot.jackson2.autoconfigure.Jackson2AutoConfiguration"
+    })
 @EnableConfigurationProperties(MillraceProperties.class)
+@Import({
+  OptionalLibraries.Jackson3.class,
+  OptionalLibraries.Micrometer.class,
+  OptionalLibraries.Actuator3.class,
+  OptionalLibraries.Actuator4.class
+})
 public class MillraceAutoConfiguration {
   @Bean
   static ConfigurationPropertiesBindHandlerAdvisor millraceDurations(Environment environment) {
@@ -38,7 +51,8 @@ public class MillraceAutoConfiguration {
       MillraceProperties properties,
       ObjectProvider<Authentication> authentication,
       ObjectProvider<VariableCodec> codec,
-      ObjectProvider<ObjectMapper> mapper) {
+      ObjectProvider<ObjectMapper> mapper,
+      ObjectProvider<JsonMapping> mapping) {
     var builder = MillraceClient.builder();
     properties.address().forEach(builder::address);
     if (properties.tenantId() != null) {
@@ -50,6 +64,7 @@ public class MillraceAutoConfiguration {
     authentication.ifAvailable(builder::authentication);
     codec.ifAvailable(builder::codec);
     mapper.ifUnique(own -> builder.objectMapper(forVariables(own)));
+    mapping.ifAvailable(builder::mapping);
     return builder.build();
   }
 

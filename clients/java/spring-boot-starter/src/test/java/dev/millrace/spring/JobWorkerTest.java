@@ -13,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
@@ -20,7 +21,12 @@ import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
 /** An application whose beans work on jobs of a real broker. */
-@SpringBootTest(properties = {"millrace.deploy=classpath:order.bpmn", "shop.job=charge-card"})
+@SpringBootTest(
+    properties = {
+      "millrace.deploy=classpath:order.bpmn",
+      "shop.job=charge-card",
+      "management.health.millrace.enabled=true"
+    })
 class JobWorkerTest {
   record Order(double total) {}
 
@@ -67,11 +73,13 @@ class JobWorkerTest {
   }
 
   @Autowired MillraceClient client;
+  @Autowired HealthIndicator health;
 
   @Test
   void methodsOfBeansWorkOnJobs() {
     var order = NewInstance.of("order").variables(new Order(12));
     assertEquals(new Receipt(15), client.runInstance(order, Receipt.class));
     assertEquals(List.of("charge-card"), Shop.seen);
+    assertEquals("UP", health.health().getStatus().getCode());
   }
 }

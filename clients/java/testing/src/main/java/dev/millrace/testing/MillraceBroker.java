@@ -1,11 +1,11 @@
 package dev.millrace.testing;
 
 import dev.millrace.Authentication;
+import dev.millrace.ErrorCode;
 import dev.millrace.JobRun;
 import dev.millrace.MillraceClient;
+import dev.millrace.MillraceException;
 import dev.millrace.Worker;
-import dev.millrace.contract.v1.AdvanceClockRequest;
-import dev.millrace.contract.v1.CommandsGrpc;
 import dev.millrace.contract.v1.GetRunRequest;
 import dev.millrace.contract.v1.RunRef;
 import dev.millrace.contract.v1.RunState;
@@ -25,8 +25,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
@@ -50,7 +52,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * starts it, such as {@code node /src/millrace/broker/bin/millrace.js}. Default: {@code npx
  * --no-install millrace}.
  */
-public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
+public final class MillraceBroker implements BeforeAllCallback, AfterAllCallback, AutoCloseable {
   /** How long the broker may take to start, and to end. */
   private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
@@ -59,13 +61,30 @@ public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
   private static final Duration SLEEP_TIMEOUT = Duration.ofSeconds(30);
   private static final long POLL_MS = 10;
 
+  /** Limits each wait for the workers in {@link #advanceInSteps}, and the whole call. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
+
+  private static final Duration ADVANCE_TIMEOUT = Duration.ofMinutes(10);
+
+  /** After this time {@link #advance} takes a handler for one that the test blocks on purpose. */
+  private static final Duration BLOCKED_AFTER = Duration.ofSeconds(5);
+
   private static final Pattern ADDRESS = Pattern.compile("\"gateway\":\"([^\"]+)\"");
   private static final String CURE = "Set MILLRACE_BROKER to the command that starts it";
 
   private final Path folder;
   private final String address;
   private final MillraceClient client;
+
+  /** Its calls may wait for the workers. */
+  private final MillraceClient clock;
+
   private Process process;
+
+  /**
+   * Test classes that have begun and not ended. JUnit also calls the extension for each nested one.
+   */
+  private final AtomicInteger openClasses = new AtomicInteger();
 
   private MillraceBroker() {
     try {
@@ -74,11 +93,10 @@ public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
       throw new UncheckedIOException(e);
     }
     address = run("0");
-    client =
-        MillraceClient.builder()
-            .address("grpc://" + address)
-            .authentication(Authentication.none())
-            .build();
+    var builder =
+        MillraceClient.builder().address("grpc://" + address).authentication(Authentication.none());
+    client = builder.build();
+    clock = builder.timeout(ADVANCE_TIMEOUT).build();
   }
 
   /** Starts a broker, and waits until it serves. */
@@ -129,10 +147,42 @@ public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
     }
   }
 
-  /** Moves the clock of the broker. Timers that are due by then fire. */
+  /**
+   * Moves the clock of the broker in one jump. Timers that are due by then fire. Before and after,
+   * it waits until the workers are idle, each time for at most 5 s.
+   */
   public void advance(Duration duration) {
-    var request = AdvanceClockRequest.newBuilder().setDurationMs(duration.toMillis()).build();
-    client.call(CommandsGrpc.getAdvanceClockMethod(), request);
+    var wasIdle = awaitIdle();
+    clock.api().advanceClock(call -> call.duration(duration));
+    if (wasIdle) {
+      awaitIdle();
+    }
+  }
+
+  /**
+   * Moves the clock from one due time to the next, and waits at each until the workers are idle. So
+   * sleeps that follow each other all pass. With zero it only waits.
+   *
+   * @throws MillraceException with {@link ErrorCode#FAILED_PRECONDITION} if they stay busy for 60 s
+   */
+  public void advanceInSteps(Duration duration) {
+    advanceWhenIdle(duration, IDLE_TIMEOUT);
+  }
+
+  private void advanceWhenIdle(Duration duration, Duration limit) {
+    clock.api().advanceClock(call -> call.duration(duration).whenIdle(idle -> idle.timeout(limit)));
+  }
+
+  private boolean awaitIdle() {
+    try {
+      advanceWhenIdle(Duration.ZERO, BLOCKED_AFTER);
+      return true;
+    } catch (MillraceException e) {
+      if (e.code() != ErrorCode.FAILED_PRECONDITION) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Kills the broker, as a crash does, and starts it again at the same address with its data. */
@@ -214,14 +264,22 @@ public final class MillraceBroker implements AfterAllCallback, AutoCloseable {
   }
 
   @Override
+  public void beforeAll(ExtensionContext context) {
+    openClasses.incrementAndGet();
+  }
+
+  @Override
   public void afterAll(ExtensionContext context) {
-    close();
+    if (openClasses.decrementAndGet() <= 0) {
+      close();
+    }
   }
 
   /** Stops the broker and removes its data. */
   @Override
   public void close() {
     client.close();
+    clock.close();
     process.destroy();
     end(process);
     try (var files = Files.walk(folder)) {

@@ -1,0 +1,124 @@
+package dev.millrace;
+
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Spliterator;
+import java.util.StringJoiner;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/**
+ * What the generated package {@code dev.millrace.api} needs of a client. It is not for
+ * applications.
+ *
+ * @hidden
+ */
+public final class ApiCalls {
+  private final MillraceClient client;
+  private final String tenantId;
+  private final Json json;
+
+  ApiCalls(MillraceClient client, String tenantId, Json json) {
+    this.client = client;
+    this.tenantId = tenantId;
+    this.json = json;
+  }
+
+  /** For a message that may name a tenant of its own. */
+  public ApiCalls forTenant(String own) {
+    return own == null || own.isEmpty() ? this : new ApiCalls(client, own, json.forTenant(own));
+  }
+
+  public Optional<String> tenant() {
+    return tenantId.isEmpty() ? Optional.empty() : Optional.of(tenantId);
+  }
+
+  public <Q, A> A send(MethodDescriptor<Q, A> method, Q request) {
+    return client.call(method, request);
+  }
+
+  /** Sends a call that the gateway may hold for {@code waitMs}, or for its default if that is 0. */
+  public <Q, A> A await(MethodDescriptor<Q, A> method, Q request, long waitMs, long defaultMs) {
+    var limit = client.timeout.plusMillis(waitMs > 0 ? waitMs : defaultMs);
+    return client.streams.await(method, request, limit, Repeatable.test(method, request));
+  }
+
+  /** The items of all pages. No page is fetched before its first item is needed. */
+  public static <P, T> Stream<T> items(
+      String firstToken,
+      Function<String, P> fetch,
+      Function<P, String> nextToken,
+      Function<P, List<T>> items) {
+    UnaryOperator<P> next =
+        page -> nextToken.apply(page).isEmpty() ? null : fetch.apply(nextToken.apply(page));
+    return StreamSupport.stream(
+            () -> Stream.iterate(fetch.apply(firstToken), Objects::nonNull, next).spliterator(),
+            Spliterator.ORDERED,
+            false)
+        .flatMap(page -> items.apply(page).stream());
+  }
+
+  public Payload readJson(String text) {
+    return Payload.received(text, false, json);
+  }
+
+  public Payload readVariables(String text) {
+    return Payload.received(text, true, json);
+  }
+
+  public String writeJson(Payload value) {
+    try {
+      return value.text == null ? json.writeValue(value.given) : value.text;
+    } catch (IllegalArgumentException e) {
+      throw new MillraceException(ErrorCode.INVALID_ARGUMENT, "", e.getMessage(), e);
+    }
+  }
+
+  /** Each key is a text that goes with the variables in plain, a list of such, or null. */
+  public String writeVariables(Payload value, Object... keys) {
+    // What has come without envelopes may still have to be sealed.
+    if (value.text != null && !json.hasCodec()) {
+      return value.text;
+    }
+    var texts =
+        Stream.of(keys)
+            .flatMap(key -> key instanceof List<?> list ? list.stream() : Stream.ofNullable(key));
+    return json.writeForCall(
+        value.as(Object.class), true, texts.map(Object::toString).toArray(String[]::new));
+  }
+
+  /** For a field of 32 bits. */
+  public static int shortMillis(Duration duration) {
+    if (duration.abs().compareTo(Duration.ofMillis(Integer.MAX_VALUE)) > 0) {
+      throw invalid("a duration of at most 24 days, but got " + duration);
+    }
+    return (int) duration.toMillis();
+  }
+
+  public static void require(Object value, String name) {
+    if (value == null) {
+      throw invalid(name + ", but it is not set");
+    }
+  }
+
+  public static MillraceException invalid(String expected) {
+    return new MillraceException(ErrorCode.INVALID_ARGUMENT, "", "expected " + expected, null);
+  }
+
+  /** The text of a message, without the fields that are absent. Spaces divide the names. */
+  public static String describe(String type, String names, Object... values) {
+    var text = new StringJoiner(", ", type + "[", "]");
+    var each = names.split(" ");
+    for (var index = 0; index < values.length; index++) {
+      if (values[index] != null) {
+        text.add(each[index] + "=" + values[index]);
+      }
+    }
+    return text.toString();
+  }
+}

@@ -1,0 +1,119 @@
+package dev.millrace;
+
+import java.math.BigInteger;
+import java.util.Set;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.jsontype.TypeDeserializer;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.bean.BeanSerializerBase;
+import tools.jackson.databind.ser.impl.UnknownSerializer;
+import tools.jackson.databind.type.ArrayType;
+
+/** Gives a mapper of Jackson 3 the rules of {@link VariablesModule} and {@link WholeValues}. */
+final class Jackson3Module extends SimpleModule {
+  private static final long serialVersionUID = 1;
+  private static final Set<Class<?>> INTEGERS =
+      Set.of(
+          byte.class,
+          short.class,
+          int.class,
+          long.class,
+          Byte.class,
+          Short.class,
+          Integer.class,
+          Long.class,
+          BigInteger.class);
+
+  Jackson3Module() {
+    super("millrace-variables");
+    setDeserializerModifier(new Readers());
+    setSerializerModifier(new Writers());
+  }
+
+  private static final class Readers extends ValueDeserializerModifier {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public ValueDeserializer<?> modifyDeserializer(
+        DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> reader) {
+      if (INTEGERS.contains(bean.getBeanClass())) {
+        return new Exact(reader);
+      }
+      return Jackson2Types.includes(bean.getBeanClass())
+          ? Jackson2Types.reader(bean.getType())
+          : reader;
+    }
+
+    @Override
+    public ValueDeserializer<?> modifyArrayDeserializer(
+        DeserializationConfig config,
+        ArrayType type,
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> reader) {
+      return INTEGERS.contains(type.getContentType().getRawClass()) ? new Exact(reader) : reader;
+    }
+  }
+
+  /** Jackson reads values that it has buffered with a parser of its own. */
+  private static final class Exact extends DelegatingDeserializer {
+    Exact(ValueDeserializer<?> reader) {
+      super(reader);
+    }
+
+    @Override
+    protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> reader) {
+      return new Exact(reader);
+    }
+
+    @Override
+    public Object deserialize(JsonParser parser, DeserializationContext context) {
+      return super.deserialize(checked(parser), context);
+    }
+
+    @Override
+    public Object deserializeWithType(
+        JsonParser parser, DeserializationContext context, TypeDeserializer types) {
+      return super.deserializeWithType(checked(parser), context, types);
+    }
+
+    private static JsonParser checked(JsonParser parser) {
+      var exact = new Jackson3Numbers(parser);
+      exact.refuseFraction();
+      return exact;
+    }
+  }
+
+  private static final class Writers extends ValueSerializerModifier {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public ValueSerializer<?> modifySerializer(
+        SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> writer) {
+      if (Jackson2Types.includes(bean.getBeanClass())) {
+        return Jackson2Types.writer();
+      }
+      var isBean = writer instanceof BeanSerializerBase || writer instanceof UnknownSerializer;
+      if (!isBean || !WholeValues.IS_OPAQUE.get(bean.getBeanClass())) {
+        return writer;
+      }
+      return new ValueSerializer<>() {
+        @Override
+        public void serialize(Object value, JsonGenerator generator, SerializationContext context) {
+          throw DatabindException.from(generator, WholeValues.problem(value));
+        }
+      };
+    }
+  }
+}

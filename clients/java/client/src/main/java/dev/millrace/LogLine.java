@@ -1,0 +1,42 @@
+package dev.millrace;
+
+import java.util.StringJoiner;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+import org.slf4j.spi.DefaultLoggingEventBuilder;
+import org.slf4j.spi.LoggingEventAware;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/**
+ * A line of the worker's log. Its fields are also in its text, because the usual layouts drop
+ * key-value pairs.
+ */
+final class LogLine {
+  private final LoggingEventBuilder event;
+  private final StringJoiner fields = new StringJoiner(", ", " (", ")");
+
+  /** SLF4J does that by itself for a provider that knows no pairs. */
+  private final boolean needsFields;
+
+  LogLine(Logger logger, Level level, String code) {
+    event = logger.atLevel(level);
+    needsFields =
+        logger instanceof LoggingEventAware || !(event instanceof DefaultLoggingEventBuilder);
+    addKeyValue("code", code);
+  }
+
+  LogLine addKeyValue(String name, Object value) {
+    event.addKeyValue(name, value);
+    fields.add(name + "=" + value);
+    return this;
+  }
+
+  LogLine setCause(Throwable cause) {
+    event.setCause(cause);
+    return this;
+  }
+
+  void log(String message) {
+    event.log(needsFields ? message + fields : message);
+  }
+}

@@ -1,0 +1,145 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.EnqueueJobRequest;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * The column {@code options} of an outbox. It refuses before the commit what a relay would refuse
+ * after it.
+ */
+final class OutboxOptions {
+  /** Leaves a relay the time for a few tries. */
+  private static final long KEEP_MS_MIN = 600_000;
+
+  private static final int TAGS_MAX = 10;
+  private static final long TIME_MS_END = Instant.parse("+10000-01-01T00:00:00Z").toEpochMilli();
+  private static final Pattern TAG = Pattern.compile("[A-Za-z][\\w\\-:.]{0,99}");
+  private static final Pattern SEQUENCE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,200}");
+  private static final Pattern QUEUE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,100}");
+
+  private final Map<String, Object> members = new LinkedHashMap<>();
+
+  private OutboxOptions(String tenantId) {
+    text("tenantId", tenantId);
+  }
+
+  static String of(NewJob<?> job, String tenantId) {
+    var wire = job.request;
+    var options = wire.getOptions();
+    checkRanges(wire);
+    checkRun(wire);
+    return new OutboxOptions(tenantId)
+        .text("id", wire.getId())
+        .keep(wire.hasKeepIdMs(), wire.getKeepIdMs())
+        .put("attempts", options.hasAttempts(), options.getAttempts())
+        .put("priority", options.getPriority() != 0, options.getPriority())
+        .time("backoffFromMs", options.hasBackoffFromMs(), options.getBackoffFromMs())
+        .time("backoffToMs", options.hasBackoffToMs(), options.getBackoffToMs())
+        .time("delayMs", wire.getDelayMs() != 0, wire.getDelayMs())
+        .put("onExhausted", options.getFailWhenExhausted(), "fail")
+        .time("keepCompletedMs", options.hasKeepCompletedMs(), options.getKeepCompletedMs())
+        .time("keepFailedMs", options.hasKeepFailedMs(), options.getKeepFailedMs())
+        .put(
+            "ifExists",
+            wire.hasIfExists(),
+            wire.getIfExists().name().replace("IF_EXISTS_", "").toLowerCase(Locale.ROOT))
+        .time("atMs", wire.hasAtMs(), wire.getAtMs())
+        .put("tags", wire.hasTags(), wire.getTags().getValuesList())
+        .text("sequence", wire.getSequence())
+        .text("queue", wire.getQueue())
+        .json();
+  }
+
+  static String of(NewInstance instance, String tenantId) {
+    expect(
+        instance.processDefinitionKey == 0
+            && instance.tags.isEmpty()
+            && instance.requestId.isEmpty(),
+        "an instance by its process id, without tags and requestId, which the relay sets");
+    return new OutboxOptions(tenantId)
+        .put("version", instance.version != -1, instance.version)
+        .text("businessId", instance.businessId)
+        .json();
+  }
+
+  static String of(Message message, String tenantId) {
+    return new OutboxOptions(tenantId)
+        .text("id", message.id)
+        .text("correlationKey", message.correlationKey)
+        .keep(!message.timeToLive.isZero(), message.timeToLive.toMillis())
+        .json();
+  }
+
+  private static void checkRanges(EnqueueJobRequest.Builder job) {
+    var options = job.getOptions();
+    expect(
+        job.getDebounceMs() == 0 && !job.hasDebounceMaxMs(),
+        "a job without a debounce, because the broker does not keep its id");
+    expect(!options.hasAttempts() || options.getAttempts() >= 1, "at least 1 attempt");
+    expect(options.getBackoffFromMs() <= options.getBackoffToMs(), "a backoff that rises");
+    expect(
+        !job.hasQueue() || QUEUE.matcher(job.getQueue()).matches(),
+        "a queue of 1 to 100 characters without control characters");
+  }
+
+  private static void checkRun(EnqueueJobRequest.Builder job) {
+    expect(
+        !job.hasSequence() || SEQUENCE.matcher(job.getSequence()).matches(),
+        "a sequence of 1 to 200 characters without control characters");
+    expect(
+        !job.hasSequence() || job.getId().isEmpty(),
+        "an id or a sequence, but there are both: use a tag in place of the id");
+    expect(
+        !job.hasIfExists() || !job.getId().isEmpty(),
+        "an id to which ifExists applies, but there is none");
+    // The relay adds a tag where no id tells a repeat.
+    var isTagged =
+        job.getOptions().getFailWhenExhausted() || job.hasIfExists() || job.hasSequence();
+    var tagsMax = isTagged ? TAGS_MAX - 1 : TAGS_MAX;
+    var tags = job.getTags().getValuesList();
+    expect(
+        tags.size() <= tagsMax && tags.stream().allMatch(TAG.asMatchPredicate()),
+        "at most "
+            + tagsMax
+            + " tags of up to 100 letters, digits and '_-:.', beginning with a letter");
+  }
+
+  static void expect(boolean holds, String what) {
+    if (!holds) {
+      throw ApiCalls.invalid(what);
+    }
+  }
+
+  private OutboxOptions keep(boolean isSet, long ms) {
+    expect(
+        !isSet || ms >= KEEP_MS_MIN,
+        "the id to be kept for at least 10 minutes, to detect a repeat, but got " + ms + " ms");
+    return time("keepMs", isSet, ms);
+  }
+
+  private OutboxOptions time(String name, boolean isSet, long ms) {
+    expect(
+        ms >= 0 && ms < TIME_MS_END, name + " from 0 and below " + TIME_MS_END + ", but got " + ms);
+    return put(name, isSet, ms);
+  }
+
+  private OutboxOptions text(String name, String value) {
+    return put(name, value != null && !value.isEmpty(), value);
+  }
+
+  /** Defaults are left out, so that a relay which lacks an option can send the row. */
+  private OutboxOptions put(String name, boolean isSet, Object value) {
+    if (isSet) {
+      members.put(name, value);
+    }
+    return this;
+  }
+
+  private String json() {
+    return Tree.text(members);
+  }
+}

@@ -1,0 +1,263 @@
+package dev.millrace.testing;
+
+import dev.millrace.contract.gateway.PublishMessageRequest;
+import dev.millrace.contract.v1.EntryFailure;
+import dev.millrace.contract.v1.EntryKind;
+import dev.millrace.contract.v1.JournalEntry;
+import dev.millrace.contract.v1.JournalState;
+import dev.millrace.contract.v1.NewEntry;
+import dev.millrace.contract.v1.SendToRunRequest;
+import dev.millrace.contract.v1.WriteJournalRequest;
+import dev.millrace.contract.v1.WriteJournalResponse;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * The broker's side of one job's journal. "The broker's side" in the worker protocol has the rules.
+ */
+final class MemoryJournal {
+  private static final String INTERNAL = "millrace:";
+  private static final JournalEntry NOTHING = JournalEntry.getDefaultInstance();
+
+  private record Open(NewEntry entry, long dueMs) {}
+
+  /** The first result that has come while a receive was open, and its {@link System#nanoTime}. */
+  private record Overtaker(int position, long at) {}
+
+  final MemoryCalls calls;
+  private final MemoryRuns runs;
+  private final List<SendToRunRequest> mailbox;
+  private final Runnable onSettled;
+  private final JournalState.Builder state = JournalState.newBuilder();
+
+  /** An id is an entry that has only its kind, name and occurrence. */
+  private final Set<JournalEntry> ids = new HashSet<>();
+
+  private final Map<JournalEntry, Open> open = new LinkedHashMap<>();
+  private final Map<JournalEntry, Overtaker> overtaken = new HashMap<>();
+  private boolean hasProgress;
+  private boolean hasUndos;
+
+  /** The last entry is a failed try, so the sleep that follows is no result. */
+  private boolean isRetrying;
+
+  MemoryJournal(MemoryRuns runs, List<SendToRunRequest> mailbox, Runnable onSettled) {
+    this.runs = runs;
+    this.mailbox = mailbox;
+    this.onSettled = onSettled;
+    this.calls = new MemoryCalls(runs, this::settle);
+  }
+
+  static JournalEntry valued(String variables) {
+    return JournalEntry.newBuilder().setValue(variables.isEmpty() ? "{}" : variables).build();
+  }
+
+  static JournalEntry failed(String type, String message) {
+    return JournalEntry.newBuilder()
+        .setFailure(EntryFailure.newBuilder().setType(type).setMessage(message))
+        .build();
+  }
+
+  Optional<String> header() {
+    var whole = state.clone();
+    open.keySet().stream()
+        .filter(id -> id.getKind() == EntryKind.ENTRY_KIND_CALL)
+        .forEach(id -> whole.getOpenBuilder().addEntries(id));
+    return ids.isEmpty()
+        ? Optional.empty()
+        : Optional.of(Base64.getEncoder().encodeToString(whole.build().toByteArray()));
+  }
+
+  WriteJournalResponse.Builder write(WriteJournalRequest request) {
+    var known = request.getKnown();
+    for (var entry : request.getEntriesList()) {
+      var id = idOf(entry);
+      if (!entry.hasRestart()
+          && !ids.contains(id)
+          && (!entry.hasCallAll() || calls.addPart(id, entry.getCallAll()))) {
+        add(id, entry);
+        loseRaces(entry, known);
+      }
+    }
+    deliver(request.getPark() && known == state.getSettledCount());
+    settleDue();
+    state.setParkDelayMs(Math.max(state.getParkDelayMs(), request.getResumeWithParkDelayMs()));
+    var news = state.getSettledList().subList(known, state.getSettledCount());
+    return WriteJournalResponse.newBuilder()
+        .addAllSettled(news)
+        .setParked(request.getPark() && news.isEmpty());
+  }
+
+  private static JournalEntry idOf(NewEntry entry) {
+    var kind = EntryKind.ENTRY_KIND_STEP;
+    if (entry.hasSleep()) {
+      kind = EntryKind.ENTRY_KIND_SLEEP;
+    } else if (entry.hasWait() || entry.hasReceive()) {
+      kind = EntryKind.ENTRY_KIND_WAIT;
+    } else if (entry.hasCall() || entry.hasCallAll()) {
+      kind = EntryKind.ENTRY_KIND_CALL;
+    }
+    return JournalEntry.newBuilder()
+        .setKind(kind)
+        .setName(entry.getName())
+        .setOccurrence(entry.getOccurrence())
+        .build();
+  }
+
+  private void add(JournalEntry id, NewEntry entry) {
+    ids.add(id);
+    open.put(id, new Open(entry, dueMsOf(entry)));
+    var step = entry.getStep();
+    hasUndos |= entry.hasUndo();
+    hasProgress |= !entry.hasSleep() && !step.hasFailure() && !entry.getName().startsWith(INTERNAL);
+    if (id.getKind() == EntryKind.ENTRY_KIND_STEP) {
+      var end = JournalEntry.newBuilder().setValue(step.getValue()).setHasUndo(step.getHasUndo());
+      settle(id, (step.hasFailure() ? end.setFailure(step.getFailure()) : end).build());
+    } else if (entry.hasWait()) {
+      runs.offerKept(this::offer);
+    } else if (entry.hasCall()) {
+      calls.start(id, entry.getCall());
+    } else if (entry.hasCallAll()) {
+      calls.startAll(id, entry.getCallAll());
+    }
+  }
+
+  private long dueMsOf(NewEntry entry) {
+    if (entry.hasSleep()) {
+      return Math.max(
+          entry.getSleep().getUntilMs(), runs.nowMs() + entry.getSleep().getDurationMs());
+    }
+    if (entry.getWait().hasTimeoutMs()) {
+      return runs.nowMs() + entry.getWait().getTimeoutMs();
+    }
+    if (entry.getReceive().hasTimeoutMs()) {
+      return runs.nowMs() + entry.getReceive().getTimeoutMs();
+    }
+    return entry.getCall().hasTimeoutMs()
+        ? runs.nowMs() + entry.getCall().getTimeoutMs()
+        : MemoryRuns.NEVER;
+  }
+
+  long nextDueMs() {
+    return open.values().stream().mapToLong(Open::dueMs).min().orElse(MemoryRuns.NEVER);
+  }
+
+  void settleDue() {
+    for (var id : openIds(one -> one.dueMs() <= runs.nowMs())) {
+      settle(
+          id,
+          id.getKind() == EntryKind.ENTRY_KIND_CALL
+              ? failed("TimeoutError", "The called job has not ended within its timeout")
+              : NOTHING);
+      calls.cancel(id);
+    }
+  }
+
+  /** Returns whether a wait has taken the message. */
+  boolean offer(PublishMessageRequest message) {
+    var taker = openIds(one -> waitsFor(one.entry(), message)).stream().findFirst();
+    taker.ifPresent(id -> settle(id, valued(message.getVariables())));
+    return taker.isPresent();
+  }
+
+  private static boolean waitsFor(NewEntry entry, PublishMessageRequest message) {
+    var wait = entry.getWait();
+    var name = wait.getMessageName().isEmpty() ? entry.getName() : wait.getMessageName();
+    return entry.hasWait()
+        && name.equals(message.getName())
+        && wait.getCorrelationKey().equals(message.getCorrelationKey());
+  }
+
+  /**
+   * Gives a message to a receive that nothing has overtaken, or to any if the handler knows all
+   * results and still waits.
+   */
+  void deliver(boolean isIdle) {
+    for (var id : openIds(one -> one.entry().hasReceive())) {
+      var names = open.get(id).entry().getReceive().getNamesList();
+      var message =
+          mailbox.stream().filter(one -> names.contains(one.getName())).findFirst().orElse(null);
+      if (message != null && (isIdle || !overtaken.containsKey(id))) {
+        mailbox.remove(message);
+        var value = MemoryRun.objectOf("").put("name", message.getName());
+        settle(id, valued(value.set("data", MemoryRun.objectOf(message.getData())).toString()));
+        return;
+      }
+    }
+  }
+
+  private void loseRaces(NewEntry begun, int known) {
+    var beganAt =
+        System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(begun.getStep().getDurationMs());
+    Map.copyOf(overtaken)
+        .forEach(
+            (id, first) -> {
+              if (first.position() < known
+                  && first.at() - beganAt <= 0
+                  && !begun.getName().startsWith(INTERNAL)) {
+                settle(
+                    id,
+                    failed(
+                        "Lost",
+                        "Another branch went on while this receive waited. It has taken no message"));
+              }
+            });
+  }
+
+  private void settle(JournalEntry id, JournalEntry end) {
+    if (open.remove(id) == null) {
+      return;
+    }
+    overtaken.remove(id);
+    var isRetried = end.hasFailure() && "{\"retried\":true}".equals(end.getValue());
+    if (!isRetried
+        && !isRetrying
+        && !id.getName().startsWith(INTERNAL)
+        && !"Lost".equals(end.getFailure().getType())) {
+      var first = new Overtaker(state.getSettledCount(), System.nanoTime());
+      openIds(one -> one.entry().hasReceive())
+          .forEach(receive -> overtaken.putIfAbsent(receive, first));
+    }
+    isRetrying = isRetried;
+    state.addSettled(id.toBuilder().mergeFrom(end));
+    onSettled.run();
+  }
+
+  private List<JournalEntry> openIds(Predicate<Open> fits) {
+    return open.keySet().stream().filter(id -> fits.test(open.get(id))).toList();
+  }
+
+  /** Whether the run has got further since the last question, which renews its attempts. */
+  boolean takeProgress() {
+    var had = hasProgress;
+    hasProgress = false;
+    return had;
+  }
+
+  /** Drops the open entries, and cancels what they have called. */
+  void withdraw() {
+    var dropped = List.copyOf(open.keySet());
+    open.clear();
+    dropped.forEach(calls::cancel);
+  }
+
+  /** Returns false if the handler has announced no undo. */
+  boolean beginUndo() {
+    if (hasUndos) {
+      withdraw();
+      state
+          .setUndoing(true)
+          .addSettled(
+              idOf(NewEntry.newBuilder().setName(INTERNAL + "undoing").setOccurrence(1).build()));
+    }
+    return hasUndos;
+  }
+}

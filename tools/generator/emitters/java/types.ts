@@ -1,0 +1,130 @@
+/** The classes of messages and enums. What is sent has fluent setters, and what is received has accessors. */
+import type { Enum, Field, Message } from '../../model.ts';
+import { accessor, block, javadoc, memberName, spaced, wireClass } from './source.ts';
+import { javaValue } from './values.ts';
+
+/** The broker matches these in plain, so the codec checks that they show no sealed value. */
+const MATCHED = new Set(['id', 'name', 'signal_name', 'correlation_key', 'message_id', 'business_id', 'error_code', 'sequence', 'tags']);
+
+const own = (field: Field): string => `this.${memberName(field.name)}`;
+const isOptional = (field: Field): boolean => (field.hasPresence || field.zeroIsAbsent) && !field.isRequired && !field.isList;
+/** Enums travel as numbers, which may be unknown. */
+const wireAccessor = (field: Field): string => accessor(field) + (field.type.kind === 'enum' ? 'Value' : '');
+const storedType = (field: Field): string => (field.isList ? `List<${javaValue(field.type).boxed}>` : javaValue(field.type).boxed);
+
+function converting(field: Field, value: string, convert: (value: string) => string): string {
+  if (!field.isList) return convert(value);
+  return convert('each') === 'each' ? `List.copyOf(${value})` : `${value}.stream().map(each -> ${convert('each')}).toList()`;
+}
+
+export function enumClass({ name, doc, values }: Enum): string[] {
+  const constant = (value: Enum['values'][number]): string => value.name.toUpperCase().replace(/^\d/, '_$&');
+  const cases = (subject: string, lines: readonly string[]): string[] => block(`return switch (${subject})`, lines).with(-1, '};');
+  const members = [
+    [
+      ...values.flatMap((value) => [...javadoc(value.doc), `${constant(value)},`]),
+      '/** A value of a newer broker. It cannot be sent. */',
+      'UNRECOGNIZED;',
+    ],
+    block(
+      `static ${name} fromWire(int number)`,
+      cases('number', [...values.map((value) => `case ${value.number} -> ${constant(value)};`), 'default -> UNRECOGNIZED;']),
+    ),
+    block(
+      'int toWire()',
+      cases('this', [
+        ...values.map((value) => `case ${constant(value)} -> ${value.number};`),
+        `case UNRECOGNIZED -> throw ApiCalls.invalid("a known ${name}, but got UNRECOGNIZED");`,
+      ]),
+    ),
+  ];
+  return [...javadoc(doc), ...block(`public enum ${name}`, spaced(members))];
+}
+
+export function messageClass(message: Message): string[] {
+  const { name, fields, isSent, isReceived } = message;
+  const members = [
+    fields.map((field) => `private ${isSent ? '' : 'final '}${storedType(field)} ${memberName(field.name)};`),
+    isSent ? ['/** Makes one in which nothing is set. */', `public ${name}() {}`] : [],
+    isReceived ? block(`${name}(${wireClass(message.wire)} wire, ApiCalls calls)`, fields.map(reading)) : [],
+    ...fields.flatMap((field) => [isReceived ? getter(message, field) : [], ...(isSent ? setters(message, field) : [])]),
+    isSent ? toWire(message) : [],
+    ...valueMethods(message),
+  ];
+  return [...javadoc(message.doc), ...block(`public final class ${name}`, spaced(members))];
+}
+
+function reading(field: Field): string {
+  const raw = `wire.get${wireAccessor(field)}${field.isList ? 'List' : ''}()`;
+  const value = converting(field, raw, javaValue(field.type).fromWire);
+  const isPresent = field.hasPresence ? `wire.has${accessor(field)}()` : `${raw} != 0`;
+  return `${own(field)} = ${isOptional(field) ? `${isPresent} ? ${value} : null` : value};`;
+}
+
+function getter({ isSent }: Message, field: Field): string[] {
+  const { type, boxed, zero } = javaValue(field.type);
+  const value = isSent ? `${own(field)} == null ? ${field.isList ? 'List.of()' : zero} : ${own(field)}` : own(field);
+  const [shown, result] = isOptional(field)
+    ? [`Optional<${boxed}>`, `Optional.ofNullable(${own(field)})`]
+    : [field.isList ? storedType(field) : type, value];
+  return [...javadoc(field.doc), ...block(`public ${shown} ${memberName(field.name)}()`, [`return ${result};`])];
+}
+
+function setters(message: Message, field: Field): string[][] {
+  const name = memberName(field.name);
+  const { type, boxed } = javaValue(field.type);
+  const rivals = message.fields.filter((other) => other !== field && field.oneof !== undefined && other.oneof === field.oneof);
+  const doc = field.isRequired && !field.doc.join(' ').includes('Required') ? [...field.doc, 'Required.'] : field.doc;
+  const setter = (parameter: string, value: string, ...after: string[]): string[] => [
+    ...javadoc(doc),
+    ...block(`public ${message.name} ${name}(${parameter})`, [
+      `${own(field)} = ${value};`,
+      ...after,
+      ...rivals.map((other) => `${own(other)} = null;`),
+      'return this;',
+    ]),
+  ];
+  if (type === 'Payload')
+    return [
+      field.isList
+        ? setter('Collection<?> values', 'values.stream().map(Payload::of).toList()')
+        : setter('Object value', 'Payload.of(value)'),
+    ];
+  if (field.isList) return [setter(`Collection<${boxed}> values`, 'List.copyOf(values)'), setter(`${boxed}... values`, 'List.of(values)')];
+  const inPlace =
+    field.type.kind === 'message' ? setter(`Consumer<${type}> settings`, `new ${type}()`, `settings.accept(${own(field)});`) : [];
+  return [setter(`${type} value`, 'value'), inPlace];
+}
+
+function toWire(message: Message): string[] {
+  const { name, fields } = message;
+  const tenant = fields.find((field) => field.isTenant);
+  const keys = fields
+    .filter((field) => MATCHED.has(field.name) && javaValue(field.type).type === 'String')
+    .map((field) => `, ${own(field)}`);
+  const writing = (field: Field): string[] => {
+    const set = (value: string): string => `wire.${field.isList ? 'addAll' : 'set'}${wireAccessor(field)}(${value});`;
+    if (field === tenant) return [`calls.tenant().ifPresent(wire::set${accessor(field)});`];
+    const statement = set(converting(field, own(field), (value) => javaValue(field.type).toWire(value, keys.join(''))));
+    if (field.isRequired) return [`ApiCalls.require(${own(field)}, "${memberName(field.name)} of ${name}");`, statement];
+    if (field.isSentEmpty) return [set(`(${own(field)} == null ? new ${storedType(field)}() : ${own(field)}).toWire(calls).build()`)];
+    return block(`if (${own(field)} != null)`, [statement]);
+  };
+  return block(`${wireClass(message.wire)}.Builder toWire(ApiCalls ${tenant ? 'outer' : 'calls'})`, [
+    ...(tenant ? [`var calls = outer.forTenant(${own(tenant)});`] : []),
+    `var wire = ${wireClass(message.wire)}.newBuilder();`,
+    ...fields.flatMap(writing),
+    'return wire;',
+  ]);
+}
+
+function valueMethods({ name, fields }: Message): string[][] {
+  const names = fields.map((field) => memberName(field.name));
+  const override = (head: string, value: string): string[] => ['@Override', ...block(`public ${head}`, [`return ${value};`])];
+  return [
+    block('private Object[] fieldValues()', [`return new Object[] {${names.join(', ')}};`]),
+    override('boolean equals(Object other)', `other instanceof ${name} same && Arrays.deepEquals(fieldValues(), same.fieldValues())`),
+    override('int hashCode()', 'Arrays.deepHashCode(fieldValues())'),
+    override('String toString()', `ApiCalls.describe("${name}", "${names.join(' ')}", fieldValues())`),
+  ];
+}
