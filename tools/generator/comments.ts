@@ -15,6 +15,7 @@ const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/^JSON text of an object/g, 'An object'],
   [/(the )?JSON text of an object/g, 'an object'],
   [/,? as JSON text/g, ''],
+  [/(?<=: )JSON text of /g, ''],
   [/^JSON text of (the|its) /g, 'The '],
 ];
 

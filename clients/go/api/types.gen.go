@@ -1425,8 +1425,7 @@ type ProcessInstanceFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -1453,8 +1452,7 @@ type IncidentFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -1619,8 +1617,7 @@ type BatchOperationFilter struct {
 	// In this state.
 	State BatchOperationState
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -1680,8 +1677,7 @@ type BatchItemFilter struct {
 	// In this state.
 	State BatchItemState
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -3356,8 +3352,7 @@ type ElementInstanceFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -3548,8 +3543,7 @@ type JobFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -3657,8 +3651,7 @@ type JobProgressFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -3733,8 +3726,7 @@ type JobLogFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -3812,8 +3804,7 @@ type JournalEntryFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -3924,8 +3915,7 @@ type UserTaskFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 
@@ -4056,8 +4046,7 @@ type ProcessDefinitionFilter struct {
 	// default.
 	TenantID string
 
-	// Further conditions: JSON text of a filter of the REST API, with operators such as $gt, $in and
-	// $or.
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
 	Conditions any
 }
 

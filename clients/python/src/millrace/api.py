@@ -1009,9 +1009,7 @@ class ProcessInstanceFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1033,9 +1031,7 @@ class IncidentFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1097,9 +1093,7 @@ class BatchOperationFilter:
     state: BatchOperationState | None = None
     """In this state."""
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1135,9 +1129,7 @@ class BatchItemFilter:
     state: BatchItemState | None = None
     """In this state."""
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2094,9 +2086,7 @@ class ElementInstanceFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2210,9 +2200,7 @@ class JobFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2282,9 +2270,7 @@ class JobProgressFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2332,9 +2318,7 @@ class JobLogFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2384,9 +2368,7 @@ class JournalEntryFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2458,9 +2440,7 @@ class UserTaskFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2542,9 +2522,7 @@ class ProcessDefinitionFilter:
     default.
     """
     conditions: Any = None
-    """Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    `$or`.
-    """
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

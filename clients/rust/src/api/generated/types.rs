@@ -2208,8 +2208,7 @@ pub struct ProcessInstanceFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -2283,8 +2282,7 @@ impl ProcessInstanceFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -2309,8 +2307,7 @@ pub struct IncidentFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -2363,8 +2360,7 @@ impl IncidentFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -2643,8 +2639,7 @@ pub struct ResumeBatchOperationResponse {
 pub struct BatchOperationFilter {
     /// In this state.
     pub state: Option<BatchOperationState>,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -2661,8 +2656,7 @@ impl BatchOperationFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -2768,8 +2762,7 @@ pub struct BatchItemFilter {
     pub batch_operation_key: Option<i64>,
     /// In this state.
     pub state: Option<BatchItemState>,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -2793,8 +2786,7 @@ impl BatchItemFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -5625,8 +5617,7 @@ pub struct ElementInstanceFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -5672,8 +5663,7 @@ impl ElementInstanceFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -5915,8 +5905,7 @@ pub struct JobFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -5962,8 +5951,7 @@ impl JobFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -6085,8 +6073,7 @@ pub struct JobProgressFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -6118,8 +6105,7 @@ impl JobProgressFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -6219,8 +6205,7 @@ pub struct JobLogFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -6252,8 +6237,7 @@ impl JobLogFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -6355,8 +6339,7 @@ pub struct JournalEntryFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -6395,8 +6378,7 @@ impl JournalEntryFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -6520,8 +6502,7 @@ pub struct UserTaskFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -6588,8 +6569,7 @@ impl UserTaskFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);
@@ -6740,8 +6720,7 @@ pub struct ProcessDefinitionFilter {
     /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
     /// default.
     pub tenant_id: String,
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     pub conditions: Json,
 }
 
@@ -6773,8 +6752,7 @@ impl ProcessDefinitionFilter {
         self
     }
 
-    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-    /// `$or`.
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
     #[must_use]
     pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
         self.conditions = Json::of(conditions);

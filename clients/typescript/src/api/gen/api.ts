@@ -1706,10 +1706,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -1730,10 +1727,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -1847,10 +1841,7 @@ export declare namespace Api {
   export interface BatchOperationFilter {
     /** In this state. */
     readonly state?: BatchOperationState | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -1892,10 +1883,7 @@ export declare namespace Api {
     readonly batchOperationKey?: KeyInput | undefined;
     /** In this state. */
     readonly state?: BatchItemState | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -3228,10 +3216,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -3366,10 +3351,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -3446,10 +3428,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -3504,10 +3483,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -3564,10 +3540,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -3646,10 +3619,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 
@@ -3742,10 +3712,7 @@ export declare namespace Api {
      * default.
      */
     readonly tenantId?: string | undefined;
-    /**
-     * Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and
-     * `$or`.
-     */
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
     readonly conditions?: unknown;
   }
 

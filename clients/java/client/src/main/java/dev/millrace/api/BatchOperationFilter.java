@@ -19,10 +19,7 @@ public final class BatchOperationFilter {
     return this;
   }
 
-  /**
-   * Further conditions: JSON text of a filter of the REST API, with operators such as {@code $gt}, {@code $in} and
-   * {@code $or}.
-   */
+  /** Further conditions: a filter of the REST API, with operators such as {@code $gt}, {@code $in} and {@code $or}. */
   public BatchOperationFilter conditions(Object value) {
     this.conditions = Payload.of(value);
     return this;

@@ -36,10 +36,7 @@ public final class ProcessDefinitionFilter {
     return this;
   }
 
-  /**
-   * Further conditions: JSON text of a filter of the REST API, with operators such as {@code $gt}, {@code $in} and
-   * {@code $or}.
-   */
+  /** Further conditions: a filter of the REST API, with operators such as {@code $gt}, {@code $in} and {@code $or}. */
   public ProcessDefinitionFilter conditions(Object value) {
     this.conditions = Payload.of(value);
     return this;
