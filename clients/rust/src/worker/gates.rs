@@ -38,24 +38,24 @@ impl Monitor {
     }
 
     fn set_paused(&self, job_type: &str, is_paused: bool) -> Result<(), Error> {
-        let mut types = self.types.lock().expect("no call panics here");
+        let mut types = self.0.types.lock().expect("no call panics here");
         let unknown = || Error::invalid(format!("expected a job type of the worker, but it has no handler for '{job_type}'"));
         let task = types.iter().position(|(name, _)| name == job_type).ok_or_else(unknown)?;
         types[task].1 = is_paused;
-        if let Some(session) = self.session.get() {
+        if let Some(session) = self.0.session.get() {
             session.set_paused(task, is_paused);
         }
         Ok(())
     }
 
     pub(super) fn add_type(&self, job_type: &str) {
-        self.types.lock().expect("no call panics here").push((job_type.to_owned(), false));
+        self.0.types.lock().expect("no call panics here").push((job_type.to_owned(), false));
     }
 
     pub(super) fn attach(&self, session: &Arc<Session>) {
-        let types = self.types.lock().expect("no call panics here");
+        let types = self.0.types.lock().expect("no call panics here");
         (0..types.len()).filter(|&task| types[task].1).for_each(|task| session.set_paused(task, true));
-        self.session.get_or_init(|| session.clone());
+        self.0.session.get_or_init(|| session.clone());
     }
 }
 

@@ -77,15 +77,18 @@ pub struct Settled {
 
 /// Reads the figures and the health of a worker, and pauses its job types.
 #[derive(Clone, Default)]
-pub struct Monitor {
-    pub(super) session: Arc<OnceLock<Arc<Session>>>,
+pub struct Monitor(pub(super) Arc<Monitored>);
+
+#[derive(Default)]
+pub(super) struct Monitored {
+    pub(super) session: OnceLock<Arc<Session>>,
     /// The job types in the order of their tasks, and whether each is paused.
-    pub(super) types: Arc<Mutex<Vec<(String, bool)>>>,
+    pub(super) types: Mutex<Vec<(String, bool)>>,
 }
 
 impl Monitor {
     /// The figures of this moment. They are empty before the worker runs.
     pub fn metrics(&self) -> Metrics {
-        self.session.get().map(|session| session.metrics()).unwrap_or_default()
+        self.0.session.get().map(|session| session.metrics()).unwrap_or_default()
     }
 }

@@ -33,7 +33,7 @@ pub(super) enum Service {
 impl Monitor {
     /// Whether the worker can get jobs now. It makes no call.
     pub fn health(&self) -> WorkerHealth {
-        let problem = self.session.get().map_or_else(|| Some("the worker has not started".to_owned()), |session| session.problem());
+        let problem = self.0.session.get().map_or_else(|| Some("the worker has not started".to_owned()), |session| session.problem());
         WorkerHealth { ready: problem.is_none(), problem }
     }
 }
