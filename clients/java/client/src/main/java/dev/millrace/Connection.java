@@ -6,10 +6,9 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
@@ -77,29 +76,26 @@ final class Connection implements AutoCloseable {
     return new Connection(channels, authentication);
   }
 
-  private static NettyChannelBuilder channel(
+  private static ManagedChannelBuilder<?> channel(
       Address address, Authentication authentication, SslContext tls, Environment environment) {
     var isPlain = Boolean.FALSE.equals(address.isSecure());
-    var context =
-        tls == null || isPlain
+    var context = isPlain ? null : tls;
+    var files =
+        context == null
             ? environment.tls(address.isSecure(), authentication instanceof OAuth)
-            : tls;
+            : null;
     var builder =
-        NettyChannelBuilder.forAddress(address.host(), address.port())
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
+        Transports.to(address, context, files, CONNECT_TIMEOUT)
             .keepAliveTime(environment.keepAlive().toMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .userAgent(USER_AGENT)
             .maxInboundMessageSize(ANSWER_BYTES_MAX)
             // What the worker does with an answer never blocks.
             .directExecutor();
-    if (context == null) {
-      return builder.usePlaintext();
-    }
-    if (environment.serverName() != null) {
+    if ((context != null || files != null) && environment.serverName() != null) {
       builder.overrideAuthority(environment.serverName());
     }
-    return builder.sslContext(context);
+    return builder;
   }
 
   /**

@@ -1,8 +1,5 @@
 package dev.millrace;
 
-import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import java.io.File;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,7 +7,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
 
 /**
  * Settings from environment variables. Names of Zeebe's clients count, too, so that a program
@@ -186,7 +182,7 @@ record Environment(Map<String, String> variables) {
    * @param isSecret whether the calls carry an OAuth token, which does not travel in plain text
    *     unless a variable says so
    */
-  SslContext tls(Boolean isWanted, boolean isSecret) {
+  TlsFiles tls(Boolean isWanted, boolean isSecret) {
     var authorities = authorities();
     var certificate =
         first(
@@ -210,19 +206,7 @@ record Environment(Map<String, String> variables) {
           "expected MILLRACE_TLS_CERT and MILLRACE_TLS_KEY in the environment, but one of them is"
               + " missing");
     }
-    try {
-      var context = GrpcSslContexts.forClient();
-      if (authorities != null) {
-        context.trustManager(new File(authorities));
-      }
-      if (certificate != null) {
-        context.keyManager(new File(certificate), new File(key));
-      }
-      return context.build();
-    } catch (SSLException | IllegalArgumentException e) {
-      throw MillraceException.invalid(
-          "expected files with certificates in PEM format, but " + e.getMessage());
-    }
+    return new TlsFiles(authorities, certificate, key);
   }
 
   /** The name in the certificate of the gateway, or null. */

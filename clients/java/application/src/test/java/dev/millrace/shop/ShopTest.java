@@ -68,8 +68,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * A service on Spring Boot 4 with Jackson 3, protobuf 3, Actuator, PostgreSQL and S3, against a
- * real broker.
+ * A service on Spring Boot 4 with Jackson 3, protobuf 3, an old gRPC, Actuator, PostgreSQL and S3,
+ * against a real broker.
  */
 @Timeout(180)
 @ExtendWith(OutputCaptureExtension.class)
