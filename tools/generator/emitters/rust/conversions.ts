@@ -96,12 +96,7 @@ function visitsOf(message: Message): string[] {
     const isKey = message.isSent && type.kind === 'scalar' && type.scalar === 'string' && PLAIN_KEY.test(field.name);
     const hasParts = type.kind === 'message' && visitsOf(type.message).length > 0;
     if (hasParts && field.isList) return [`parts.items(&mut ${own});`];
-    const filled = message.isSent && isOption(field, message) && isTenantFilter(field) ? [`parts.filter(&mut ${own});`] : undefined;
-    return filled ?? (isKey || hasParts || type.kind === 'variables' ? [`${own}.visit(parts);`] : []);
+    if (field.isSentEmpty) return [`parts.filter(&mut ${own});`];
+    return isKey || hasParts || type.kind === 'variables' ? [`${own}.visit(parts);`] : [];
   });
-}
-
-function isTenantFilter({ name, type }: Field): boolean {
-  const fields = name === 'filter' && type.kind === 'message' ? type.message.fields : [];
-  return fields.some((field) => field.isTenant) && !fields.some((field) => field.isRequired);
 }
