@@ -20,6 +20,7 @@ fields:
   CompleteJobRequest.variables: { variables: true }
   JobResultActivateElement.variables: { variables: true }
   CreateProcessInstanceRequest.processDefinitionKey: { key: processDefinition }
+  CreateProcessInstanceRequest.version: { default_number: -1 }
   CreateProcessInstanceRequest.variables: { variables: true }
   CreateProcessInstanceResponse.processDefinitionKey: { key: processDefinition }
   CreateProcessInstanceResponse.processInstanceKey: { key: processInstance }

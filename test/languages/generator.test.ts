@@ -34,6 +34,7 @@ test('a new call appears in every client with its comments, and the check misses
   expect(having(/\blist_?trials(\(|<|: \()/i)).toEqual(LANGUAGES);
   expect(having(/the trials of a kitchen/)).toEqual(LANGUAGES);
   expect(having(/\bbaking_?time\b/i)).toEqual(LANGUAGES);
+  expect(having(/(?<!Default: )-273/)).toEqual(LANGUAGES);
   expect(having(/hide_?trial/i)).toEqual([]);
   expect(new Set(outdatedCalls(files).map((path) => path.split('/')[0]))).toEqual(new Set(LANGUAGES));
 });

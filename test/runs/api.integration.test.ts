@@ -1,6 +1,7 @@
 /** The generated calls of the TypeScript client on a real broker, with a codec. */
 // Compiling the broker takes long on a busy machine, and must not count as the test's time.
 import '@millrace/broker/in-process';
+import { readFileSync } from 'node:fs';
 import { stringifyJson } from '@millrace/client';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -48,6 +49,16 @@ test('a sealed value is refused as an id, tag or code, wherever the request has 
   await expect(api.sendToRun({ ref: { type: 'pay', id: IBAN }, name: 'go', data: variables })).rejects.toThrow(refusal);
   await expect(api.setSchedule({ id: IBAN, settings: { jobType: 'pay', every: '1h', variables } })).rejects.toThrow(refusal);
   await expect(api.throwError({ jobKey: '1', errorCode: IBAN, variables })).rejects.toThrow(refusal);
+});
+
+test('an instance without a version is one of the latest, and a search finds it', async () => {
+  const { api } = await begin();
+  const content = readFileSync(new URL('../../examples/first-worker/order.bpmn', import.meta.url));
+  const { deployments } = await api.deployResource({ resources: [{ name: 'order.bpmn', content }] });
+  const { processInstanceKey } = await api.createProcessInstance({ bpmnProcessId: deployments[0]?.process?.bpmnProcessId, variables });
+  const filter = { variables: [{ name: 'customerId', value: 17 }] };
+  await expect.poll(() => api.searchProcessInstances({ filter }), { timeout: 60_000 }).toMatchObject({ items: [{ processInstanceKey }] });
+  expect((await api.getVariables({ scopeKey: processInstanceKey })).variables).toEqual(variables);
 });
 
 test('variables are copied during the call', async () => {

@@ -86,6 +86,8 @@ export interface Field {
   readonly isRequired: boolean;
   /** A key or time without presence, whose 0 is shown as absent. */
   readonly zeroIsAbsent: boolean;
+  /** Sent for an int32 without presence that is left out. */
+  readonly defaultNumber: number | undefined;
   /** If it is sent empty, it gets the tenant of the client. */
   readonly isTenant: boolean;
   /** A message with a tenant, such as a filter. If it is left out, an empty one is sent, so that the client's tenant applies. */

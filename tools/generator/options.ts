@@ -15,6 +15,7 @@ export interface FieldOptions {
   readonly meaning: { readonly case?: 'json' | 'variables' | 'duration' | 'time' | 'key'; readonly value?: boolean | string };
   readonly required: boolean;
   readonly zeroIsAbsent: boolean;
+  readonly defaultNumber: number;
 }
 
 export interface CallOptions {

@@ -120,10 +120,11 @@ class Types {
   }
 
   #field(field: DescField): Field {
-    const { meaning, required, zeroIsAbsent } = this.#options.ofField(field);
+    const { meaning, required, zeroIsAbsent, defaultNumber } = this.#options.ofField(field);
     const name = snake(field.name).replace(/_ms$/, '');
     const isTenant = name === 'tenant_id' && field.scalar === ScalarType.STRING && this.#sent.has(field.parent);
     const withDefault = (text: string): string => {
+      if (defaultNumber !== 0) return `${text} Default: ${defaultNumber}.`.trim();
       if (isTenant) return `${text} A client that has a tenant sends it by default.`.trim();
       if (name !== 'request_id' || !this.#requests.has(field.parent)) return text;
       return `${text.replace(/ Default \(empty\):.*/, '')} Default: a random id, unless this is a part of another request.`;
@@ -137,6 +138,7 @@ class Types {
       hasPresence: field.proto.proto3Optional || field.fieldKind === 'message' || field.oneof !== undefined,
       isRequired: required,
       zeroIsAbsent,
+      defaultNumber: defaultNumber || undefined,
       isTenant,
       isSentEmpty: !required && this.#sent.has(field.parent) && holdsTenant(field),
       oneof: field.oneof?.name,

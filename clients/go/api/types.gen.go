@@ -523,7 +523,7 @@ type CreateProcessInstanceRequest struct {
 	// Id of the process in the model.
 	BPMNProcessID string
 
-	// Version of the process; below 0: the latest. There is no version 0.
+	// Version of the process; below 0: the latest. There is no version 0. Default: -1.
 	Version int32
 
 	// Variables of the process instance: an object.

@@ -294,6 +294,9 @@ func (m CreateProcessInstanceRequest) toWire(c converter) *gatewaypb.CreateProce
 	w.ProcessDefinitionKey = m.ProcessDefinitionKey
 	w.BpmnProcessId = m.BPMNProcessID
 	w.Version = m.Version
+	if w.Version == 0 {
+		w.Version = -1
+	}
 	for _, item := range m.StartInstructions {
 		w.StartInstructions = append(w.StartInstructions, item.toWire(c))
 	}

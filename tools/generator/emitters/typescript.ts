@@ -163,6 +163,7 @@ function fieldShapeOf(field: Field): string {
   const parts = [
     conversionOf(field.type),
     ...(name === wireName ? [] : [`wireName: '${wireName}'`]),
+    ...(field.defaultNumber ? [`defaultNumber: ${field.defaultNumber}`] : []),
     ...flags.map((flag) => `${flag}: true`),
   ];
   return `${name}: { ${parts.join(', ')} },`;

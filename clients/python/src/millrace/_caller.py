@@ -47,6 +47,7 @@ class Field(NamedTuple):
     """A dict has the words of an enum."""
     form: Literal["plain", "required", "optional", "nonzero", "filter", "list"]
     """`nonzero`: 0 stands for none. `filter`: when it is left out, it still carries the tenant."""
+    default: int | None = None
 
 
 class Shape:
@@ -107,6 +108,8 @@ class _Request:
             value = command.tenant_id = self._tenant_id if value is None else value
         elif value is None and one.form == "filter" and isinstance(kind, Shape):
             value = kind.kind()
+        elif one.default is not None:
+            value = value or one.default
         is_null = kind == "json" and one.form in {"required", "list"}
         if value is None and not is_null:
             return

@@ -533,7 +533,7 @@ class CreateProcessInstanceRequest:
     bpmn_process_id: str | None = None
     """Id of the process in the model."""
     version: int | None = None
-    """Version of the process; below 0: the latest. There is no version 0."""
+    """Version of the process; below 0: the latest. There is no version 0. Default: -1."""
     variables: Record | None = None
     """Variables of the process instance: an object."""
     start_instructions: Sequence[ProcessInstanceCreationStartInstruction] = ()
@@ -2875,7 +2875,7 @@ class Api:
         Args:
             process_definition_key: Key of the process definition. Ignored when `bpmnProcessId` is given.
             bpmn_process_id: Id of the process in the model.
-            version: Version of the process; below 0: the latest. There is no version 0.
+            version: Version of the process; below 0: the latest. There is no version 0. Default: -1.
             variables: Variables of the process instance: an object.
             start_instructions: Elements at which the instance starts. Default: the none start event.
             tenant_id: Tenant of the process definition. Since 8.3. A client that has a tenant sends it by default.
@@ -4605,7 +4605,7 @@ _CREATE_PROCESS_INSTANCE_REQUEST = Shape(
     CreateProcessInstanceRequest,
     Field("process_definition_key", "processDefinitionKey", "scalar", "plain"),
     Field("bpmn_process_id", "bpmnProcessId", "scalar", "plain"),
-    Field("version", "version", "scalar", "plain"),
+    Field("version", "version", "scalar", "plain", -1),
     Field("variables", "variables", "variables", "plain"),
     Field("start_instructions", "startInstructions", _PROCESS_INSTANCE_CREATION_START_INSTRUCTION, "list"),
     Field("tenant_id", "tenantId", "tenant", "plain"),
@@ -5754,7 +5754,7 @@ _CALL_CREATE_PROCESS_INSTANCE: Call[CreateProcessInstanceResponse] = Call(
     (
         Field("process_definition_key", "processDefinitionKey", "scalar", "plain"),
         Field("bpmn_process_id", "bpmnProcessId", "scalar", "plain"),
-        Field("version", "version", "scalar", "plain"),
+        Field("version", "version", "scalar", "plain", -1),
         Field("variables", "variables", "variables", "plain"),
         Field("start_instructions", "startInstructions", _PROCESS_INSTANCE_CREATION_START_INSTRUCTION, "list"),
         Field("tenant_id", "tenantId", "tenant", "plain"),

@@ -50,7 +50,7 @@ function defaultOf(field: FieldShape, tenantId: string): unknown {
   if (field.isList) return [];
   if (field.isTenant) return tenantId;
   if (field.message && field.isSentEmpty) return messageToWire(field.message, {}, tenantId);
-  return field.hasPresence ? undefined : field.value?.zero;
+  return field.hasPresence ? undefined : (field.defaultNumber ?? field.value?.zero);
 }
 
 export function messageFromWire(shape: MessageShape, message: Members): Members {

@@ -23,6 +23,7 @@ export type FieldShape = (
 ) & {
   /** Default: the name that programs use. */
   readonly wireName?: string;
+  readonly defaultNumber?: number;
   readonly isList?: true;
   readonly hasPresence?: true;
   readonly isRequired?: true;

@@ -72,6 +72,7 @@ export function toWire(field: Field, owner: Message): string[] {
     field.oneof === undefined
       ? `w.${name} = ${field.hasPresence && !isMessage && shape.type !== '[]byte' ? `Ptr(${value})` : value}`
       : `w.${wireField(field.oneof)} = &${wireType(owner.wire)}_${name}{${name}: ${value}}`;
+  if (field.defaultNumber) return [statement, ...block(`if w.${name} == 0 {`, [`w.${name} = ${field.defaultNumber}`])];
   const condition = sendCondition(field, owner, own);
   return condition === undefined ? [statement] : block(`if ${condition} {`, [statement]);
 }

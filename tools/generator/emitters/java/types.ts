@@ -107,6 +107,7 @@ function toWire(message: Message): string[] {
     if (field === tenant) return [`calls.tenant().ifPresent(wire::set${accessor(field)});`];
     const statement = set(converting(field, own(field), (value) => javaValue(field.type).toWire(value, keys.join(''))));
     if (field.isRequired) return [`ApiCalls.require(${own(field)}, "${memberName(field.name)} of ${name}");`, statement];
+    if (field.defaultNumber) return [set(`${own(field)} == null ? ${field.defaultNumber} : ${own(field)}`)];
     if (field.isSentEmpty) return [set(`(${own(field)} == null ? new ${storedType(field)}() : ${own(field)}).toWire(calls).build()`)];
     return block(`if (${own(field)} != null)`, [statement]);
   };

@@ -54,7 +54,7 @@ function classOf({ wire }: Message): string {
 
 function fieldEntry(field: Field): string {
   const kind = field.isTenant ? '"tenant"' : kindOf(field.type);
-  return `Field("${identifier(field.name)}", "${field.wireName}", ${kind}, "${formOf(field)}"),`;
+  return `Field("${identifier(field.name)}", "${field.wireName}", ${kind}, "${formOf(field)}"${field.defaultNumber ? `, ${field.defaultNumber}` : ''}),`;
 }
 
 function kindOf(type: FieldType): string {

@@ -50,6 +50,7 @@ function intoWire(message: Message, isReleased: boolean): string[] {
   const sent = (field: Field) => {
     const zero = field.type.kind === 'time' ? 'std::time::UNIX_EPOCH' : '0';
     const own = `self.${identifier(field.name)}${isOption(field, message) && !field.hasPresence ? `.unwrap_or(${zero})` : ''}`;
+    if (field.defaultNumber) return `if ${own} == 0 { ${field.defaultNumber} } else { ${own} }`;
     const value = isSameOnWire(field) ? own : `${own}.into_wire()?`;
     return field.hasPresence && field.isRequired ? `Some(${value})` : value;
   };

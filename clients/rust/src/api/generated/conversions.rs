@@ -765,7 +765,7 @@ impl IntoWire<contract::gateway_protocol::latest::CreateProcessInstanceRequest> 
         Ok(contract::gateway_protocol::latest::CreateProcessInstanceRequest {
             process_definition_key: self.process_definition_key,
             bpmn_process_id: self.bpmn_process_id,
-            version: self.version,
+            version: if self.version == 0 { -1 } else { self.version },
             variables: self.variables.into_wire()?,
             start_instructions: self.start_instructions.into_wire()?,
             tenant_id: self.tenant_id,
@@ -783,7 +783,7 @@ impl IntoWire<contract::gateway_protocol::CreateProcessInstanceRequest> for Crea
         Ok(contract::gateway_protocol::CreateProcessInstanceRequest {
             process_definition_key: self.process_definition_key,
             bpmn_process_id: self.bpmn_process_id,
-            version: self.version,
+            version: if self.version == 0 { -1 } else { self.version },
             variables: self.variables.into_wire()?,
             start_instructions: self.start_instructions.into_wire()?,
             tenant_id: self.tenant_id,

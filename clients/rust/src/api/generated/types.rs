@@ -749,7 +749,7 @@ pub struct CreateProcessInstanceRequest {
     pub process_definition_key: i64,
     /// Id of the process in the model.
     pub bpmn_process_id: String,
-    /// Version of the process; below 0: the latest. There is no version 0.
+    /// Version of the process; below 0: the latest. There is no version 0. Default: -1.
     pub version: i32,
     /// Variables of the process instance: an object.
     pub variables: Json,
@@ -787,7 +787,7 @@ impl CreateProcessInstanceRequest {
         self
     }
 
-    /// Version of the process; below 0: the latest. There is no version 0.
+    /// Version of the process; below 0: the latest. There is no version 0. Default: -1.
     #[must_use]
     pub fn version(mut self, version: i32) -> Self {
         self.version = version;

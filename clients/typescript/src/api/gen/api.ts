@@ -1083,7 +1083,7 @@ export declare namespace Api {
     readonly processDefinitionKey?: KeyInput<'processDefinition'> | undefined;
     /** Id of the process in the model. */
     readonly bpmnProcessId?: string | undefined;
-    /** Version of the process; below 0: the latest. There is no version 0. */
+    /** Version of the process; below 0: the latest. There is no version 0. Default: -1. */
     readonly version?: number | undefined;
     /** Variables of the process instance: an object. */
     readonly variables?: object | undefined;

@@ -87,7 +87,7 @@ const ProcessInstanceCreationRuntimeInstruction: MessageShape = {
 const CreateProcessInstanceRequest: MessageShape = {
   processDefinitionKey: { value: VALUES.key },
   bpmnProcessId: { value: VALUES.string },
-  version: { value: VALUES.int32 },
+  version: { value: VALUES.int32, defaultNumber: -1 },
   variables: { value: VALUES.variables },
   startInstructions: { message: ProcessInstanceCreationStartInstruction, isList: true },
   tenantId: { value: VALUES.string, isTenant: true },

@@ -35,7 +35,7 @@ public final class CreateProcessInstanceRequest {
     return this;
   }
 
-  /** Version of the process; below 0: the latest. There is no version 0. */
+  /** Version of the process; below 0: the latest. There is no version 0. Default: -1. */
   public CreateProcessInstanceRequest version(int value) {
     this.version = value;
     return this;
@@ -110,9 +110,7 @@ public final class CreateProcessInstanceRequest {
     if (this.bpmnProcessId != null) {
       wire.setBpmnProcessId(this.bpmnProcessId);
     }
-    if (this.version != null) {
-      wire.setVersion(this.version);
-    }
+    wire.setVersion(this.version == null ? -1 : this.version);
     if (this.variables != null) {
       wire.setVariables(calls.writeVariables(this.variables, this.tags, this.businessId));
     }
