@@ -119,7 +119,7 @@ export interface OpenPartitionOptions {
   readonly segmentBytes?: number;
   /**
    * Process instances that stay in memory although they wait. Further ones are read from the store when
-   * they go on. Default 10,000. While they are new, three times as many more stay in memory.
+   * they go on. Default 10,000, and 64 MiB of plain runs. While they are new, three times as many more stay in memory.
    */
   readonly waitingInMemoryMax?: number;
   /** What the replicas of a process share. Default: memory has no limit in bytes, and the disk only a fixed reserve. */

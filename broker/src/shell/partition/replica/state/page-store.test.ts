@@ -69,9 +69,9 @@ class Pair {
   #machine: StateMachine | undefined;
   #position = 0;
   #writing: Promise<void> = Promise.resolve();
-  readonly #waitingInMemoryMax: number;
+  readonly #waitingInMemoryMax: number | undefined;
 
-  constructor(waitingInMemoryMax: number) {
+  constructor(waitingInMemoryMax?: number) {
     this.#waitingInMemoryMax = waitingInMemoryMax;
   }
 
@@ -358,4 +358,21 @@ test.each([0, 5])('plain runs are stored, expanded and read back with %i in memo
   expect(runs.length).toBeGreaterThan(100);
   await pair.restart();
   await pair.compare();
+});
+
+test('by default, plain runs count as instances only beyond their bytes', { timeout: 60_000 }, async () => {
+  const pair = new Pair();
+  await pair.restart();
+  const give = (valueType: keyof typeof valueTypes, intent: string, value: object): Promise<Step> =>
+    pair.run({ valueType, intent, key: -1, value: valueTypes[valueType].codec.complete(value) } as AnyCommand);
+  await give('PARTITION', 'CONFIGURE', { level: 4 });
+  await give('DEPLOYMENT', 'CREATE', { resources: [jobResource('work')] });
+  const { engine, pages } = pair.paging;
+  const empty = pages.excess;
+  for (let count = 0; count < 8; count++)
+    await give('PROCESS_INSTANCE_CREATION', 'ENQUEUE', { bpmnProcessId: 'job.work', variables: '{}' });
+  await pair.write();
+  expect(pages.excess).toBe(empty);
+  vi.spyOn(engine.state.pages, 'bytes', 'get').mockReturnValue(256 * 1024 * 1024);
+  expect(pages.excess).toBe(empty + 6);
 });

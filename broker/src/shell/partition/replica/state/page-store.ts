@@ -30,6 +30,8 @@ const PAGE_TOTALS = 1_003;
 
 /** See {@link OpenPartitionOptions.waitingInMemoryMax}. Those that are stored later leave the memory. */
 const WAITING_IN_MEMORY_MAX = 10_000;
+/** Plain runs of so many bytes stay beside that default: paging one out and in costs about a third of its whole work. */
+const PLAIN_RUNS_BYTES_MAX = 64 * 1024 * 1024;
 /**
  * From so many times as many new instances on, commands that begin work are refused until some have left the memory. With
  * more of them, a collection of the whole heap stops the broker for longer.
@@ -84,6 +86,7 @@ export class PageStore {
   readonly #state: State;
   readonly #store: StateStore;
   readonly #waitingInMemoryMax: number;
+  readonly #plainRunsBytesMax: number;
   /** What the totals in the store are after the newest batch. */
   readonly #totals: Map<string, number>;
   #digest: bigint;
@@ -100,6 +103,7 @@ export class PageStore {
     this.#state = state;
     this.#store = store;
     this.#waitingInMemoryMax = limits.waitingInMemoryMax ?? WAITING_IN_MEMORY_MAX;
+    this.#plainRunsBytesMax = limits.waitingInMemoryMax === undefined ? PLAIN_RUNS_BYTES_MAX : 0;
     this.memory = limits.memory;
     this.rows = new RowStore(state, store, limits.memory);
     this.#totals = totals;
@@ -140,7 +144,14 @@ export class PageStore {
 
   /** New instances beyond those that may stay in memory. */
   get excess(): number {
-    return this.#state.pages.withoutPage - this.#waitingInMemoryMax;
+    return this.#state.pages.withoutPage - this.#uncounted - this.#waitingInMemoryMax;
+  }
+
+  /** The plain runs that count against no number of instances. The memory budget applies to them all the same. */
+  get #uncounted(): number {
+    const { plainRuns, pages } = this.#state;
+    if (plainRuns.size === 0) return 0;
+    return Math.floor(plainRuns.size * Math.min(1, this.#plainRunsBytesMax / Math.max(1, pages.bytes)));
   }
 
   /** Whether new instances come faster than they end or leave the memory. Then the newest get pages first. */
@@ -152,7 +163,7 @@ export class PageStore {
   refusal(): string | undefined {
     const { withoutPage } = this.#state.pages;
     // Without any instances in memory, this is no measure.
-    if (this.#waitingInMemoryMax === 0 || withoutPage < REFUSED_FACTOR * this.#waitingInMemoryMax) return undefined;
+    if (this.#waitingInMemoryMax === 0 || withoutPage - this.#uncounted < REFUSED_FACTOR * this.#waitingInMemoryMax) return undefined;
     return `${withoutPage} new process instances are in memory, and the broker writes them to the disk first; retry later`;
   }
 
@@ -201,7 +212,7 @@ export class PageStore {
     for (const { before, after } of pages) {
       if (isTurnOver(after)) await turn();
       if (after !== undefined) {
-        if (this.#state.pages.resident > this.#waitingInMemoryMax || this.hasTooManyNew) this.#pageOut(after);
+        if (this.#state.pages.resident - this.#uncounted > this.#waitingInMemoryMax || this.hasTooManyNew) this.#pageOut(after);
       } else if (before !== undefined) {
         this.#state.pages.pageRemoved(before.instance);
         this.#digests.delete(before.instance);
