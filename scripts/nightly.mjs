@@ -27,6 +27,7 @@ const parts = {
   outbox: ['try-outbox'],
   ruby: ['try-ruby'],
   releases: ['test:releases'],
+  docs: ['docs'],
 };
 
 if (!positionals.every((name) => Object.hasOwn(parts, name)) || !(Number(values.minutes) > 0)) {

@@ -23,7 +23,7 @@ import { readXml } from './xml/xml-reader.ts';
 
 /**
  * The executable processes of a file in file order, at least one. Otherwise its problems, from one
- * to {@link PROBLEMS_MAX}.
+ * to `PROBLEMS_MAX`.
  */
 export type BpmnModel =
   | {
