@@ -7,6 +7,7 @@ import type { ChannelOptions } from '@grpc/grpc-js';
 import { AdminService } from '@millrace/proto/v1/admin';
 import { parseAddress } from './address.ts';
 import { type ClientApi, createApi, createUncheckedApi } from './api/create-api.ts';
+import { applyCodec } from './apply-codec.ts';
 import { createAuthenticator } from './auth.ts';
 import { type BackupCommands, createBackupCommands } from './backup-commands.ts';
 import { withCallDefaults } from './call-defaults.ts';
@@ -273,7 +274,7 @@ function clientOver(
       return clientOver(withCallDefaults(transport, defaults), withQuestionDefaults(rest, defaults), shared);
     },
   };
-  return withDeprecatedMembers(shared.codec?.wrapClient(client) ?? client);
+  return withDeprecatedMembers(shared.codec ? applyCodec(client, shared.codec) : client);
 }
 
 const CLOSE_OPTION_NAMES: NamesOf<CloseOptions> = { grace: true };
