@@ -8,7 +8,6 @@ const MARKED_RATIOS = /(<!-- npm run bench suite writes the table of ratios -->\
 
 /** Text, run, figure and unit of each row. `bases` takes the other side of a pair. */
 const ROWS = [
-  ['Instances per second, without exporters', 'exporter', 'files-rate', '', 'bases'],
   ['CPU per instance, 64 at a time, without history', 'cpu', 'plain', 'µs'],
   ['The same with the history in SQLite, which is the default', 'cpu', 'read-model', 'µs'],
   ['The same without history, for broker, client and worker together', 'sdk', 'cpu', 'µs'],
