@@ -9,6 +9,7 @@ describe('retry', () => {
   it('takes attempts and backoff as a job does', () => {
     const policy = retryPolicy({ attempts: 3, backoff: { from: '1s', to: '1m' } });
     expect(policy).toMatchObject({ attemptsMax: 3, backoffMinMs: 1_000, backoffMaxMs: 60_000 });
+    expect(() => retryPolicy({ attempts: '1s' as never })).toThrow("'attempts' of retry");
     expect(() => retryPolicy({ backoff: '1s' as never })).toThrow('backoff of retry');
   });
 

@@ -1,7 +1,7 @@
 /** Decides whether, when and how often a failed command is sent again. */
 import { exponentialBackoffMs } from './backoff.ts';
 import { parseDuration } from './duration.ts';
-import { isTooLarge, MillraceError, withRetryable } from './errors.ts';
+import { invalidArgument, isTooLarge, MillraceError, withRetryable } from './errors.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { RetryOptions } from './options.ts';
 
@@ -62,6 +62,8 @@ export function retryPolicy(options: RetryOptions | false | undefined): RetryPol
   if (options === false) return NO_RETRY;
   checkNames('options of retry', options ?? {}, OPTION_NAMES);
   checkNames('backoff of retry', options?.backoff ?? {}, { from: true, to: true });
+  if (options?.attempts !== undefined && !(options.attempts >= 1))
+    throw invalidArgument(`Expected a number from 1 in 'attempts' of retry, but got ${options.attempts}`);
   return {
     attemptsMax: Math.max(1, Math.trunc(options?.attempts ?? options?.attemptsMax ?? 7)),
     backoffMinMs: Math.max(1, parseDuration(options?.backoff?.from ?? options?.backoffMin ?? '100ms')),

@@ -29,6 +29,11 @@ export const exemptions: readonly Exemption[] = [
   },
   {
     until: '323d9dbb',
+    reason: 'Its example of an unknown option is `retry.attempts`, which exists now.',
+    tests: ['clients/typescript/src/client.test.ts > programs in JavaScript unknown names are refused in what belongs to a request, too'],
+  },
+  {
+    until: '323d9dbb',
     reason: 'It expects the refusal of a call that works now.',
     tests: ['workers/src/steps/steps.test.ts > a call of a job with a delay is an incident that says why'],
   },
