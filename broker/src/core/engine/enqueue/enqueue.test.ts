@@ -183,6 +183,11 @@ describe('an id', () => {
     expect([first.repeated, cluster.engines[0]?.state.requests.creates.size]).toEqual([false, 0]);
   });
 
+  test('that outlasts its request leaves that in the event, for exporters', () => {
+    const event = new Jobs().ask('PROCESS_INSTANCE_CREATION', 'ENQUEUE', -1, creation({ keepIdMs: HOUR_MS }, { ...id, requestId: 'r' }));
+    expect(event).toMatchObject({ intent: 'CREATED', value: { requestId: 'r' } });
+  });
+
   class Fleet extends MovingFleet {
     /** Deploys before the clusters join, because no engine is the home. */
     override begin(clusterId: number, partitionCount: number): void {

@@ -17,7 +17,7 @@ import { decides, redirectMessage, redirectRequest } from '../lifecycle/routing.
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
-import { HELD_IDS, holdId, notesRequest } from './held-ids.ts';
+import { HELD_IDS, holdId } from './held-ids.ts';
 import { openRun } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
 import { jobDefinitionWithId, startJob } from './start-job.ts';
@@ -94,10 +94,8 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   if (isBlocked) created.enqueued = { ...created.enqueued, ifExists: 'AFTER' };
   const continues = value.jobId !== '' || value.journal.length > 0;
   if (continues) Object.assign(created, { journal: [], checkpoint: '' });
-  const isNoted = holdsId && notesRequest(p, value);
-  if (isNoted) created.requestId = '';
   const event = p[plain ? 'composeWhole' : 'emitWhole']('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), created);
-  if (holdsId) holdId(p, created, isNoted ? [value.requestId] : []);
+  if (holdsId) holdId(p, created);
   const run = { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId };
   if (plain === undefined) startJob(p, instance, options, run);
   else startPlainRun(p, created, plain, options, run);

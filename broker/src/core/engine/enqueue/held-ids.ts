@@ -15,7 +15,7 @@ import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { LEAVING } from '../state/messages.ts';
-import { REQUEST_KEPT_MS } from '../state/requests.ts';
+import { notesRequest } from '../state/requests.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 type Message = Value<'MESSAGE'>;
@@ -29,14 +29,6 @@ const RUNNING_MS_MAX = 366 * 24 * 3_600_000;
 /** Name and correlation key say which id is held, so all have the same message id. */
 const MESSAGE_ID = 'id';
 
-/** An earlier build would answer the repeat of a request like a second call with the id. */
-const REQUEST_IN_ID_LEVEL = 4;
-
-/** Whether the id of a new run outlasts its request. Then it notes the request, which saves a row for each job. */
-export function notesRequest(p: Processing, { requestId, enqueued }: Creation): boolean {
-  return requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS && p.state.partition.level >= REQUEST_IN_ID_LEVEL;
-}
-
 /** The key with which the run began that holds the id of a command, and its request if the id notes it. Undefined: the id is free. */
 export function holderOf(
   p: Processing,
@@ -48,8 +40,9 @@ export function holderOf(
   return { runKey: BigInt.asIntN(64, BigInt(digits)), requestId: held.processIds[0] };
 }
 
-/** Takes the id of a new run. No process gets this message, so its list of takers has `requestIds`: see {@link notesRequest}. */
-export function holdId(p: Processing, creation: Creation, requestIds: readonly string[]): void {
+/** Takes the id of a new run. No process gets this message, so its list of takers can hold the request: see {@link notesRequest}. */
+export function holdId(p: Processing, creation: Creation): void {
+  const requestIds = notesRequest(creation, p.state.partition.level) ? [creation.requestId] : [];
   const held = messageOf(creation, Math.max(creation.enqueued.delayMs, creation.enqueued.atMs - p.nowMs) + RUNNING_MS_MAX);
   const expired = p.state.messages.keyOfId(held);
   if (expired !== undefined && creation.enqueued.ifExists !== 'KEEP') keepRequest(p, creation);

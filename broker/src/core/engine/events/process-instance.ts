@@ -6,7 +6,7 @@ import { documentOfVariables } from '../../protocol/document.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import { JOINING_GATEWAYS } from '../../protocol/values/process-instance.ts';
 import { type ElementInstanceRow, type ElementState, newElementRow } from '../state/element-instances.ts';
-import type { RequestEvent } from '../state/requests.ts';
+import { notesRequest, type RequestEvent } from '../state/requests.ts';
 import type { State } from '../state/state.ts';
 import { variableRowOf } from '../state/variables.ts';
 import { type Appliers, noStateChange } from './applier.ts';
@@ -80,8 +80,10 @@ function newRow(state: State, record: Record): ElementInstanceRow {
 
 /** Applies PROCESS_INSTANCE_CREATION CREATED. */
 export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
-  state.creations.add(record.value.processInstanceKey, record.value);
-  (record.value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
+  const { value } = record;
+  if (notesRequest(value, state.partition.level)) return state.creations.add(value.processInstanceKey, { ...value, requestId: '' });
+  state.creations.add(value.processInstanceKey, value);
+  (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);
 }
 
 function ended(state: State, record: Record): void {

@@ -1,5 +1,6 @@
 /** Request ids of clients: with one, a command can be repeated safely. */
 
+import { counterOfKey } from '../../protocol/key.ts';
 import type { RecordOf } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { indexBy } from './group-index.ts';
@@ -130,4 +131,13 @@ function nameOf(record: RequestEvent): string {
 function creationName({ tenantId, requestId, awaitedBy }: Value<'PROCESS_INSTANCE_CREATION'>): string {
   if (requestId === '') return `AWAITED\n${awaitedBy}`;
   return tenantId === DEFAULT_TENANT ? requestId : `PROCESS_INSTANCE_CREATION\n${tenantId}\n${requestId}`;
+}
+
+/** An earlier build would answer the repeat of a request like a second call with the id. */
+const REQUEST_IN_ID_LEVEL = 4;
+
+/** Whether a new run holds an id that outlasts its request. Then the id notes the request, which saves a row for each job. */
+export function notesRequest({ requestId, enqueued, processInstanceKey }: Value<'PROCESS_INSTANCE_CREATION'>, level: number): boolean {
+  const holdsId = enqueued.runKey >= 0n && counterOfKey(enqueued.runKey) === processInstanceKey;
+  return holdsId && requestId !== '' && enqueued.keepIdMs >= REQUEST_KEPT_MS && level >= REQUEST_IN_ID_LEVEL;
 }
