@@ -12,7 +12,7 @@ from typing import Any, Literal
 from uuid import UUID
 
 import pytest
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import BaseModel, ConfigDict, Field, RootModel
 
 from millrace import Job, NonRetryableError
 from millrace._worker.parameters import parameters_of
@@ -72,6 +72,31 @@ async def test_a_dataclass_arrives_as_it_was_sent() -> None:
 
     await run_handler(handler, sent)
     assert seen == [(sent, 2)]
+
+
+class Invoice(Strict):
+    """A strict model with both kinds of numbers."""
+
+    totals: tuple[Decimal, ...]
+    rate: float
+
+
+async def test_a_strict_model_gets_all_digits_and_stays_strict() -> None:
+    seen = []
+
+    def handler(invoice: Invoice) -> None:
+        seen.append(invoice)
+
+    sent = {"day": "2030-01-02", "totals": [LONG], "rate": LONG}
+    await run_handler(handler, sent)
+    assert seen == [Invoice(day=date(2030, 1, 2), totals=(LONG,), rate=float(LONG))]
+    with pytest.raises(NonRetryableError, match=r"Invoice\.rate"):
+        await run_handler(handler, {**sent, "rate": "1.5"})
+
+
+@pytest.mark.parametrize(("root", "result"), [([1], {"value": [1]}), ({"a": 1}, {"a": 1})])
+async def test_a_root_model_is_a_result_like_its_root(root: object, result: object) -> None:
+    assert await run_handler(lambda job: RootModel(root), {}) == result
 
 
 async def test_a_model_works_beside_steps_and_tracing() -> None:

@@ -176,12 +176,22 @@ def _validate(kind: Any, value: object, path: str) -> object:
     try:
         # A strict model takes the text of a date only from JSON.
         if getattr(kind, "model_config", {}).get("strict") and isinstance(value, dict):
-            return validator.validate_json(dump_variables(value))
+            model = validator.validate_json(dump_variables(value))
+            if not _has_long_number(value):
+                return model
+            # The types fit, but Pydantic's JSON parser has rounded the number to a float.
+            return validator.validate_python(_with_digits(value), strict=False)
         return validator.validate_python(_with_digits(value))
     except ValidationError as error:
         found = error.errors()[:_PROBLEMS_MAX]
     problems = (f"{'.'.join([path, *map(str, one['loc'])])}: {one['msg']}" for one in found)
     raise MisfitError("; ".join(problems))
+
+
+def _has_long_number(value: object) -> bool:
+    if isinstance(value, dict | list):
+        return any(map(_has_long_number, value.values() if isinstance(value, dict) else value))
+    return isinstance(value, float) and digits_of(value) is not None
 
 
 def _with_digits(value: Any) -> Any:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import inspect
 import math
@@ -50,6 +51,14 @@ class LongFloat(float):
 def is_record(value: object) -> bool:
     """Return whether a value is written as a JSON object."""
     return isinstance(value, Mapping) or _is_model(value) or _is_dataclass(value)
+
+
+def is_single_value(value: Any) -> bool:
+    """Return whether a value needs a name to be a variable, as does the `RootModel` of a list."""
+    if getattr(type(value), "__pydantic_root_model__", False):
+        with contextlib.suppress(Exception):  # Writing the model reports that.
+            return not isinstance(value.model_dump(mode="json"), dict)
+    return not is_record(value)
 
 
 def to_plain(value: Any) -> object:

@@ -50,7 +50,9 @@ class FailureLimit:
         event(
             logging.ERROR if is_last else logging.WARNING,
             "worker-job-failed",
-            "job failed for good: the broker raises an incident" if is_last else "job failed",
+            "job failed for good: the broker raises an incident, or ends the run"
+            if is_last
+            else "job failed",
             error=failure.cause,
             type=wire.type,
             job_key=wire.key,

@@ -10,7 +10,7 @@ from millrace._contract.gateway import gateway_pb2 as gateway
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._json import dump_variables
 from millrace._time import milliseconds
-from millrace._values import is_record
+from millrace._values import is_record, is_single_value
 from millrace._worker.failures import deciding, members
 from millrace.client import COMPLETE_JOB
 from millrace.errors import BpmnError, MillraceError, RetryableError
@@ -252,7 +252,7 @@ def named(result: object, job: ActivatedJob) -> object:
     if result is None or type(result) is dict or isinstance(result, CompleteLater):
         return result
     is_run = job.elementId == "job" and job.bpmnProcessId.startswith("job.")
-    return {"value": result} if is_run and not is_record(result) else result
+    return {"value": result} if is_run and is_single_value(result) else result
 
 
 def of_result(result: object) -> Outcome:
