@@ -60,10 +60,7 @@ const OPTION_NAMES: NamesOf<RetryOptions> = {
  */
 export function retryPolicy(options: RetryOptions | false | undefined): RetryPolicy {
   if (options === false) return NO_RETRY;
-  checkNames('options of retry', options ?? {}, OPTION_NAMES);
-  checkNames('backoff of retry', options?.backoff ?? {}, { from: true, to: true });
-  if (options?.attempts !== undefined && !(options.attempts >= 1))
-    throw invalidArgument(`Expected a number from 1 in 'attempts' of retry, but got ${options.attempts}`);
+  checkOptions(options ?? {});
   return {
     attemptsMax: Math.max(1, Math.trunc(options?.attempts ?? options?.attemptsMax ?? 7)),
     backoffMinMs: Math.max(1, parseDuration(options?.backoff?.from ?? options?.backoffMin ?? '100ms')),
@@ -71,6 +68,13 @@ export function retryPolicy(options: RetryOptions | false | undefined): RetryPol
     budgetMs: parseDuration(options?.budget ?? '60s'),
     unsentBudgetMs: options?.unsentBudget === undefined ? undefined : parseDuration(options.unsentBudget),
   };
+}
+
+function checkOptions(options: RetryOptions): void {
+  checkNames('options of retry', options, OPTION_NAMES);
+  checkNames('backoff of retry', options.backoff ?? {}, { from: true, to: true });
+  if (options.attempts !== undefined && !(options.attempts >= 1))
+    throw invalidArgument(`Expected a number from 1 in 'attempts' of retry, but got ${options.attempts}`);
 }
 
 /**
