@@ -2,7 +2,7 @@
  * Writes the TypeScript of the contract. What only proxies and brokers call goes into the broker's package, so that
  * users of the SDKs do not install it.
  */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { root, run } from './run.mjs';
@@ -18,8 +18,6 @@ const imports = [
   ...readdirSync(join(contract, 'millrace', 'v1')).map((file) => `Mmillrace/v1/${file}=@millrace/proto/v1/${file.replace('.proto', '')}`),
 ];
 await generate({ out: join(contract, plugin.out) }, ['--exclude-path', internal]);
-// All its types are excluded.
-rmSync(join(contract, plugin.out, 'millrace', 'v1', 'options.ts'));
 await generate({ out: internalTarget, opt: [...plugin.opt, 'emitImportedFiles=false', ...imports] }, ['--path', internal]);
 // The generator's code does not meet the stricter compiler options of the broker. Its types are checked where they are used.
 rewrite(internalTarget, (code) => `// @ts-nocheck\n${code}`);

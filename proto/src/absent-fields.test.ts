@@ -10,7 +10,8 @@ const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
 it.each(files)('the encoders of %s take absent fields as their defaults', async (file) => {
   const exported: Record<string, MessageFns<object>> = await import(new URL(file, folder).href);
   const codecs = Object.entries(exported).filter(([, codec]) => typeof codec.encode === 'function');
-  expect(codecs).not.toEqual([]);
+  // buf.gen.yaml excludes all types of the options.
+  expect(codecs.length === 0, 'has no encoders').toBe(file.endsWith('options.ts'));
   for (const [name, codec] of codecs) {
     const decoded = [codec.encode({}).finish(), encodeMessage(codec, {})].map((bytes) => codec.decode(bytes));
     expect({ name, decoded }).toEqual({ name, decoded: [codec.create(), codec.create()] });
