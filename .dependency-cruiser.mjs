@@ -1,6 +1,6 @@
 /**
  * Says which folder may import which, as docs/architecture.md shows it. Tests may import anything.
- * scripts/check-borders.mjs runs these rules.
+ * tools/scripts/check-borders.mjs runs these rules.
  */
 
 const core = '^broker/src/core/';
@@ -95,7 +95,7 @@ function only(packageName, folders) {
   return border(
     `${packageName}-only-where-allowed`,
     `${packageName} belongs to ${folders}`,
-    ['^(proto|broker|clients|workers|agent|conformance)/', folders],
+    ['^(proto|broker|clients|workers|packages/agent|packages/conformance)/', folders],
     [`(^|/)node_modules/${packageName}/`],
   );
 }
@@ -128,22 +128,22 @@ export default {
     border(
       'conformance-imports-worker-only',
       'the runner stands on the scripted gateway',
-      ['^conformance/'],
+      ['^packages/conformance/'],
       ['^(broker|proto|clients|test)/'],
     ),
-    border('agent-imports-worker-and-client-only', 'an agent is a job worker', ['^agent/'], ['^(broker|proto|test)/']),
+    border('agent-imports-worker-and-client-only', 'an agent is a job worker', ['^packages/agent/'], ['^(broker|proto|test)/']),
     border(
       'nobody-imports-the-agent',
       'those who use no agent do not install it',
-      ['^(proto|bpmn|broker|clients|workers|conformance)/'],
-      ['^agent/'],
+      ['^(proto|packages/bpmn|broker|clients|workers|packages/conformance)/'],
+      ['^packages/agent/'],
     ),
     {
       name: 'broker-loads-add-ons-on-demand',
       comment: 'the broker starts without these packages; a command loads the one that it needs',
       severity: 'error',
       from: { path: '^broker/' },
-      to: { path: '^(agent|codec|outbox|webhook|nestjs|mcp|http-tasks)/', dynamic: false },
+      to: { path: '^packages/(agent|codec|outbox|webhook|nestjs|mcp|http-tasks)/', dynamic: false },
     },
     border('broker-knows-no-worker', 'the broker does not know who works for it', ['^broker/'], ['^(workers|test)/']),
     border(
@@ -207,14 +207,14 @@ export default {
     border(
       'page-knows-no-root',
       'what it shares with the command is in summaries/',
-      ['^page/'],
+      ['^packages/page/'],
       ['^broker/', `${core}|${shell}|${summaries}`],
     ),
     {
       name: 'page-imports-types-of-the-shell-only',
       comment: 'it knows the JSON that the API answers, and runs no code of the shell',
       severity: 'error',
-      from: { path: '^page/' },
+      from: { path: '^packages/page/' },
       to: { path: shell, dependencyTypesNot: ['type-only'] },
     },
 
@@ -222,9 +222,9 @@ export default {
     border('shell-has-named-layers-only', 'name a new folder in `layers`', [shell, filesOf(Object.keys(layers))], ['.']),
     border('service-uses-no-server', 'operations know no transport', [`${shell}gateway/service/`], ['^(node:)?(net|tls|https?|http2)$']),
 
-    only('ai', '^agent/'),
-    only('@nestjs', '^nestjs/'),
-    only('rxjs', '^(workers|nestjs)/'),
+    only('ai', '^packages/agent/'),
+    only('@nestjs', '^packages/nestjs/'),
+    only('rxjs', '^(workers|packages/nestjs)/'),
     only('@grpc', `^(proto|clients)/|^workers/src/testing/|^broker/src/gen/|${shell}api/`),
     only('rocksdb-native', `${shell}partition/store/`),
     only('libsql', `${shell}downstream/read-model/`),

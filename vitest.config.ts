@@ -3,8 +3,8 @@
  * Each tier of test/tiers.ts is two projects, such as `unit` and `unit-isolated`.
  */
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
-import { simulatorOptions } from './scripts/simulator-options.mjs';
 import { TIERS, type Tier, testFiles } from './test/tiers.ts';
+import { simulatorOptions } from './tools/scripts/simulator-options.mjs';
 
 /**
  * Files share a process, because loading the broker takes longer than most tests. They run in any order, so each must leave modules
@@ -14,7 +14,7 @@ export const sharedProcess = {
   isolate: false,
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // With `--import`, each thread of a broker would load the compiler, too.
-  setupFiles: ['scripts/typescript.mjs', 'test/shared-process.ts'],
+  setupFiles: ['tools/scripts/typescript.mjs', 'test/shared-process.ts'],
   sequence: { setupFiles: 'list' as const },
 };
 

@@ -31,7 +31,7 @@ enter_copy() {
 }
 
 # conformance WORKER FLAG...: runs conformance scenarios side by side; all of them unless the flags name some.
-conformance() { node "$top/conformance/bin/millrace-conformance.js" run --parallel 4 --client "$@"; }
+conformance() { node "$top/packages/conformance/bin/millrace-conformance.js" run --parallel 4 --client "$@"; }
 
 # quick_conformance WORKER FLAG...: runs the scenarios of the quick tests, and those that the flags name.
 quick_conformance() {

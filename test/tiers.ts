@@ -19,14 +19,14 @@ const LONG = [
   /^broker\/src\/cli\/questions\/(questions|retry-cluster)\./,
   /^broker\/src\/core\/engine\/message-transfer\./,
   /^broker\/src\/shell\/(downstream\/(read-model\/postgres|exporters\/failing-exporters)|partition\/log\/log-crash)\./,
-  /^conformance\/src\/conformance\./,
+  /^packages\/conformance\/src\/conformance\./,
   /^workers\/src\/testing\/fault-gateway\/faults\./,
 ];
 
 /** Tests that start brokers or other processes, or use the disk. */
 const INTEGRATION = [
   /\.integration\.test\./,
-  /^(agent|examples)\//,
+  /^(packages\/agent|examples)\//,
   /^broker\/src\/(?!core\/)/,
   /^test\/(?!scenarios\/|page\/)/,
   /^workers\/src\/testing\/broker\//,

@@ -6,7 +6,7 @@ import { isatty } from 'node:tty';
 type Program = typeof import('./cli/program.ts');
 
 /**
- * Loads the modules from a few files if `scripts/bundle-start.mjs` has made them from the last compilation. That
+ * Loads the modules from a few files if `tools/scripts/bundle-start.mjs` has made them from the last compilation. That
  * halves the time of a start.
  */
 function load(): Promise<Program> {

@@ -25,7 +25,7 @@ const HELD_JOBS = 8;
 /** Longest wait for a line of the program, ms. Without a notice, a handler is aborted at its renewal after 20 s. */
 const LINE_MS_MAX = 60_000;
 
-const ownWorker = `${process.execPath} ${fileURLToPath(new URL('../../conformance/clients/millrace-worker.mjs', import.meta.url))}`;
+const ownWorker = `${process.execPath} ${fileURLToPath(new URL('../../packages/conformance/clients/millrace-worker.mjs', import.meta.url))}`;
 const { values: flags } = parseArgs({
   options: {
     client: { type: 'string', multiple: true, default: [ownWorker] },

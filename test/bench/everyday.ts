@@ -12,7 +12,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { QUEUE_PEERS } from '../../scripts/bench-everyday.mjs';
+import type { QUEUE_PEERS } from '../../tools/scripts/bench-everyday.mjs';
 import { eventually, runProgram } from '../exporters/target.ts';
 import { machineMicros } from '../process-usage.ts';
 import { loads } from './everyday/loads.ts';

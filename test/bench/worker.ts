@@ -46,7 +46,7 @@ const { values: flags } = parseArgs({
 
 const listOf = (text: string): string[] => text.split(',').filter((flag) => flag !== '');
 const payload = JSON.stringify({ fill: 'x'.repeat(PAYLOAD_BYTES - '{"fill":""}'.length) });
-const typescript = ['--import', new URL('../../scripts/typescript.mjs', import.meta.url).href];
+const typescript = ['--import', new URL('../../tools/scripts/typescript.mjs', import.meta.url).href];
 const profiling = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
 
 function start(file: string, args: readonly string[], nodeFlags: readonly string[] = []): ChildProcess {

@@ -8,8 +8,8 @@ import { newSeed } from '../new-seed.ts';
 import { play } from './random/play.ts';
 
 // layout.test.ts plays programs with the layout.
-vi.mock('../../bpmn/src/layout.ts', () => ({ layOut: (xml: string) => Promise.resolve(xml) }));
-vi.mock('../../bpmn/src/warn.ts');
+vi.mock('../../packages/bpmn/src/layout.ts', () => ({ layOut: (xml: string) => Promise.resolve(xml) }));
+vi.mock('../../packages/bpmn/src/warn.ts');
 
 const count = Number(process.env['SEEDS'] ?? 300);
 const from = Number(process.env['FROM'] ?? newSeed());

@@ -4,7 +4,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import type { Block, Statement } from './random/program.ts';
 
 // The layout has a limit of its own.
-vi.mock('../../bpmn/src/layout.ts', () => ({ layOut: (xml: string) => Promise.resolve(xml) }));
+vi.mock('../../packages/bpmn/src/layout.ts', () => ({ layOut: (xml: string) => Promise.resolve(xml) }));
 
 // V8 counts blocks only in code that it compiles afterwards.
 const profiler = new Session();

@@ -6,7 +6,7 @@ import { createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { expect, onTestFinished, test } from 'vitest';
 import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { straightProcess } from '../bench/load/straight-process.ts';
 import { startBrokerProcess } from '../broker-process.ts';
 

@@ -6,8 +6,8 @@ import { BpmnError, type Completion, deadLetter, idempotency, type Job, retry, v
 import { createTestBroker, runHandler } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { load } from '../../codec/src/index.ts';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { load } from '../../packages/codec/src/index.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 
 const SCAN = Buffer.alloc(3_000, 7);
 const secret = { customerId: 17, iban: IBAN };

@@ -5,8 +5,8 @@ import { createCodec } from '@millrace/codec';
 import { BpmnError } from '@millrace/worker';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
-import { deliver } from '../../outbox/src/deliver.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
+import { deliver } from '../../packages/outbox/src/deliver.ts';
 
 const secret = { customerId: 17, iban: IBAN };
 const REFUSAL = "but found that of 'iban'. Use an id";

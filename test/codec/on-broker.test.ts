@@ -7,8 +7,8 @@ import { BpmnError, outcome, retry, silentLogger, worker } from '@millrace/worke
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { load } from '../../codec/src/index.ts';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { load } from '../../packages/codec/src/index.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { straightProcess } from '../bench/load/straight-process.ts';
 
 const SCAN = Buffer.alloc(1_000, 7);

@@ -3,8 +3,8 @@ import { rmSync } from 'node:fs';
 import { createClient } from '@millrace/client';
 import { webhook } from '@millrace/webhook';
 import { expect, onTestFinished, test } from 'vitest';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
-import { deliver } from '../../outbox/src/deliver.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
+import { deliver } from '../../packages/outbox/src/deliver.ts';
 import { freePort } from '../exporters/target.ts';
 
 const variables = JSON.stringify({ customerId: 17, iban: IBAN });

@@ -1,7 +1,7 @@
 /** The codec's S3 store, with the answers that SeaweedFS gives for unusual keys and buckets. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { s3Store } from '../../codec/src/s3.ts';
-import type { SweepableStore } from '../../codec/src/stores.ts';
+import { s3Store } from '../../packages/codec/src/s3.ts';
+import type { SweepableStore } from '../../packages/codec/src/stores.ts';
 
 const ID = 'a'.repeat(32);
 

@@ -1,7 +1,7 @@
 /** The codec's store on a real S3 server. */
 import { expect, onTestFinished, test } from 'vitest';
-import { createCodec } from '../../codec/src/index.ts';
-import { s3Store } from '../../codec/src/s3.ts';
+import { createCodec } from '../../packages/codec/src/index.ts';
+import { s3Store } from '../../packages/codec/src/s3.ts';
 import { hasS3Server, startS3Server } from '../archive/s3-server.ts';
 
 test.skipIf(!hasS3Server())('writes, reads, lists and deletes below its prefix only', { timeout: 240_000 }, async () => {

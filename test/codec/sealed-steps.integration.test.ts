@@ -3,7 +3,7 @@ import '@millrace/broker/in-process';
 import type { DurableContext, Job } from '@millrace/worker';
 import { checkReplay, createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 
 test('a sealed run is checked and undone like any other', { timeout: 120_000 }, async () => {
   const { codec } = temporaryCodec(400, true);

@@ -6,7 +6,7 @@ import { createCodec } from '@millrace/codec';
 import { deadLetter } from '@millrace/worker';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 
 const secret = { customerId: 17, iban: IBAN };
 const sent = (value: object): object => JSON.parse(JSON.stringify(value));

@@ -18,7 +18,10 @@ afterAll(async () => {
 
 /** Starts without the example. Resolves with what was said until the broker was ready, or with the exit code. */
 async function start(...flags: readonly string[]): Promise<{ readonly output: string; readonly code: number | null | undefined }> {
-  const child = spawn(process.execPath, ['scripts/start.mjs', '--no-example', ...flags], { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, ['tools/scripts/start.mjs', '--no-example', ...flags], {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   const ended = new Promise<number | null>((resolve) => child.on('close', resolve));
   stops.push(async () => {
     child.kill('SIGTERM');

@@ -2,10 +2,10 @@
 import { defineProcess } from '@millrace/bpmn';
 import { parseDuration } from '@millrace/client';
 import { expect, test } from 'vitest';
-import { durationSettingMs } from '../../agent/src/camunda-settings.ts';
 import { parsePeriod } from '../../broker/src/core/model/time/period.ts';
 import { readKeep, sharedKeep } from '../../broker/src/shell/downstream/read-model/keep.ts';
 import { parseDurationMs } from '../../broker/src/shell/platform/duration.ts';
+import { durationSettingMs } from '../../packages/agent/src/camunda-settings.ts';
 import { durationMs } from '../../workers/src/duration.ts';
 import { parseRate } from '../../workers/src/token-bucket.ts';
 import { invalid, valid } from './cases.ts';

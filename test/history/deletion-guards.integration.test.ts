@@ -11,7 +11,7 @@ import { type CommandRequest, runCommand } from '../../broker/src/cli/run-comman
 import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
 import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { inProcess } from '../cluster/in-process.ts';
 import { clientOf, keysOf, PATIENT, SLOW, started, temporaryFolder } from './customers.ts';

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { millraceAt } from '../../broker/src/cli/clusters/printed.suite.ts';
 import { createControlledClock } from '../../broker/src/shell/platform/controlled-clock.ts';
 import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { addCustomers, clientOf, keysOf, SLOW, started, temporaryFolder } from './customers.ts';
 
 /** Each look reads the preallocated segments. */

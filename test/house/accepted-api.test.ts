@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeEach, expect, it } from 'vitest';
-import { compareApi, NAMES } from '../../scripts/accepted-api.mjs';
-import { exportedNames } from '../../scripts/public-names.mjs';
+import { compareApi, NAMES } from '../../tools/scripts/accepted-api.mjs';
+import { exportedNames } from '../../tools/scripts/public-names.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-api-'));
 const accepted = join(folder, 'api');

@@ -17,11 +17,11 @@ const faults: readonly (readonly [border: string, path: string, target: string])
   ['proto-stands-alone', 'proto/src/a.ts', '../../broker/src/index.ts'],
   ['client-imports-proto-only', 'clients/typescript/src/a.ts', '../../../workers/src/index.ts'],
   ['worker-imports-client-only', 'workers/src/a.ts', '../../proto/src/index.ts'],
-  ['agent-imports-worker-and-client-only', 'agent/src/a.ts', '../../broker/src/index.ts'],
-  ['nobody-imports-the-agent', 'workers/src/c.ts', '../../agent/src/index.ts'],
-  ['broker-loads-add-ons-on-demand', 'broker/src/cli/a.ts', '../../../agent/src/index.ts'],
-  ['broker-loads-add-ons-on-demand', 'broker/src/cli/b.ts', '../../../mcp/src/index.ts'],
-  ['broker-loads-add-ons-on-demand', 'broker/src/cli/c.ts', '../../../http-tasks/src/index.ts'],
+  ['agent-imports-worker-and-client-only', 'packages/agent/src/a.ts', '../../../broker/src/index.ts'],
+  ['nobody-imports-the-agent', 'workers/src/c.ts', '../../packages/agent/src/index.ts'],
+  ['broker-loads-add-ons-on-demand', 'broker/src/cli/a.ts', '../../../packages/agent/src/index.ts'],
+  ['broker-loads-add-ons-on-demand', 'broker/src/cli/b.ts', '../../../packages/mcp/src/index.ts'],
+  ['broker-loads-add-ons-on-demand', 'broker/src/cli/c.ts', '../../../packages/http-tasks/src/index.ts'],
   ['broker-knows-no-worker', 'broker/src/a.ts', '../../workers/src/index.ts'],
   ['core-imports-core-only', 'broker/src/core/engine/a.ts', '../../shell/partition/log/target.ts'],
   ['core-uses-no-node', 'broker/src/core/engine/b.ts', 'node:fs'],
@@ -41,8 +41,8 @@ const faults: readonly (readonly [border: string, path: string, target: string])
   ['shell-has-named-layers-only', 'broker/src/shell/gateway/unnamed/a.ts', '../service/target.ts'],
   ['summaries-stand-on-core', 'broker/src/summaries/a.ts', '../shell/platform/target.ts'],
   ['summaries-stand-on-core', 'broker/src/summaries/b.ts', 'node:fs'],
-  ['page-knows-no-root', 'page/src/a.ts', '../../broker/src/cli/program.ts'],
-  ['page-imports-types-of-the-shell-only', 'page/src/b.ts', '../../broker/src/shell/platform/target.ts'],
+  ['page-knows-no-root', 'packages/page/src/a.ts', '../../../broker/src/cli/program.ts'],
+  ['page-imports-types-of-the-shell-only', 'packages/page/src/b.ts', '../../../broker/src/shell/platform/target.ts'],
   ['service-uses-no-server', 'broker/src/shell/gateway/service/b.ts', 'node:http'],
   ['@grpc-only-where-allowed', 'broker/src/shell/gateway/service/c.ts', '@grpc/grpc-js'],
   ['rxjs-only-where-allowed', 'clients/typescript/src/b.ts', 'rxjs'],
@@ -95,9 +95,9 @@ const innocent = [
   'workers/src/one.ts',
   'broker/src/app/broker.ts',
   'broker/src/cli/program.ts',
-  'agent/src/index.ts',
-  'mcp/src/index.ts',
-  'http-tasks/src/index.ts',
+  'packages/agent/src/index.ts',
+  'packages/mcp/src/index.ts',
+  'packages/http-tasks/src/index.ts',
   'broker/src/core/protocol/record.ts',
   'broker/src/core/engine/state/jobs.ts',
   'broker/src/core/engine/commands/job.ts',
@@ -114,7 +114,7 @@ function put(path: string, text: string): void {
 /** What the gate says, as "border path". */
 function judge(): readonly string[] {
   const program = join(top, 'node_modules/dependency-cruiser/bin/dependency-cruise.mjs');
-  const folders = ['proto', 'broker', 'clients', 'workers', 'agent', 'page'];
+  const folders = ['proto', 'broker', 'clients', 'workers', 'packages'];
   const output = execFileSync(
     process.execPath,
     [program, '--config', join(folder, '.dependency-cruiser.mjs'), '--output-type', 'json', ...folders],
@@ -136,8 +136,11 @@ beforeAll(() => {
     put(`node_modules/${name}/index.js`, 'module.exports = {};');
   }
   for (const path of innocent) put(path, 'export const nothing = 0;\n');
-  put('broker/src/cli/add-on.ts', "export const load = () => import('../../../mcp/src/index.ts');\n");
-  put('page/src/api.ts', "import type { Nothing } from '../../broker/src/shell/platform/target.ts';\nexport type Used = Nothing;\n");
+  put('broker/src/cli/add-on.ts', "export const load = () => import('../../../packages/mcp/src/index.ts');\n");
+  put(
+    'packages/page/src/api.ts',
+    "import type { Nothing } from '../../../broker/src/shell/platform/target.ts';\nexport type Used = Nothing;\n",
+  );
   put('workers/src/two.ts', "export * from './one.ts';\n");
 });
 
@@ -154,12 +157,12 @@ describe('the import borders', () => {
 
   it('fail when the gate sees no file', () => {
     const empty = mkdtempSync(join(tmpdir(), 'millrace-borders-'));
-    for (const name of ['scripts', '.dependency-cruiser.mjs', 'tsconfig.base.json'])
+    for (const name of ['tools/scripts', '.dependency-cruiser.mjs', 'tsconfig.base.json'])
       cpSync(join(top, name), join(empty, name), { recursive: true });
     symlinkSync(join(top, 'node_modules'), join(empty, 'node_modules'));
-    for (const name of ['proto', 'broker', 'clients/typescript', 'workers', 'agent'])
+    for (const name of ['proto', 'broker', 'clients/typescript', 'workers', 'packages/agent'])
       mkdirSync(join(empty, name, 'src'), { recursive: true });
-    const { status, stdout } = spawnSync(process.execPath, ['scripts/check-borders.mjs'], { cwd: empty, encoding: 'utf8' });
+    const { status, stdout } = spawnSync(process.execPath, ['tools/scripts/check-borders.mjs'], { cwd: empty, encoding: 'utf8' });
     rmSync(empty, { recursive: true, force: true });
     expect(stdout).toContain('Expected source files to check, but found none.');
     expect(status).toBe(1);

@@ -17,7 +17,7 @@ if (existsSync('slow')) {
   return;
 }
 if (existsSync('broken')) { console.log('error TS1: it is broken'); process.exit(2); }
-for (const folder of ['proto', 'bpmn', 'broker', 'clients/typescript', 'workers', 'agent', 'codec', 'outbox', 'webhook', 'nestjs', 'conformance', 'http-tasks', 'mcp']) mkdirSync(folder + '/dist', { recursive: true });
+for (const folder of ['proto', 'packages/bpmn', 'broker', 'clients/typescript', 'workers', 'packages/agent', 'packages/codec', 'packages/outbox', 'packages/webhook', 'packages/nestjs', 'packages/conformance', 'packages/http-tasks', 'packages/mcp']) mkdirSync(folder + '/dist', { recursive: true });
 appendFileSync('calls.txt', 'compile ');
 `;
 const generator = `
@@ -78,11 +78,11 @@ const files: Readonly<Record<string, string>> = {
   'typescript/bin/tsc': compiler,
   'vite/package.json': JSON.stringify({ name: 'vite', version: '1.0.0' }),
   'vite/bin/vite.js': bundler,
-  'page/src/main.tsx': '// One line.',
+  'packages/page/src/main.tsx': '// One line.',
   'vitest/package.json': JSON.stringify({ name: 'vitest', version: '1.0.0' }),
   'vitest/vitest.mjs': runner,
   'examples/start.mjs': example,
-  'scripts/shipped-files.mjs': 'export const ship = () => true;',
+  'tools/scripts/shipped-files.mjs': 'export const ship = () => true;',
 };
 
 function packageName(folder: string): string {
@@ -117,7 +117,7 @@ export interface FakeClone {
 /** Makes a fake clone in a temporary folder. */
 export function openFakeClone(): FakeClone {
   const folder = mkdtempSync(join(tmpdir(), 'millrace-clone-'));
-  cpSync(join(top, 'scripts'), join(folder, 'scripts'), { recursive: true });
+  cpSync(join(top, 'tools/scripts'), join(folder, 'tools/scripts'), { recursive: true });
   const clone: FakeClone = {
     run: (args, options = {}) => runIn(folder, args, options),
     put(path, text) {

@@ -7,7 +7,7 @@ import type { Finding, SourceFile } from './source-file.ts';
 const GLOSSARY = 'docs/glossary.md';
 const PEERS = /^test\/bench\/peers\/|^docs\/guide\/coming-from-/;
 /** Files that keep or list deprecated names. */
-const KEPT_NAMES = /(^|\/)deprecated(\.test)?\.ts$|^workers\/src\/index\.ts$|^api\/|^CHANGELOG\.md$/;
+const KEPT_NAMES = /(^|\/)deprecated(\.test)?\.ts$|^workers\/src\/index\.ts$|^tools\/api\/|^CHANGELOG\.md$/;
 const AVOIDED_HEADING = '## Words to avoid';
 
 /** Files with text of ours, without the one that tests this check, and those that speak with other engines in their words. */
@@ -19,7 +19,7 @@ const isText = ({ path }: SourceFile): boolean =>
 
 /** Files in which the things of the glossary have their names. */
 const isProduct = ({ path }: SourceFile): boolean =>
-  /\.(ts|proto)$/.test(path) && !/\.(test|suite)\.ts$/.test(path) && !/^(test|scripts|examples)\//.test(path);
+  /\.(ts|proto)$/.test(path) && !/\.(test|suite)\.ts$/.test(path) && !/^(test|tools\/scripts|examples)\//.test(path);
 
 /** Finds words to avoid, also as a part of a name. */
 export function findAvoidedWords(files: readonly SourceFile[]): Finding[] {

@@ -6,18 +6,18 @@ import { type Finding, isTypeScript, lineOf, parse, type SourceFile } from './so
 /** Folders of the packages; a relative import must not leave the one it starts in. */
 const packages = [
   'proto/',
-  'bpmn/',
+  'packages/bpmn/',
   'broker/',
   'clients/typescript/',
   'workers/',
-  'agent/',
-  'codec/',
-  'outbox/',
-  'webhook/',
-  'nestjs/',
-  'conformance/',
-  'http-tasks/',
-  'mcp/',
+  'packages/agent/',
+  'packages/codec/',
+  'packages/outbox/',
+  'packages/webhook/',
+  'packages/nestjs/',
+  'packages/conformance/',
+  'packages/http-tasks/',
+  'packages/mcp/',
 ];
 
 /** Finds relative imports from one package into another folder of the repository. */

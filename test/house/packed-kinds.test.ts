@@ -1,6 +1,6 @@
 /** The check of the packages names files that users do not need. */
 import { expect, it } from 'vitest';
-import { strayFileProblems } from '../../scripts/packed-kinds.mjs';
+import { strayFileProblems } from '../../tools/scripts/packed-kinds.mjs';
 
 it.each([
   ['broker', 'dist/core/.tsbuildinfo'],
@@ -9,7 +9,7 @@ it.each([
   ['workers', 'src/recording.json'],
   ['workers', 'src/worker.test.ts'],
   ['workers', 'page/index.html'],
-  ['conformance', 'clients/go/worker'],
+  ['packages/conformance', 'clients/go/worker'],
 ])('names %s/%s as stray, and no other file', (folder, path) => {
   const paths = ['package.json', 'src/index.ts', 'dist/index.js', 'dist/index.d.ts.map', path];
   expect(strayFileProblems({ folder, paths })).toEqual([expect.stringContaining(`${folder}/${path} is packed`)]);

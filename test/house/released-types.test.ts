@@ -1,6 +1,6 @@
 /** The check of the public API finds planted changes of types that break programs of the last release, and only those. */
 import { expect, it } from 'vitest';
-import { readGrowth, typeBreaks } from '../../scripts/released-types.mjs';
+import { readGrowth, typeBreaks } from '../../tools/scripts/released-types.mjs';
 
 /** A name, its released declaration, and the change. `X` stands for the name. */
 type Change = readonly [name: string, released: string, from: string, to: string];
@@ -72,5 +72,5 @@ it('names each broken type, no other, and a row of the table that has no type', 
   );
   const named = new Set(problems.flatMap((problem) => /^@millrace\/p (\w+):/.exec(problem)?.[1] ?? []));
   expect([...named]).toEqual(BREAKS.map(([name]) => name));
-  expect(problems).toContain('api/README.md lists @millrace/p Missing, which does not exist');
+  expect(problems).toContain('tools/api/README.md lists @millrace/p Missing, which does not exist');
 });

@@ -35,6 +35,6 @@ test('links to missing headings are found', () => {
 });
 
 test('the nightly workflow runs every part', () => {
-  const parts = [...read('scripts/nightly.mjs').matchAll(/^ {2}'?([a-z-]+)'?: \[/gm)].map(([, name]) => name);
+  const parts = [...read('tools/scripts/nightly.mjs').matchAll(/^ {2}'?([a-z-]+)'?: \[/gm)].map(([, name]) => name);
   expect(read('.github/workflows/nightly.yml')).toContain(`part: [${parts.join(', ')}]`);
 });

@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import '@millrace/broker/in-process';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { temporaryCodec } from '../../codec/src/stores.suite.ts';
-import { localServer } from '../../http-tasks/src/local-server.suite.ts';
+import { temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
+import { localServer } from '../../packages/http-tasks/src/local-server.suite.ts';
 
 const program = fileURLToPath(new URL('../../broker/bin/millrace.js', import.meta.url));
 const TOKEN = 'blue-heron-42';
@@ -68,7 +68,7 @@ test('does not start without a list of hosts', async () => {
 test('loads a stored variable with --codec', async () => {
   const { codec, folder, objectFolder } = temporaryCodec(10);
   const file = join(folder, 'codec.mjs');
-  const source = `import { createCodec, folderStore } from '${new URL('../../codec/dist/index.js', import.meta.url).href}';
+  const source = `import { createCodec, folderStore } from '${new URL('../../packages/codec/dist/index.js', import.meta.url).href}';
     export const codec = createCodec({ offload: { store: folderStore(${JSON.stringify(objectFolder)}) } });`;
   writeFileSync(file, source);
   const server = await localServer((_request, response) => response.end());

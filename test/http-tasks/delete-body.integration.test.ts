@@ -5,7 +5,7 @@ import { silentLogger } from '@millrace/worker';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test } from 'vitest';
 import { between, extended, file, tag } from '../../broker/src/core/model/testing/bpmn-xml.ts';
-import { localServer } from '../../http-tasks/src/local-server.suite.ts';
+import { localServer } from '../../packages/http-tasks/src/local-server.suite.ts';
 
 const TEMPLATE = tag('zeebe:taskHeaders', {}, tag('zeebe:header', { key: 'elementTemplateId', value: 'remove' }));
 

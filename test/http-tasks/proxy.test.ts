@@ -10,8 +10,8 @@ import type { Duplex } from 'node:stream';
 import tls from 'node:tls';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { createCertificate } from '../../broker/src/shell/platform/certificates.suite.ts';
-import { failedWith, type LocalServer, localServer, workerFor } from '../../http-tasks/src/local-server.suite.ts';
-import { Proxies } from '../../http-tasks/src/proxies.ts';
+import { failedWith, type LocalServer, localServer, workerFor } from '../../packages/http-tasks/src/local-server.suite.ts';
+import { Proxies } from '../../packages/http-tasks/src/proxies.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-http-proxy-'));
 const files = createCertificate(folder, 'proxy');

@@ -41,7 +41,8 @@ it('npm leaves out the workspace tools only where it prepares an installation fr
   const folder = mkdtempSync(join(tmpdir(), 'millrace-cache-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const workspacesIn = async (place: string): Promise<string[]> => {
-    for (const path of ['package.json', 'tools/package.json', 'proto/package.json']) cpSync(join(top, path), join(folder, place, path));
+    for (const path of ['package.json', 'tools/dependencies/package.json', 'proto/package.json'])
+      cpSync(join(top, path), join(folder, place, path));
     return Object.keys(
       JSON.parse((await run('npm', ['pkg', 'get', 'name', '--workspaces', '--json'], { cwd: join(folder, place) })).stdout),
     );

@@ -58,7 +58,7 @@ it('dev deploys files and modules at each change, and goes on after a refusal', 
   writeFileSync(join(models, 'order.bpmn'), bpmn.replaceAll('charge-card', 'charge'));
   await printed('Deployed process order, version 2');
 
-  const builder = pathToFileURL(join(top, 'bpmn', 'dist', 'index.js')).href;
+  const builder = pathToFileURL(join(top, 'packages/bpmn', 'dist', 'index.js')).href;
   const module = `import { defineProcess } from '${builder}'; import { id } from './id.mjs';
     export default defineProcess(id, {}, (flow) => flow.serviceTask('pack'));`;
   writeFileSync(join(models, 'id.mjs'), "export const id = 'not an id';");

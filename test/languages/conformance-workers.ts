@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 
 /** For each SDK, a file that `npm run test:clients` builds, and the command line that uses it. */
 const programs: Readonly<Record<string, readonly [built: string, command: (built: string) => string]>> = {
-  typescript: ['conformance/clients/millrace-worker.mjs', (built) => `node ${built}`],
+  typescript: ['packages/conformance/clients/millrace-worker.mjs', (built) => `node ${built}`],
   go: ['.cache/clients/go/worker', (built) => built],
   java: [
     'clients/java/client/target',
     (built) => `java -cp "${built}/classes:${built}/test-classes:$(cat ${built}/classpath)" dev.millrace.ConformanceWorker`,
   ],
-  python: ['.cache/clients/python/test/bin/python', (built) => `${built} conformance/clients/millrace_worker.py`],
+  python: ['.cache/clients/python/test/bin/python', (built) => `${built} packages/conformance/clients/millrace_worker.py`],
   rust: ['.cache/clients/rust/worker', (built) => built],
 };
 

@@ -3,9 +3,9 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { root } from '../../scripts/run.mjs';
-import { outdatedCalls, typedCalls, writeCalls } from '../../scripts/typed-calls.mjs';
 import { GENERATED } from '../../tools/generator/text.ts';
+import { root } from '../../tools/scripts/run.mjs';
+import { outdatedCalls, typedCalls, writeCalls } from '../../tools/scripts/typed-calls.mjs';
 
 vi.setConfig({ testTimeout: 180_000 });
 

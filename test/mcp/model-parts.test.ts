@@ -1,6 +1,6 @@
 /** Nothing of a model is lost between its parts, and only its layout is left out. */
 import { expect, test } from 'vitest';
-import { PART_BYTES_MAX, partsOf, withoutShapes } from '../../mcp/src/model-parts.ts';
+import { PART_BYTES_MAX, partsOf, withoutShapes } from '../../packages/mcp/src/model-parts.ts';
 
 test.each(['<a/>\n', 'a😀日'])('the parts of many %j make the text', (piece) => {
   const text = `x${piece.repeat(30_000)}`;

@@ -1,11 +1,11 @@
-/** The schemas of process tools are ones that model providers accept; agent/src/providers.suite.ts names their rules. */
+/** The schemas of process tools are ones that model providers accept; packages/agent/src/providers.suite.ts names their rules. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Validator } from '@cfworker/json-schema';
 import { type Client, createClient } from '@millrace/client';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { processTool } from '../../mcp/src/process-tools.ts';
+import { processTool } from '../../packages/mcp/src/process-tools.ts';
 import { type BrokerProcess, startBrokerProcess } from '../broker-process.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'millrace-mcp-'));

@@ -3,8 +3,8 @@ import { readdirSync } from 'node:fs';
 import { createCodec } from '@millrace/codec';
 import { outbox } from '@millrace/outbox';
 import { expect, test } from 'vitest';
-import { temporaryCodec } from '../../codec/src/stores.suite.ts';
-import { deliver } from '../../outbox/src/deliver.ts';
+import { temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
+import { deliver } from '../../packages/outbox/src/deliver.ts';
 
 test.each([{ attempts: 0 }, { priority: 2 ** 31 }, { backoff: { from: 2_000, to: 1_000 } }])(
   '%j is refused before the commit',

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { outbox, outboxSchema, type Queryable } from '@millrace/outbox';
 import Postgres from 'pg';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { claim } from '../../outbox/src/table.ts';
+import { claim } from '../../packages/outbox/src/table.ts';
 import { postgresPrograms, startPostgres } from '../postgres-server.ts';
 
 test.runIf(postgresPrograms !== undefined)('no row outlives a rollback in silence', { timeout: 120_000 }, async () => {

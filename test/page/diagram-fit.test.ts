@@ -1,6 +1,6 @@
 /** The size of a diagram, and the part of it that is seen. */
 import { expect, test } from 'vitest';
-import { fitted } from '../../page/src/parts/diagram-fit.ts';
+import { fitted } from '../../packages/page/src/parts/diagram-fit.ts';
 
 const room = { width: 1_040, heightMax: 500 };
 const box = (width: number, height: number, x = 0) => ({ x, y: 0, width, height });

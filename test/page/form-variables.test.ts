@@ -1,6 +1,6 @@
 /** What the web page sends for a form, against what the form library submits. */
 import { expect, test } from 'vitest';
-import { envelopesIn, formVariables, openingVariables, PartOfEnvelope } from '../../page/src/parts/form-variables.ts';
+import { envelopesIn, formVariables, openingVariables, PartOfEnvelope } from '../../packages/page/src/parts/form-variables.ts';
 
 const before = {
   customer: { id: 7, name: 'Ada', phones: ['1'] },

@@ -1,6 +1,6 @@
 /** The time axis of a timeline. */
 import { expect, test } from 'vitest';
-import { longPauses, positionOf, scaleOf, ticksOf } from '../../page/src/views/instance-scale.ts';
+import { longPauses, positionOf, scaleOf, ticksOf } from '../../packages/page/src/views/instance-scale.ts';
 
 const WEEKS_MS = 14 * 86_400_000;
 const whole = { from: 0, to: WEEKS_MS + 10 };

@@ -1,6 +1,6 @@
 /** What the web page makes of numbers that are too long for JavaScript. */
 import { expect, test } from 'vitest';
-import { jsonWithAllDigits, longNumbersIn, parseWithAllDigits } from '../../page/src/long-numbers.ts';
+import { jsonWithAllDigits, longNumbersIn, parseWithAllDigits } from '../../packages/page/src/long-numbers.ts';
 
 test.each([
   '{"invoice":12345678901234567890,"rows":[{"id":-9007199254740993}]}',

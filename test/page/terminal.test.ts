@@ -1,6 +1,6 @@
 /** The commands that stand at the end of the views of the web page. */
 import { expect, test } from 'vitest';
-import { instancesCommand, searchText } from '../../page/src/terminal.ts';
+import { instancesCommand, searchText } from '../../packages/page/src/terminal.ts';
 
 test.each([
   [{}, 'millrace instances'],

@@ -14,7 +14,7 @@ beforeAll(() => {
 
 /** Imports a module of the page. This program knows no types of a browser, so it cannot know those of the module. */
 function pageModule(name: string): Promise<unknown> {
-  return import(`../../page/src/${name}.ts`);
+  return import(`../../packages/page/src/${name}.ts`);
 }
 
 test.each([
@@ -53,7 +53,7 @@ test.each([
 });
 
 test('no text has two translations, of which one would silently win', async () => {
-  const folder = new URL('../../page/src/', import.meta.url);
+  const folder = new URL('../../packages/page/src/', import.meta.url);
   const sources = readdirSync(folder).flatMap((name) => (name.startsWith('chinese') ? readFileSync(new URL(name, folder), 'utf8') : []));
   const texts = [...sources.join('').matchAll(/^ {2}(?:(['"])(.*?)\1|(\w+)):\s/gm)].map(([, , quoted, bare]) => quoted ?? bare);
   const { chinese } = (await pageModule('chinese')) as { chinese: object };

@@ -1,6 +1,6 @@
 /** What the search field of the web page finds. */
 import { expect, test } from 'vitest';
-import { variableTexts } from '../../page/src/variable-texts.ts';
+import { variableTexts } from '../../packages/page/src/variable-texts.ts';
 
 test.each([
   ['12', ['"12"', '12']],

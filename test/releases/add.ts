@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Client, createClient } from '@millrace/client';
-import { buildCommit, commitId, programIn } from '../../scripts/built-commit.mjs';
+import { buildCommit, commitId, programIn } from '../../tools/scripts/built-commit.mjs';
 import { startBrokerProcess } from '../broker-process.ts';
 import { packFixture, type Waiting } from './fixture.ts';
 import { recordJobs } from './jobs/record.ts';
@@ -42,11 +42,11 @@ function refuse(problem: string): never {
 
 /** The check of the public API compares each later build with them. */
 function keepSignatures(): void {
-  const released = new URL('../../api/released/', import.meta.url);
+  const released = new URL('../../tools/api/released/', import.meta.url);
   rmSync(released, { recursive: true, force: true });
   mkdirSync(released);
-  for (const name of readdirSync(join(folder, 'api')).filter((file) => file.endsWith('.api.md')))
-    copyFileSync(join(folder, 'api', name), new URL(name, released));
+  for (const name of readdirSync(join(folder, 'tools/api')).filter((file) => file.endsWith('.api.md')))
+    copyFileSync(join(folder, 'tools/api', name), new URL(name, released));
   writeFileSync(new URL('../../clients/accepted-api.txt', import.meta.url), `${commit}\n`);
 }
 

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { stringifyJson } from '@millrace/client';
 import { createTestBroker } from '@millrace/worker/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 

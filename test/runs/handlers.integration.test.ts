@@ -5,7 +5,7 @@ import { defineJob, type RunSummary } from '@millrace/client';
 import { BpmnError, type StepFailed } from '@millrace/worker';
 import { createTestBroker, type TestBroker } from '@millrace/worker/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { IBAN, temporaryCodec } from '../../codec/src/stores.suite.ts';
+import { IBAN, temporaryCodec } from '../../packages/codec/src/stores.suite.ts';
 import { connect } from '../cluster/connect.ts';
 import { until } from '../cluster/until.ts';
 import { all, codeOf, offered } from './calls.ts';

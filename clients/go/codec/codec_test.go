@@ -50,7 +50,7 @@ func check(err error) {
 // withVectors returns a codec whose folders have the keys and objects that all SDKs test with.
 func withVectors(t *testing.T) (*Codec, vectorFile) {
 	var vectors vectorFile
-	check(json.Unmarshal(must(os.ReadFile("../../../codec/vectors.json")), &vectors))
+	check(json.Unmarshal(must(os.ReadFile("../../../packages/codec/vectors.json")), &vectors))
 	keys, objects := t.TempDir(), t.TempDir()
 	write := func(content []byte, path ...string) {
 		check(os.MkdirAll(filepath.Dir(filepath.Join(path...)), 0o700))

@@ -39,7 +39,7 @@ from millrace.codec._warning import warn_once
 if TYPE_CHECKING:
     from millrace.testing import TestBroker
 
-VECTORS = json.loads((ROOT / "codec/vectors.json").read_text())
+VECTORS = json.loads((ROOT / "packages/codec/vectors.json").read_text())
 IBAN = "DE02120300000000202051"
 SCAN = bytes(range(256)) * 8
 

@@ -37,7 +37,7 @@ export interface Load {
 
 /** Starts a program of the conformance tests, and resolves when it has completed a job. */
 export async function startClient(command: string, { max, rate }: Load): Promise<RunningClient> {
-  const typescript = ['--import', new URL('../../../scripts/typescript.mjs', import.meta.url).href];
+  const typescript = ['--import', new URL('../../../tools/scripts/typescript.mjs', import.meta.url).href];
   const flags = rate === undefined ? [payload] : [payload, String(rate)];
   const stub = fork(fileURLToPath(new URL('./stub.ts', import.meta.url)), flags, { execArgv: typescript });
   const [address] = (await once(stub, 'message')) as [string];

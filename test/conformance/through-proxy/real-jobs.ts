@@ -7,7 +7,7 @@ import {
   FailJobRequest,
   type GatewayClient,
 } from '@millrace/proto/gateway';
-import { INSTRUCTIONS } from '../../../conformance/src/scenario.ts';
+import { INSTRUCTIONS } from '../../../packages/conformance/src/scenario.ts';
 import { JobStore } from '../../../workers/src/testing/fault-gateway/job-store.ts';
 
 export const PROCESS_ID = 'conformance';

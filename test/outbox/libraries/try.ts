@@ -7,8 +7,8 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { asQueryable, type Database, outbox, outboxSchema } from '../../../outbox/src/index.ts';
-import { claim, settle } from '../../../outbox/src/table.ts';
+import { asQueryable, type Database, outbox, outboxSchema } from '../../../packages/outbox/src/index.ts';
+import { claim, settle } from '../../../packages/outbox/src/table.ts';
 import { eventually, freePort, runProgram, startProgram, stopProgram } from '../../exporters/target.ts';
 import { ask, startPostgres } from '../../postgres-server.ts';
 

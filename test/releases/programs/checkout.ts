@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commitId } from '../../../scripts/built-commit.mjs';
-import { root } from '../../../scripts/run.mjs';
+import { commitId } from '../../../tools/scripts/built-commit.mjs';
+import { root } from '../../../tools/scripts/run.mjs';
 
 /** `tree` must lie in the clone, so that imports of packages find its node_modules. */
 export function checkOut(commit: string, tree: string): void {
@@ -18,7 +18,7 @@ export function checkOut(commit: string, tree: string): void {
   rmSync(archive);
   for (const folder of packagesIn(tree)) for (const name of ['dist', 'bin']) linkToBuild(tree, join(folder, name));
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  for (const file of filesIn(join(tree, 'templates'), /(?<!package\.json)\.tmpl$/))
+  for (const file of filesIn(join(tree, pathIn(tree, 'templates')), /(?<!package\.json)\.tmpl$/))
     writeFileSync(
       file.replace(/\.tmpl$/, ''),
       readFileSync(file, 'utf8').replaceAll('{{name}}', 'shop').replaceAll('{{version}}', version),
@@ -28,13 +28,19 @@ export function checkOut(commit: string, tree: string): void {
 /** Replaces a file or folder of the release with a link to that of this build, if it has one. */
 export function linkToBuild(tree: string, path: string): void {
   rmSync(join(tree, path), { recursive: true, force: true });
-  if (existsSync(join(root, path))) symlinkSync(join(root, path), join(tree, path));
+  const built = join(root, pathIn(root, path));
+  if (existsSync(built)) symlinkSync(built, join(tree, path));
+}
+
+/** Adds `packages/` to a path if the tree has it there. Up to 323d9dbb, those folders were at the top. */
+export function pathIn(tree: string, path: string): string {
+  return existsSync(join(tree, 'packages', path.replace(/\/.*/, ''))) ? `packages/${path}` : path;
 }
 
 /** Gives a folder what a template finds after `millrace init` and its installation: the processes, and the command of this build. */
 export function completeProject(tree: string, folder: string): void {
-  if (!existsSync(join(tree, 'templates'))) return;
-  const shared = join(tree, 'templates/shared/processes');
+  if (!existsSync(join(tree, pathIn(tree, 'templates')))) return;
+  const shared = join(tree, pathIn(tree, 'templates/shared/processes'));
   if (existsSync(shared)) cpSync(shared, join(tree, folder, 'processes'), { recursive: true });
   // Up to 4f4a237c, the templates had the process of an example.
   else cpSync(join(tree, 'examples/first-worker/order.bpmn'), join(tree, folder, 'processes/order.bpmn'));

@@ -1,8 +1,8 @@
 /** Runs the Java tests outside the client's package and the template of a release, and compiles its example, in the modules of this build. */
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { root } from '../../../scripts/run.mjs';
-import { completeProject, filesIn } from './checkout.ts';
+import { root } from '../../../tools/scripts/run.mjs';
+import { completeProject, filesIn, pathIn } from './checkout.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { innerTests, runWithTools } from './tool-chain.ts';
 
@@ -16,7 +16,7 @@ export const runJava: Runner = async (tree) => {
   const leftOut = innerTests(old, inner, /@(?:Test|ParameterizedTest)\b.*?void (\w+)/gs);
   for (const file of inner) rmSync(file);
   cpSync(current, old, { recursive: true, filter: (path) => !['target', 'test'].includes(basename(path)) });
-  for (const folder of PROGRAMS.map((name) => join(tree, name)).filter(existsSync))
+  for (const folder of PROGRAMS.map((name) => join(tree, pathIn(tree, name))).filter(existsSync))
     cpSync(folder, join(old, 'testing/src/test/java'), { recursive: true });
   completeProject(tree, 'clients/java');
   const exit = await runWithTools('java', old, 'build; maven test -Dprotobuf.skip -Dmaven.test.failure.ignore');

@@ -1,8 +1,8 @@
 /** `npm run test:releases` runs the tests, templates and examples of releases against this build. See ../README.md. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { withLock } from '../../../scripts/file-lock.mjs';
-import { root } from '../../../scripts/run.mjs';
+import { withLock } from '../../../tools/scripts/file-lock.mjs';
+import { root } from '../../../tools/scripts/run.mjs';
 import { releases } from '../releases.ts';
 import { checkOut } from './checkout.ts';
 import { limitToReleasedScenarios } from './conformance.ts';

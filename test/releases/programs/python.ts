@@ -1,7 +1,7 @@
 /** Runs the Python tests and the template of a release with the package of this build. */
 import { copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { completeProject, linkToBuild } from './checkout.ts';
+import { completeProject, linkToBuild, pathIn } from './checkout.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { runWithTools } from './tool-chain.ts';
 
@@ -23,9 +23,9 @@ const QUICK = ["-m 'not slow'", ...SLOW_FILES.map((name) => `--deselect tests/te
 
 export const runPython: Runner = async (tree, isQuick) => {
   linkToBuild(tree, 'clients/python/src');
-  completeProject(tree, 'templates/python');
+  completeProject(tree, pathIn(tree, 'templates/python'));
   const results: TestResult[] = [];
-  for (const name of ['clients/python', 'templates/python'].filter((one) => existsSync(join(tree, one)))) {
+  for (const name of ['clients/python', pathIn(tree, 'templates/python')].filter((one) => existsSync(join(tree, one)))) {
     const folder = join(tree, name);
     copyFileSync(new URL('public_only.py', import.meta.url), join(folder, 'public_only.py'));
     const line = `PYTHONPATH="$top/clients/python/src" "$venv/bin/python" -m pytest -p public_only --quiet --tb=short ${isQuick ? QUICK : ''}`;

@@ -1,8 +1,8 @@
 /** Runs the Rust integration tests and the template of a release, and compiles its example, as a crate that depends on that of this build. */
 import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../../../scripts/run.mjs';
-import { completeProject, filesIn } from './checkout.ts';
+import { root } from '../../../tools/scripts/run.mjs';
+import { completeProject, filesIn, pathIn } from './checkout.ts';
 import { type Runner, type TestResult, withExit } from './results.ts';
 import { innerTests, runWithTools } from './tool-chain.ts';
 
@@ -14,7 +14,7 @@ export const runRust: Runner = async (tree) => {
   const leftOut = innerTests(old, filesIn(join(old, 'src'), /\.rs$/), /#\[(?:tokio::)?test\b.*?fn (\w+)/gs);
   for (const folder of ['src', 'examples']) rmSync(join(old, folder), { recursive: true });
   for (const [from, to] of Object.entries(PROGRAMS))
-    if (existsSync(join(tree, from))) cpSync(join(tree, from), join(old, to), { recursive: true });
+    if (existsSync(join(tree, pathIn(tree, from)))) cpSync(join(tree, pathIn(tree, from)), join(old, to), { recursive: true });
   completeProject(tree, 'clients/rust');
   writeFileSync(join(old, 'Cargo.toml'), manifestFor(current));
   copyFileSync(join(current, 'Cargo.lock'), join(old, 'Cargo.lock'));

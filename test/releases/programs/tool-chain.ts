@@ -1,9 +1,9 @@
 /** Runs test programs with the tools and caches of `npm run test:clients`. */
 import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { ClientChecks } from '../../../scripts/client-checks.mjs';
-import { withLock } from '../../../scripts/file-lock.mjs';
-import { root, run } from '../../../scripts/run.mjs';
+import { ClientChecks } from '../../../tools/scripts/client-checks.mjs';
+import { withLock } from '../../../tools/scripts/file-lock.mjs';
+import { root, run } from '../../../tools/scripts/run.mjs';
 import { RUN_MS_MAX, type TestResult } from './results.ts';
 
 /** Runs a line of the shell in `folder`, after the `environment.sh` of the language. */

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { JsonTestResults } from 'vitest/node';
-import { root, run } from '../../../scripts/run.mjs';
+import { root, run } from '../../../tools/scripts/run.mjs';
 import { needsOwnProcess } from '../../tiers.ts';
-import { filesIn } from './checkout.ts';
+import { filesIn, pathIn } from './checkout.ts';
 import { publicEntries } from './public-entries.ts';
 import { PublicOnly } from './public-only.ts';
 import { RUN_MS_MAX, type Runner, type TestResult, withExit } from './results.ts';
@@ -25,7 +25,7 @@ export const runTypeScript: Runner = async (tree, isQuick) => {
   const publicOnly = new PublicOnly(entries);
   const leftOut: TestResult[] = [];
   const files = new Set<string>();
-  for (const file of FOLDERS.flatMap((folder) => filesIn(join(tree, folder), /\.test\.ts$/)))
+  for (const file of FOLDERS.flatMap((folder) => filesIn(join(tree, pathIn(tree, folder)), /\.test\.ts$/)))
     for (const { title, need } of publicOnly.rewrite(file).tests) {
       const name = `${relative(tree, file)} > ${title}`;
       if (need !== undefined) leftOut.push({ name, state: 'private', detail: need });

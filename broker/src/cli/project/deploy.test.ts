@@ -11,7 +11,7 @@ const { broker, client } = await startTestBroker();
 const top = mkdtempSync(join(tmpdir(), 'millrace-deploy-'));
 afterAll(() => rmSync(top, { recursive: true, force: true }));
 
-const BUILDER = new URL('../../../../bpmn/dist/index.js', import.meta.url).href;
+const BUILDER = new URL('../../../../packages/bpmn/dist/index.js', import.meta.url).href;
 const POLL = { timeout: 30_000 };
 
 async function millrace(name: string, args: readonly string[], options: CommandRequest['options'] = {}): Promise<string> {

@@ -32,7 +32,7 @@ fn bytes_of(hex: &Value) -> Vec<u8> {
 }
 
 fn stores() -> Stores {
-    let vectors: Value = serde_json::from_slice(&fs::read("../../codec/vectors.json").unwrap()).unwrap();
+    let vectors: Value = serde_json::from_slice(&fs::read("../../packages/codec/vectors.json").unwrap()).unwrap();
     let folder = std::env::temp_dir().join(format!("millrace-codec-{}", crate::random::random_id()));
     let put = |subject: &Value, name: &str, content: Vec<u8>| {
         fs::create_dir_all(folder.join(text(subject))).unwrap();

@@ -53,7 +53,7 @@ class CodecVectorsTest {
 
   @BeforeEach
   void fillStores() throws IOException {
-    vectors = MAPPER.readTree(Path.of("../../../codec/vectors.json").toFile());
+    vectors = MAPPER.readTree(Path.of("../../../packages/codec/vectors.json").toFile());
     for (var key : vectors.get("keys")) {
       Files.write(
           folderOf(key).resolve(key.get("id").asText() + ".key"),

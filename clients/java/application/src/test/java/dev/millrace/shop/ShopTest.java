@@ -140,7 +140,7 @@ class ShopTest {
         new ProcessBuilder(
                 "node",
                 "--import",
-                "./scripts/typescript.mjs",
+                "./tools/scripts/typescript.mjs",
                 "test/languages/outbox-and-s3.ts",
                 BROKER.address())
             .directory(Path.of("../../..").toFile())

@@ -1,0 +1,149 @@
+/** What is known of each job type: its open jobs, its workers, its limit and its suspension. */
+import { JOB_VERSION_TAG } from '../../../broker/src/core/protocol/job-definition.ts';
+import { type JobsByPhase, jobsByPhase } from '../../../broker/src/summaries/job-counts.ts';
+import { Refusal, read, type Statistics, search, statistics } from './api.ts';
+import { type JobLimitUse, limitsOf } from './limits.ts';
+import type { ShownState } from './parts/state.tsx';
+import { t } from './words.ts';
+
+/** Most job types that are listed only because a job of theirs was once enqueued, or because they are suspended. */
+const IDLE_MAX = 1_000;
+
+export const PHASES = {
+  waiting: 'Waiting',
+  running: 'Running',
+  sleeping: 'Sleeping',
+  backingOff: 'Backing off',
+  suspended: 'Suspended',
+  stopped: 'Failed',
+} as const;
+export type Phase = keyof typeof PHASES;
+export const PHASE_NAMES = Object.keys(PHASES) as readonly Phase[];
+
+export const STATE_OF: Readonly<Record<Phase, ShownState>> = {
+  waiting: 'waiting',
+  running: 'running',
+  sleeping: 'sleeping',
+  backingOff: 'backing off',
+  suspended: 'suspended',
+  stopped: 'failed',
+};
+
+type JobGroup = Statistics['jobs']['item'];
+
+export interface Asked {
+  readonly type: string;
+  readonly tenantIds: readonly string[];
+}
+
+export interface Worker {
+  readonly name: string;
+  readonly protocol: string;
+  readonly language: string;
+  readonly client: string;
+  readonly version: string;
+  readonly userAgent: string;
+  readonly gateways: readonly string[];
+  readonly freeSlots: number | null;
+  readonly lastSeen: string;
+  readonly subscriptions: readonly Asked[];
+}
+
+/** Who serves the open jobs of a type in one tenant. */
+export interface Service {
+  readonly type: string;
+  readonly tenantId: string;
+  readonly waiting: number;
+  readonly workers: number;
+  readonly isUnserved: boolean;
+  readonly similar: readonly (Asked & { readonly worker: string })[];
+}
+
+interface WorkerList {
+  readonly workers: readonly Worker[];
+  readonly jobTypes: readonly Service[];
+  readonly gaps: readonly string[];
+}
+
+export interface JobType {
+  readonly type: string;
+  /** Its open jobs, by process and tenant. */
+  readonly groups: readonly JobGroup[];
+  readonly counts: JobsByPhase;
+  /** When the longest wait for a worker began. */
+  readonly oldest: string | undefined;
+  readonly workers: readonly Worker[];
+  readonly services: readonly Service[];
+  /** The tenants in which it is known, those with workers first. */
+  readonly tenantIds: readonly string[];
+  readonly limit: JobLimitUse | undefined;
+  readonly isSuspended: boolean;
+}
+
+export interface JobTypes {
+  /** By name, so that no row moves under the mouse. */
+  readonly types: readonly JobType[];
+  readonly workers: readonly Worker[];
+  /** Why the broker lists no limits. A type without one may have one then. */
+  readonly limitsRefusal: string | undefined;
+  /** What is missing in the answer, and why. */
+  readonly warnings: readonly string[];
+}
+
+/** A person may be allowed to read jobs, and not to list workers or limits. */
+function gapOf(error: unknown): readonly string[] {
+  if (!(error instanceof Refusal)) throw error;
+  return [error.message];
+}
+
+export function countsOf(groups: readonly JobGroup[]): JobsByPhase {
+  const parts = groups.map(jobsByPhase);
+  return Object.fromEntries(PHASE_NAMES.map((phase) => [phase, parts.reduce((sum, part) => sum + part[phase], 0)])) as JobsByPhase;
+}
+
+export function openCount(counts: JobsByPhase): number {
+  return Object.values(counts).reduce((sum, part) => sum + part, 0);
+}
+
+async function enqueuedTypes(only: string | undefined): Promise<readonly Asked[]> {
+  const { items } = await search('processDefinitions', { filter: { versionTag: JOB_VERSION_TAG, name: only }, page: { limit: IDLE_MAX } });
+  return items.flatMap(({ name, state, tenantId }) =>
+    name === null || state === 'DELETED' ? [] : [{ type: name, tenantIds: [tenantId] }],
+  );
+}
+
+/** With `only`: exactly that type, also if nothing is known of it. */
+export async function jobTypesOf(only?: string): Promise<JobTypes> {
+  const [groups, suspensions, enqueued, connected, limits] = await Promise.all([
+    statistics('jobs', { ...(only === undefined ? {} : { type: only }), withLeases: true }),
+    search('suspensions', { filter: { kind: 'JOB_TYPE', endDate: { $exists: false } }, page: { limit: IDLE_MAX } }),
+    enqueuedTypes(only),
+    read<WorkerList>(`/millrace/v1/workers?${new URLSearchParams({ type: only ?? '' })}`).catch(
+      (error: unknown): WorkerList => ({ workers: [], jobTypes: [], gaps: gapOf(error) }),
+    ),
+    limitsOf(only).catch((error: unknown) => ({ items: [], isIncomplete: false, gaps: [], refusal: gapOf(error)[0] })),
+  ]);
+  const asking = connected.workers.flatMap((worker) => worker.subscriptions.map((asked) => ({ ...asked, worker })));
+  const byType = <T extends { readonly type: string }>(items: readonly T[]) => Map.groupBy(items, ({ type }) => type);
+  const [groupsOf, askingFor, servicesOf, limitOf] = [byType(groups), byType(asking), byType(connected.jobTypes), byType(limits.items)];
+  const suspended = new Set(suspensions.items.map(({ name }) => name));
+  const tenantsOf = byType([...asking, ...groups.map(({ type, tenantId }) => ({ type, tenantIds: [tenantId] })), ...enqueued]);
+  const known = new Set([...tenantsOf.keys(), ...servicesOf.keys(), ...limitOf.keys(), ...suspended]);
+  const types = (only === undefined ? [...known].sort() : [only]).map((type): JobType => {
+    const own = groupsOf.get(type) ?? [];
+    return {
+      type,
+      groups: own,
+      counts: countsOf(own),
+      oldest: own.flatMap(({ oldestCreationTime }) => oldestCreationTime ?? []).sort()[0],
+      workers: (askingFor.get(type) ?? []).map(({ worker }) => worker),
+      services: servicesOf.get(type) ?? [],
+      tenantIds: [...new Set((tenantsOf.get(type) ?? []).flatMap(({ tenantIds }) => tenantIds))],
+      limit: limitOf.get(type)?.[0],
+      isSuspended: suspended.has(type),
+    };
+  });
+  const warnings = [...new Set([...connected.gaps, ...limits.gaps])].map((reason) => t('The list is incomplete: {reason}', { reason }));
+  if (limits.isIncomplete && limits.gaps.length === 0) warnings.push(t('A partition has not answered, so its jobs are not counted.'));
+  return { types, workers: connected.workers, limitsRefusal: 'refusal' in limits ? limits.refusal : undefined, warnings };
+}

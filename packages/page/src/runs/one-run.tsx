@@ -1,0 +1,119 @@
+/** One run: its state, its timeline, its input and its result. */
+import type { ComponentChildren, JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { namesOfRun } from '../../../../broker/src/core/protocol/job-definition.ts';
+import type { Text } from '../chinese.ts';
+import { SameCommand } from '../parts/command.tsx';
+import { LatestActions } from '../parts/latest-actions.tsx';
+import { MoveLinks } from '../parts/move-links.tsx';
+import { StateWord } from '../parts/state.tsx';
+import { SuspendButton } from '../parts/suspension.tsx';
+import { TraceLink } from '../parts/trace-link.tsx';
+import { may } from '../permissions.ts';
+import { withTenants } from '../tenants.ts';
+import { terminalCommand } from '../terminal.ts';
+import type { Details } from '../views/instance-data.ts';
+import { JobCards } from '../views/instance-job.tsx';
+import { Records } from '../views/instance-records.tsx';
+import { Timeline } from '../views/instance-timeline.tsx';
+import { WhyItWaits } from '../views/why-it-waits.tsx';
+import { clock, count, duration, t } from '../words.ts';
+import { ActionsOnOne } from './actions.tsx';
+import { Failure } from './errors.tsx';
+import { RunTable, Tags } from './run-table.tsx';
+import { attemptOf, nameOfRun, type Run, runsAddress, STATE_WORDS } from './selection.ts';
+
+interface Props {
+  readonly run: Run;
+  readonly details: Details;
+}
+
+function Facts({ run, details: { callers } }: Props): JSX.Element {
+  const { tenantId, type, startDate, endDate, processInstanceKey } = run;
+  const [{ sequence }, caller] = [namesOfRun(run.businessId ?? ''), callers.at(-1)];
+  const facts: Partial<Record<Text, ComponentChildren>> = {
+    'Job type': <a href={runsAddress({ tenantId, type })}>{withTenants(type, tenantId)}</a>,
+    Attempt: count(attemptOf(run)),
+    Enqueued: clock(startDate),
+    Ended: endDate && `${clock(endDate)} (${duration(Date.parse(endDate) - Date.parse(startDate))})`,
+    'Called by': caller && <a href={`/runs/${caller.processInstanceKey}`}>{caller.processDefinitionName ?? caller.processDefinitionId}</a>,
+    Queue: run.queue && <a href={runsAddress({ tenantId, queue: run.queue })}>{run.queue}</a>,
+    Sequence: sequence && <a href={runsAddress({ tenantId, find: sequence })}>{sequence}</a>,
+    Tags: run.tags.length > 0 && <Tags run={run} />,
+    Key: nameOfRun(run) !== processInstanceKey && <code>{processInstanceKey}</code>,
+  };
+  return (
+    <dl class="instance-facts">
+      {Object.entries(facts)
+        .filter(([, fact]) => fact)
+        .map(([name, fact]) => (
+          <div key={name}>
+            <dt>{t(name as Text)}</dt>
+            <dd>{fact}</dd>
+          </div>
+        ))}
+    </dl>
+  );
+}
+
+function Reason({ run, details }: Props): JSX.Element {
+  if (run.state === 'FAILED')
+    return (
+      <Failure run={run} heading={t(run.isOpen ? 'It has failed, and waits for a retry or a cancellation.' : 'It has ended as failed.')} />
+    );
+  if (run.state === 'DELAYED') return <b class="why">{t('It is delayed until {time}.', { time: clock(run.dueDate ?? run.startDate) })}</b>;
+  if (run.state === 'WAITING' && details.jobs.some(({ isParked }) => isParked))
+    return <b class="why">{t('It waits for the run before it.')}</b>;
+  return <WhyItWaits details={details} />;
+}
+
+export function OneRun({ run, details, onReadMore }: Props & { readonly onReadMore: (() => void) | undefined }): JSX.Element {
+  const [showsRecords, setShowsRecords] = useState(false);
+  const { processInstanceKey, nextKey } = run;
+  const { instance, calledRuns } = details;
+  return (
+    <>
+      <div>
+        <div class="lead">
+          <h1>{nameOfRun(run)}</h1>
+          <StateWord state={instance.movedToKey ? 'moved' : STATE_WORDS[run.state]} />
+          <TraceLink variables={details.variables} />
+          <span class="right">
+            <ActionsOnOne run={run} />
+            {run.isOpen && (
+              <SuspendButton
+                target={{ kind: 'PROCESS_INSTANCE', processInstanceKey }}
+                allowed={may('operate', run)}
+                isCovered={instance.state === 'SUSPENDED'}
+              />
+            )}
+          </span>
+        </div>
+        <Facts run={run} details={details} />
+      </div>
+      <MoveLinks instance={instance} />
+      {nextKey !== null && !instance.movedToKey && (
+        <p>
+          {t('It was started again as')} <a href={`/runs/${nextKey}`}>{nextKey}</a>
+        </p>
+      )}
+      <Reason run={run} details={details} />
+      <Timeline details={details} isJob onReadMore={onReadMore} />
+      <JobCards details={details} />
+      {calledRuns.length > 0 && (
+        <section>
+          <h2>{t('Called')}</h2>
+          <RunTable runs={calledRuns} />
+        </section>
+      )}
+      <LatestActions filter={{ processInstanceKey }} subject="Run" />
+      {may('administer') && (
+        <details onToggle={({ currentTarget }) => setShowsRecords(currentTarget.open)}>
+          <summary>{t('Records')}</summary>
+          {showsRecords && <Records details={details} />}
+        </details>
+      )}
+      <SameCommand text={terminalCommand(['runs', 'get', processInstanceKey])} />
+    </>
+  );
+}

@@ -1,0 +1,84 @@
+/** Which runs an address selects. */
+import { namesOfRun, SEQUENCE_PREFIX } from '../../../../broker/src/core/protocol/job-definition.ts';
+import { link, type Query } from '../address.ts';
+import type { Filter, Item } from '../api.ts';
+import type { ShownState } from '../parts/state.tsx';
+import { DEFAULT_TENANT, person } from '../person.ts';
+import { variableTexts } from '../variable-texts.ts';
+
+export type Run = Item<'runs'>;
+export type RunState = Run['state'];
+
+export const STATE_WORDS = {
+  DELAYED: 'delayed',
+  WAITING: 'waiting',
+  RUNNING: 'running',
+  SLEEPING: 'sleeping',
+  RETRYING: 'retrying',
+  FAILED: 'failed',
+  COMPLETED: 'completed',
+  CANCELED: 'cancelled',
+} as const satisfies Record<RunState, ShownState>;
+export const RUN_STATES = Object.keys(STATE_WORDS) as readonly RunState[];
+
+/** Runs of one tenant. */
+export interface Selection {
+  readonly tenantId: string;
+  readonly type?: string | undefined;
+  readonly queue?: string | undefined;
+  readonly state?: RunState | undefined;
+  readonly tags?: readonly string[] | undefined;
+  readonly errorHashCode?: number | undefined;
+  /** A key, the beginning of an id, a sequence, or `field=value` of the input. */
+  readonly find?: string | undefined;
+}
+
+function ownTenant(): string {
+  return person.value.tenantIds[0] ?? DEFAULT_TENANT;
+}
+
+export function tagsIn(text = ''): readonly string[] {
+  return text
+    .split(',')
+    .map((tag) => tag.trim())
+    .filter(Boolean);
+}
+
+export function selectionOf({ tenant, type, queue, state, tags, error, find }: Query): Selection {
+  const errorHashCode = /^-?\d{1,10}$/.test(error ?? '') ? Number(error) : undefined;
+  return {
+    tenantId: tenant || ownTenant(),
+    type: type || undefined,
+    queue: queue || undefined,
+    state: errorHashCode === undefined ? RUN_STATES.find((one) => one.toLowerCase() === state) : 'FAILED',
+    tags: tagsIn(tags),
+    errorHashCode,
+    find: find?.trim() || undefined,
+  };
+}
+
+export function runsAddress({ tenantId, type, queue, state, tags, errorHashCode, find }: Selection): string {
+  const tenant = tenantId === DEFAULT_TENANT && ownTenant() === DEFAULT_TENANT ? undefined : tenantId;
+  return link('/runs', { tenant, type, queue, state: state?.toLowerCase(), tags: tags?.join(), error: errorHashCode?.toString(), find });
+}
+
+/** Each alternative has an index, which a pattern would not use. */
+export function searchFilters(text: string): readonly Filter<'runs'>[] {
+  const [, name, value = ''] = /^(.+?)\s*=\s*(.*)$/.exec(text) ?? [];
+  return [
+    { businessId: { $gte: text, $lt: `${text}\u{10ffff}` } },
+    { businessId: SEQUENCE_PREFIX + text },
+    ...(/^(\d{10,18}|[1-8]\d{18})$/.test(text) ? [{ processInstanceKey: text }] : []),
+    ...(name === undefined ? [] : variableTexts(value).map((json) => ({ variables: [{ name, value: json }] }))),
+  ];
+}
+
+/** Its id, or else its key. A called run has the business id of its caller. */
+export function nameOfRun({ businessId, parentProcessInstanceKey, processInstanceKey }: Run): string {
+  return (parentProcessInstanceKey === null && namesOfRun(businessId ?? '').id) || processInstanceKey;
+}
+
+/** A job counts its next attempt as soon as one has failed. */
+export function attemptOf({ state, attempt }: Run): number {
+  return state === 'FAILED' ? Math.max(1, attempt - 1) : attempt;
+}

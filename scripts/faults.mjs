@@ -1,7 +1,0 @@
-/** `npm run faults [flags]` runs test/faults/main.ts against the compiled broker. */
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
-
-await setUp();
-const command = ['node', '--enable-source-maps', '--import', './scripts/typescript.mjs', 'test/faults/main.ts', ...process.argv.slice(2)];
-process.exitCode = (await run(command, { show: true })).code;

@@ -1,7 +1,0 @@
-/** `npm run try-ruby` generates Ruby stubs from the contract, and runs the Ruby example on them; see test/contract/try-ruby.ts. */
-import { run } from './run.mjs';
-import { setUp } from './set-up.mjs';
-
-await setUp();
-const command = ['node', '--enable-source-maps', '--import', './scripts/typescript.mjs', 'test/contract/try-ruby.ts'];
-process.exitCode = (await run(command, { show: true })).code;

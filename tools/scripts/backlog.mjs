@@ -1,0 +1,14 @@
+/** `npm run backlog [-- --scale 0.1 --memory-mib 512]` runs test/backlog/main.ts against the compiled packages. */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = [
+  'node',
+  '--enable-source-maps',
+  '--import',
+  './tools/scripts/typescript.mjs',
+  'test/backlog/main.ts',
+  ...process.argv.slice(2),
+];
+process.exitCode = (await run(command, { show: true })).code;

@@ -1,0 +1,75 @@
+/**
+ * Compares the public API of the TypeScript packages and of the broker with the accepted state in `tools/api/`: signatures by API
+ * Extractor, and a list of names that only grows. `npm run api:accept` accepts additions. It also assigns the types of the last
+ * release to the new ones and back, which no accepting changes.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
+import { compareApi, NAMES } from './accepted-api.mjs';
+import { commandNames, exportedNames, namesInSources, servedNames } from './public-names.mjs';
+import { readGrowth, reportsIn, typeBreaks } from './released-types.mjs';
+import { root } from './run.mjs';
+import { setUp } from './set-up.mjs';
+import { entryPointsOf, manifestOf, publicPackages } from './shipped-files.mjs';
+
+const accept = process.argv.includes('--accept');
+const scratch = join(root, '.cache', 'api');
+
+await setUp();
+const entries = publicPackages.flatMap((folder) => {
+  const { name, exports } = manifestOf(folder);
+  // The rest of that package is generated from the contract, which has a check of its own.
+  const written = entryPointsOf(folder, exports).filter(({ types }) => !types.includes('/gen/'));
+  return written.map(({ subpath, types }) => ({ folder, name: name + subpath, file: join(root, folder, types) }));
+});
+const state = CompilerState.create(configOf(entries[0]));
+const current = new Map(entries.map(reportOf));
+const names = [...exportedNames(state.program, entries), ...(await commandNames()), ...namesInSources(), ...(await servedNames())];
+current.set(NAMES, `${[...new Set(names)].sort().join('\n')}\n`);
+
+const growth = readGrowth(readFileSync(join(root, 'tools/api', 'README.md'), 'utf8'));
+const problems = [
+  ...compareApi(join(root, 'tools/api'), current, { accept }),
+  ...typeBreaks(reportsIn(join(root, 'tools/api', 'released')), current, growth),
+];
+console.log(problems.length > 0 ? problems.join('\n') : `${entries.length} entry points, ${new Set(names).size} names`);
+process.exitCode = problems.length === 0 ? 0 : 1;
+
+/** @returns {[name: string, text: string]} */
+function reportOf(entry) {
+  const config = configOf(entry);
+  const { succeeded } = Extractor.invoke(config, { localBuild: true, compilerState: state, messageCallback: showErrors });
+  if (!succeeded) throw new Error(`Expected API Extractor to read ${entry.name}, but it reported errors`);
+  const name = config.reportConfigs[0].fileName;
+  // Whether something has a comment is no part of the API.
+  return [name, readFileSync(join(scratch, name), 'utf8').replace(/^ *\/\/ \(undocumented\)\n| \(undocumented\)/gm, '')];
+}
+
+function showErrors(message) {
+  message.handled = message.logLevel !== 'error';
+}
+
+function configOf({ folder, name, file }) {
+  const quiet = { default: { logLevel: 'none' } };
+  const compilerOptions = { target: 'ES2023', module: 'NodeNext', types: ['node'], strict: true, skipLibCheck: true };
+  return ExtractorConfig.prepare({
+    packageJsonFullPath: join(root, folder, 'package.json'),
+    configObjectFullPath: undefined,
+    configObject: {
+      projectFolder: root,
+      mainEntryPointFilePath: file,
+      newlineKind: 'lf',
+      compiler: { overrideTsconfig: { compilerOptions, files: entries.map((entry) => entry.file) } },
+      apiReport: {
+        enabled: true,
+        reportFileName: name.replace('@millrace/', '').replaceAll('/', '-'),
+        reportFolder: scratch,
+        reportTempFolder: scratch,
+        // The types behind the broker's few exports lead through the whole engine.
+        includeForgottenExports: folder !== 'broker',
+      },
+      messages: { extractorMessageReporting: quiet, tsdocMessageReporting: quiet },
+    },
+  });
+}

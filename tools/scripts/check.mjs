@@ -1,0 +1,57 @@
+/**
+ * `npm run check [-- NAME ... --skip NAME]` runs every check that is no test. It runs all of them, also after a
+ * failure.
+ */
+import { parseArgs } from 'node:util';
+import { inWords, root, run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+const tool = (path, ...args) => ['node', `node_modules/${path}`, ...args];
+
+/** The command of each check. Its exit code decides. */
+const gates = {
+  'types of sources': tool('@typescript/native/bin/tsc', '-b', '--pretty', 'false'),
+  'types of tests': tool('@typescript/native/bin/tsc', '-p', 'test/tsconfig.json', '--pretty', 'false'),
+  'types of the page': tool('@typescript/native/bin/tsc', '-b', 'packages/page', '--pretty', 'false'),
+  lint: tool('oxlint/bin/oxlint', '--type-aware', '--deny-warnings', '--no-error-on-unmatched-pattern'),
+  'import borders': ['node', 'tools/scripts/check-borders.mjs'],
+  'dead code': tool('knip/bin/knip.js', '--no-progress'),
+  format: tool('@biomejs/biome/bin/biome', 'check', '--max-diagnostics=50'),
+  'lock file': ['node', 'tools/scripts/check-lock.mjs'],
+  packages: ['node', 'tools/scripts/check-packages.mjs'],
+  snippets: ['node', 'tools/scripts/check-snippets.mjs'],
+  deployment: ['sh', 'deploy/check.sh'],
+  'contract style': tool('@bufbuild/buf/bin/buf', 'lint', 'proto'),
+  'contract unbroken': ['node', 'tools/scripts/check-contract.mjs'],
+  'public API': ['node', 'tools/scripts/check-api.mjs'],
+  'API reference': tool('typedoc/bin/typedoc', '--logLevel', 'Warn'),
+  'generated clients': ['node', 'tools/scripts/clients.mjs', 'generate', '--check'],
+};
+
+/** Checks that share no files with the others and take as long as all of them, so they run beside them. */
+const sideGates = {
+  'public API of clients': ['node', 'tools/scripts/clients.mjs', 'api'],
+};
+
+await setUp({ compile: false });
+const { values, positionals: wanted } = parseArgs({
+  allowPositionals: true,
+  options: { skip: { type: 'string', multiple: true, default: [] } },
+});
+const failed = [];
+await Promise.all([gates, sideGates].map(runInTurn));
+console.log(failed.length === 0 ? 'check: all good' : `check: ${failed.length} failed (${failed.join(', ')})`);
+process.exitCode = failed.length === 0 ? 0 : 1;
+
+/** @param {Record<string, string[]>} commands */
+async function runInTurn(commands) {
+  for (const [name, command] of Object.entries(commands)) {
+    const isNamed = (part) => name.includes(part);
+    if (values.skip.some(isNamed) || (wanted.length > 0 && !wanted.some(isNamed))) continue;
+    const { code, output, durationMs } = await run(command, { env: { NO_COLOR: '1' } });
+    console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${name.padEnd(22)} ${inWords(durationMs)}`);
+    if (code === 0) continue;
+    failed.push(name);
+    console.log(output.replaceAll(`${root}/`, '').trimEnd().replace(/^/gm, '       '));
+  }
+}

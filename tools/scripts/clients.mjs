@@ -1,0 +1,166 @@
+/**
+ * Works on the clients that are not in TypeScript. `npm run generate:clients` writes their code that
+ * comes from the contract, `npm run test:clients` runs their tests, the task `lint` runs their linters,
+ * and the task `api` compares their public API with the accepted one. clients/README.md says what the
+ * folder of a language contains.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { ClientChecks } from './client-checks.mjs';
+import { withLock } from './file-lock.mjs';
+import { inWords, root, run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+import { outdatedCalls, typedCalls, writeCalls } from './typed-calls.mjs';
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    full: { type: 'boolean' },
+    'calls-only': { type: 'boolean' },
+    check: { type: 'boolean' },
+    strict: { type: 'boolean' },
+    accept: { type: 'boolean' },
+    parallel: { type: 'string', default: '2' },
+    'minutes-max': { type: 'string' },
+  },
+});
+const [task, ...wanted] = positionals;
+const all = readdirSync(join(root, 'clients')).filter((name) => existsSync(join(root, 'clients', name, 'generate.sh')));
+const unknown = wanted.filter((name) => !all.includes(name));
+if (unknown.length > 0) {
+  console.error(`Expected languages out of ${all.join(', ')}, but got ${unknown.join(', ')}`);
+  process.exit(2);
+}
+const languages = wanted.length > 0 ? wanted : all;
+const tasks = { test, lint, api: values.accept ? acceptApi : compareApi, generate: values.check ? findOutdated : generate };
+const minutesMax = values['minutes-max'] === undefined ? undefined : Number(values['minutes-max']);
+const parallel = Number(values.parallel);
+if (!Object.hasOwn(tasks, task) || !(minutesMax === undefined || minutesMax > 0) || !(parallel >= 1)) {
+  console.error('Expected the task test, lint, api or generate, a number above 0 for --minutes-max, and one from 1 for --parallel');
+  process.exit(2);
+}
+await setUp({ compile: task === 'test' });
+const isStrict = values.strict === true || process.env.CI === 'true';
+const checks = new ClientChecks({ isStrict, isFull: values.full, limitMs: minutesMax === undefined ? undefined : minutesMax * 60_000 });
+const acceptedFile = join(root, 'clients', 'accepted-api.txt');
+const failed = await tasks[task]();
+if (failed.length > 0) console.error(`clients: ${failed.join(', ')} failed`);
+process.exitCode = failed.length === 0 ? 0 : 1;
+
+/** Writes the generated code of each language, and notes from which contract it comes. */
+async function generate() {
+  writeCalls(await typedCalls());
+  if (values['calls-only']) return [];
+  const contract = await contractHash();
+  const faults = [];
+  for (const language of languages) {
+    const verdict = await checks.run(language, ['generate.sh']);
+    if (verdict === 'ok') writeFileSync(stampOf(language), `${contract}\n`);
+    else if (verdict === 'FAILED') faults.push(language);
+  }
+  return faults;
+}
+
+/** Finds languages whose code comes from an older contract. It needs no tool chain. */
+async function findOutdated() {
+  const contract = await contractHash();
+  const outdated = languages.filter(
+    (language) => !existsSync(stampOf(language)) || readFileSync(stampOf(language), 'utf8').trim() !== contract,
+  );
+  for (const language of outdated) console.error(`clients/${language} comes from an older contract: run npm run generate:clients`);
+  const files = outdatedCalls(await typedCalls());
+  for (const path of files) console.error(`clients/${path} is not what the generator writes: run npm run generate:clients`);
+  return [...new Set([...outdated, ...files.map((path) => path.split('/')[0])])];
+}
+
+/**
+ * Runs a check for each language, `--parallel` of them at a time.
+ * @param {(language: string) => Promise<import('./client-checks.mjs').Verdict>} check
+ * @returns {Promise<{ passed: string[], faults: string[] }>} the languages by their verdict
+ */
+async function checkEach(check) {
+  const verdicts = new Map();
+  const queue = languages.values();
+  const work = async () => {
+    for (const language of queue) verdicts.set(language, await check(language));
+  };
+  await Promise.all(languages.slice(0, parallel).map(work));
+  const having = (verdict) => languages.filter((language) => verdicts.get(language) === verdict);
+  return { passed: having('ok'), faults: having('FAILED') };
+}
+
+/** Runs the linters, type checks and format checks of each language. */
+async function lint() {
+  return (await checkEach((language) => checks.lint(language))).faults;
+}
+
+/** Runs the tests of each language. At the end, the languages exchange values of the codec. */
+async function test() {
+  const { passed: built, faults } = await checkEach((language) => checks.run(language, ['test.sh', ...(values.full ? ['full'] : [])]));
+  if (built.length === 0) return faults;
+  const { code, output, durationMs } = await run([
+    'node',
+    '--import',
+    './tools/scripts/typescript.mjs',
+    'test/languages/codec-pairs.ts',
+    ...built,
+  ]);
+  console.log(`${(code === 0 ? 'ok' : 'FAILED').padEnd(9)} codec    pairs        ${inWords(durationMs)}: ${output.trimEnd()}`);
+  return code === 0 ? faults : [...faults, 'codec'];
+}
+
+/** Compares the public API of each language with that of the accepted commit. */
+async function compareApi() {
+  const commit = readFileSync(acceptedFile, 'utf8').trim();
+  const { faults } = await checkEach(async (language) => {
+    const folder = await withLock(`${checks.toolsOf(language)}.lock`, () => checkOut(commit, language));
+    if (folder !== undefined) return checks.run(language, ['api.sh', folder]);
+    const verdict = isStrict ? 'FAILED' : 'left out';
+    console.log(`${verdict.padEnd(9)} ${language.padEnd(8)} git does not have the accepted commit ${commit}: fetch the history`);
+    return verdict;
+  });
+  return faults;
+}
+
+/**
+ * Writes the folder of a language as it was at a commit, unless the cache has it.
+ * @param {string} commit
+ * @param {string} language
+ * @returns {Promise<string | undefined>} its path; undefined when git cannot
+ */
+async function checkOut(commit, language) {
+  const folder = join(checks.toolsOf(language), `accepted-${commit}`);
+  if (existsSync(folder)) return folder;
+  const partial = `${folder}.partial`;
+  const archive = join(partial, 'source.tar');
+  mkdirSync(partial, { recursive: true });
+  if ((await run(['git', 'archive', '--output', archive, commit, `clients/${language}`])).code !== 0) return undefined;
+  const { code, output } = await run(['tar', '-xf', archive, '-C', partial]);
+  if (code !== 0) throw new Error(output);
+  renameSync(join(partial, 'clients', language), folder);
+  rmSync(partial, { recursive: true });
+  return folder;
+}
+
+/** Accepts the API of the last commit, as at a release. */
+async function acceptApi() {
+  const { code, output } = await run(['git', 'rev-parse', 'HEAD']);
+  if (code !== 0) throw new Error(output);
+  writeFileSync(acceptedFile, output);
+  return [];
+}
+
+function stampOf(language) {
+  return join(root, 'clients', language, 'contract.sha256');
+}
+
+/** The hash of the contract without its comments, and without what only brokers and proxies call. */
+async function contractHash() {
+  const path = join(root, '.cache', 'contract.binpb');
+  const left = ['--exclude-source-info', '--exclude-path', 'proto/millrace/fleet'];
+  const { code, output } = await run(['node', 'node_modules/@bufbuild/buf/bin/buf', 'build', 'proto', ...left, '-o', path]);
+  if (code !== 0) throw new Error(output);
+  return createHash('sha256').update(readFileSync(path)).digest('hex');
+}

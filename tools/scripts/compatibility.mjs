@@ -1,0 +1,10 @@
+/** `node tools/scripts/compatibility.mjs` writes docs/compatibility.md from the tables of the broker. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './run.mjs';
+import { setUp } from './set-up.mjs';
+import './typescript.mjs';
+
+await setUp();
+const { compatibilityPage } = await import('../../test/house/compatibility/page.ts');
+writeFileSync(join(root, 'docs', 'compatibility.md'), compatibilityPage());

@@ -1,0 +1,7 @@
+/** Records the metrics of real brokers during faults, as a test of the alert rules. See test/deploy/record-alerts.ts. */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = ['node', '--enable-source-maps', '--import', './tools/scripts/typescript.mjs', 'test/deploy/record-alerts.ts'];
+process.exitCode = (await run(command, { show: true })).code;

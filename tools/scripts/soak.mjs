@@ -1,0 +1,17 @@
+/**
+ * `npm run soak [flags]` runs test/soak/worker.ts against the compiled packages, for twenty minutes
+ * by default.
+ */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = [
+  'node',
+  '--enable-source-maps',
+  '--import',
+  './tools/scripts/typescript.mjs',
+  'test/soak/worker.ts',
+  ...process.argv.slice(2),
+];
+process.exitCode = (await run(command, { show: true })).code;

@@ -1,0 +1,7 @@
+/** `npm run test:steps [-- LANGUAGE ... --seeds N]` tests the step machine of the SDKs; see docs/conformance.md. */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = ['node', '--import', './tools/scripts/typescript.mjs', 'test/languages/steps/main.ts', ...process.argv.slice(2)];
+process.exitCode = (await run(command, { show: true })).code;

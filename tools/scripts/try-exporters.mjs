@@ -1,0 +1,17 @@
+/**
+ * `npm run try-exporters [-- NAME ...]` exports records to real servers while the broker is killed;
+ * see test/exporters/try.ts.
+ */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = [
+  'node',
+  '--enable-source-maps',
+  '--import',
+  './tools/scripts/typescript.mjs',
+  'test/exporters/try.ts',
+  ...process.argv.slice(2),
+];
+process.exitCode = (await run(command, { show: true })).code;

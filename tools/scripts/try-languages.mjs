@@ -1,0 +1,10 @@
+/**
+ * `npm run try-languages` runs one process whose steps are served by programs in five languages; see
+ * test/languages/try.ts.
+ */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = ['node', '--enable-source-maps', '--import', './tools/scripts/typescript.mjs', 'test/languages/try.ts'];
+process.exitCode = (await run(command, { show: true })).code;

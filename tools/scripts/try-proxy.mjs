@@ -1,0 +1,17 @@
+/**
+ * `npm run try-proxy [-- LANGUAGE ...]` runs the conformance scenarios of our SDKs through a proxy;
+ * see test/conformance/through-proxy/try.ts.
+ */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = [
+  'node',
+  '--enable-source-maps',
+  '--import',
+  './tools/scripts/typescript.mjs',
+  'test/conformance/through-proxy/try.ts',
+  ...process.argv.slice(2),
+];
+process.exitCode = (await run(command, { show: true })).code;

@@ -1,0 +1,17 @@
+/**
+ * `npm run try-rest-clients [-- NAME ...]` runs REST clients of others against a broker;
+ * see test/conformance/rest/try.ts.
+ */
+import { run } from './run.mjs';
+import { setUp } from './set-up.mjs';
+
+await setUp();
+const command = [
+  'node',
+  '--enable-source-maps',
+  '--import',
+  './tools/scripts/typescript.mjs',
+  'test/conformance/rest/try.ts',
+  ...process.argv.slice(2),
+];
+process.exitCode = (await run(command, { show: true })).code;
