@@ -1,4 +1,5 @@
 /** Questions obey the settings of their client, as its commands do. */
+import { once } from 'node:events';
 import { afterEach, expect, test, vi } from 'vitest';
 import { createClient } from '../client.ts';
 import type { ClientOptions } from '../options.ts';
@@ -10,7 +11,8 @@ function clientWith(answer: (request: Request) => Response | Promise<Response>, 
   const requests: Request[] = [];
   const fetch: typeof globalThis.fetch = async (url, init) => {
     const request = new Request(url, init);
-    requests.push(request.clone());
+    // Not a clone: the signal of a Request stops following the caller's once the Request is collected.
+    requests.push(request);
     return answer(request);
   };
   return { requests, client: createClient({ env: {}, restAddress: 'http://rest.example', fetch, ...options }) };
@@ -25,8 +27,10 @@ test('they have the headers of the client, and those of `with`', async () => {
 });
 
 test('deadline, retry and signal of `with` count for them', async () => {
-  const silent = ({ signal }: Request) =>
-    new Promise<Response>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));
+  const silent = async ({ signal }: Request): Promise<Response> => {
+    if (!signal.aborted) await once(signal, 'abort');
+    throw signal.reason as Error;
+  };
   const { client, requests } = clientWith(silent);
   await expect(client.with({ deadline: '20ms', retry: false }).instances.get('1')).rejects.toMatchObject({ code: 'DEADLINE_EXCEEDED' });
   expect(requests).toHaveLength(1);
