@@ -2,7 +2,8 @@
 FROM node:24-slim AS build
 WORKDIR /src
 COPY . .
-RUN npm run pack
+# The copies with the version 0.1.0 are for older projects.
+RUN npm run pack && rm dist/packages/*-0.1.0.tgz
 
 FROM node:24-slim
 # RocksDB needs this library, and the slim image does not have it.

@@ -6,7 +6,7 @@
 
   <groupId>dev.millrace</groupId>
   <artifactId>millrace-parent</artifactId>
-  <version>0.1.0</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
 
   <name>Millrace for Java</name>
@@ -42,6 +42,8 @@
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>5.14.5</junit.version>
     <spring-boot.version>3.5.16</spring-boot.version>
+    <legacy.version>0.1.0</legacy.version>
+    <legacy.path>${project.build.directory}/legacy/${project.build.finalName}</legacy.path>
   </properties>
 
   <dependencyManagement>
@@ -122,6 +124,50 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <!-- Older projects ask for the legacy version, so `mvn install` also installs each module as that. Gradle follows no relocation to a version. -->
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.1.0</version>
+        <executions>
+          <execution>
+            <id>legacy-version</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <copy file="${project.basedir}/pom.xml" tofile="${legacy.path}.pom" overwrite="true" />
+                <replace file="${legacy.path}.pom" token="&gt;${project.version}&lt;" value="&gt;${legacy.version}&lt;" />
+                <copy todir="${project.build.directory}/legacy" overwrite="true">
+                  <fileset dir="${project.build.directory}" includes="${project.build.finalName}.jar" />
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <version>3.1.4</version>
+        <executions>
+          <execution>
+            <id>legacy-version</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install-file</goal>
+            </goals>
+            <configuration>
+              <file>${legacy.path}.${project.packaging}</file>
+              <pomFile>${legacy.path}.pom</pomFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>

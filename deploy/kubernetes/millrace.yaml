@@ -98,7 +98,7 @@ spec:
             matchLabels: { app: millrace }
       containers:
         - name: broker
-          image: millrace:0.1.0
+          image: millrace:0.5.0
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

@@ -5,6 +5,8 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { clearStamp, fingerprint, isFresh, leaveStamp } from './freshness.mjs';
+import { writeLegacyArchive } from './release/legacy-archive.mjs';
+import { version } from './release/version.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp, takeTurn } from './set-up.mjs';
 import { packableFiles, publicPackages } from './shipped-files.mjs';
@@ -43,6 +45,7 @@ async function pack() {
   const { code, output } = await run(['npm', 'pack', ...paths, '--ignore-scripts', '--json', '--pack-destination', target]);
   if (code !== 0) throw new Error(`Expected npm to pack ${paths.join(', ')}, but it said:\n${output}`);
   writeFileSync(join(root, REPORT), JSON.stringify(JSON.parse(output.slice(output.indexOf('[\n')))));
+  for (const { folder, file } of readReport()) writeLegacyArchive(file, readFileSync(join(root, folder, 'package.json'), 'utf8'));
 }
 
 /** @returns {Packed[]} */
@@ -62,5 +65,5 @@ if (process.argv[1]?.endsWith('pack.mjs')) {
   const files = await packAll();
   console.log(`${files.length} packages in ${inWords(Date.now() - startedAtMs)}:`);
   for (const { file, bytes } of files) console.log(`  ${file} (${Math.round(bytes / 1_000)} kB)`);
-  console.log(`In your project: npm install ${target}/*.tgz`);
+  console.log(`In your project: npm install ${target}/*-${version}.tgz`);
 }

@@ -6,7 +6,7 @@ go 1.24
 require (
 	github.com/aws/aws-sdk-go-v2 v1.30.3
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.58.3
-	millrace.dev/clients/go v0.1.0
+	millrace.dev/clients/go v0.5.0
 )
 
 require (

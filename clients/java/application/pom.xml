@@ -12,7 +12,7 @@
 
   <groupId>dev.millrace</groupId>
   <artifactId>millrace-application-test</artifactId>
-  <version>0.1.0</version>
+  <version>0.5.0</version>
   <description>Tests the client in a service whose versions of libraries are not ours. It is not published.</description>
 
   <properties>

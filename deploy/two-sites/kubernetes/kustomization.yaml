@@ -12,4 +12,4 @@ resources: [../../kubernetes, site.yaml]
 patches:
   - path: broker-patch.yaml
 images:
-  - { name: millrace, newName: millrace, newTag: 0.1.0 }
+  - { name: millrace, newName: millrace, newTag: 0.5.0 }

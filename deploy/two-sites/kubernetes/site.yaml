@@ -55,7 +55,7 @@ spec:
             matchLabels: { app: millrace-proxy }
       containers:
         - name: proxy
-          image: millrace:0.1.0
+          image: millrace:0.5.0
           args: [proxy, --host, 0.0.0.0]
           env:
             - name: MILLRACE_SITE

@@ -66,6 +66,8 @@ test('deploy reads modules and links, names what it leaves out, and renews only 
     'order.process.mjs': `import { defineProcess } from '${BUILDER}'; export default defineProcess('order', {}, (f) => f.serviceTask('a'));`,
     'misnamed.js': "export const lost = defineProcess('lost', {}, (flow) => flow);",
     'vendor/onboarding.bpmn': chain('onboarding', ['a']),
+    'sdk/millrace-broker-0.1.0.tgz': '',
+    'sdk/go/testdata/order.bpmn': 'no model',
     'venv/pyvenv.cfg': '',
     'venv/foreign.bpmn': 'no model',
     'dist/order.process.js': 'throw new Error()',

@@ -1,7 +1,6 @@
 /** The models of a folder, for `millrace dev` and `millrace deploy`: files, and modules that define processes in code. */
 import { type Dirent, existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { brokerVersion } from '../../shell/platform/version.ts';
 import { UsageError } from '../exit.ts';
 import type { Resource } from './process-modules.ts';
 
@@ -13,7 +12,6 @@ const BUILD_OUTPUT = new Set(['target', 'build', 'dist']);
 const DEPENDENCY_MARKS = new Map([
   ['vendor', ['modules.txt', 'autoload.php', 'bundle', '../Cargo.toml']],
   ['venv', ['pyvenv.cfg']],
-  ['sdk', [`millrace-broker-${brokerVersion}.tgz`]],
 ]);
 const MODEL = /\.(bpmn|dmn|form|rpa)$/i;
 const PROCESS_MODULE = /\.process\.[cm]?[jt]s$/;
@@ -54,7 +52,7 @@ export function lookAt(folder: string, entriesMax: number, dataDir?: string): Fo
       if (FOREIGN.test(entry.name) || path === dataDir) continue;
       if (!entry.isDirectory() && !(entry.isSymbolicLink() && isFolder(path))) files.push(path);
       else if (BUILD_OUTPUT.has(entry.name)) built.push(path);
-      else if (!DEPENDENCY_MARKS.get(entry.name)?.some((mark) => existsSync(join(path, mark)))) folders.push(path);
+      else if (!holdsDependencies(path)) folders.push(path);
     }
   }
   files.sort();
@@ -65,6 +63,13 @@ export function lookAt(folder: string, entriesMax: number, dataDir?: string): Fo
     built,
     problems,
   };
+}
+
+function holdsDependencies(folder: string): boolean {
+  const name = basename(folder);
+  // Any version of `init` may have written it.
+  if (name === 'sdk') return entriesOf(folder, new Set(), []).some((entry) => /^millrace-broker-.*\.tgz$/.test(entry.name));
+  return DEPENDENCY_MARKS.get(name)?.some((mark) => existsSync(join(folder, mark))) ?? false;
 }
 
 /** Whether a path is a folder, or a link to one. */

@@ -1,11 +1,8 @@
-/** The version of this package, read from its manifest. */
-import { readFileSync } from 'node:fs';
+/** The version of this package. `npm run set-version` writes it. */
 import { engineFingerprint } from '../../gen/engine.ts';
 
-const manifest: { readonly version: string } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));
-
 /** Version of the broker, as semantic version. */
-export const brokerVersion: string = manifest.version;
+export const brokerVersion: string = '0.5.0';
 
 /**
  * The version with a fingerprint of the engine. Two clones can have the same version.

@@ -7,7 +7,7 @@ require (
 	github.com/jackc/pgx/v5 v5.6.0
 	go.opentelemetry.io/otel/sdk/metric v1.24.0
 	golang.org/x/sync v0.7.0
-	millrace.dev/clients/go v0.1.0
+	millrace.dev/clients/go v0.5.0
 )
 
 require (

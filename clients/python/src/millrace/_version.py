@@ -1,3 +1,3 @@
 """The version of the package. Brokers show it in their list of workers."""
 
-VERSION = "0.1.0"
+VERSION = "0.5.0"

@@ -44,7 +44,7 @@ pub use schedules::{ScheduleList, Schedules};
 pub(crate) use unary::Rpc;
 
 /// Brokers show it in their list of workers.
-const USER_AGENT: &str = concat!("millrace-rust/", env!("CARGO_PKG_VERSION"));
+const USER_AGENT: &str = "millrace-rust/0.5.0";
 /// Longest time for one attempt of a command.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Longest time to connect to a gateway.

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 /** The connections to the gateways, which calls use in turn, and the retries of commands. */
 final class Connection implements AutoCloseable {
   /** Brokers show it in their list of workers. The version is that of the contract. */
-  static final String USER_AGENT = "millrace-java/0.1.0";
+  static final String USER_AGENT = "millrace-java/0.5.0";
 
   /** Longest time to connect to a gateway. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);

@@ -1,0 +1,51 @@
+/** All packages of all languages have one version. */
+
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { writeLegacyArchive } from '../../tools/scripts/release/legacy-archive.mjs';
+import { changesFor, version } from '../../tools/scripts/release/version.mjs';
+
+it('every file names the version of the top package.json', () => {
+  expect([...changesFor(version).keys()], 'run: npm run set-version').toEqual([]);
+});
+
+it('a new version reaches the manifest and the user agent of each language', () => {
+  const changes = changesFor('0.99.0-rc.1');
+  const paths = [
+    'package.json',
+    'package-lock.json',
+    'broker/src/shell/platform/version.ts',
+    'clients/typescript/package.json',
+    'clients/typescript/src/version.ts',
+    'clients/python/pyproject.toml',
+    'clients/python/src/millrace/_version.py',
+    'clients/go/millrace/version.go',
+    'clients/go/s3store/go.mod',
+    'clients/java/pom.xml',
+    'clients/java/client/src/main/java/dev/millrace/Connection.java',
+    'clients/rust/Cargo.lock',
+    'clients/rust/src/client/mod.rs',
+    'deploy/kubernetes/millrace.yaml',
+  ];
+  expect(paths.filter((path) => !changes.get(path)?.includes('0.99.0-rc.1'))).toEqual([]);
+  expect(changes.get('clients/rust/Cargo.toml')).toContain('version = "0.1.0+0.99.0-rc.1"');
+});
+
+it.each(['', '0.6', 'v0.6.0', '0.06.0', '0.6.0-SNAPSHOT'])('refuses the version "%s"', (wanted) => {
+  expect(() => changesFor(wanted)).toThrow('Expected a version such as');
+});
+
+it('a packed package has a copy for projects that ask for 0.1.0', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'millrace-version-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const manifestOf = (own: string): object => ({ version: own, dependencies: { '@millrace/client': own, other: '0.10.0-rc.1' } });
+  const text = JSON.stringify(manifestOf('0.10.0-rc.1'), null, 2);
+  writeFileSync(join(cwd, 'package.json'), text);
+  execFileSync('tar', ['-czf', `worker-${version}.tgz`, 'package.json'], { cwd });
+  writeLegacyArchive(join(cwd, `worker-${version}.tgz`), text);
+  execFileSync('tar', ['-xzf', 'worker-0.1.0.tgz'], { cwd });
+  expect(JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8'))).toEqual(manifestOf('0.1.0'));
+});
