@@ -1,4 +1,4 @@
-/** Searches and batch operations by gRPC, and steps by REST: through a proxy with two clusters, and under access rules. */
+/** Searches, statistics and batch operations by gRPC, and steps by REST: through a proxy with two clusters, and under access rules. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,9 @@ import { BatchOperationsService as Batches, BatchItemState, BatchOperationState,
 import { CommandsService } from '@millrace/proto/v1/commands';
 import { EntryKind, JournalState } from '@millrace/proto/v1/journal';
 import { LogLevel } from '@millrace/proto/v1/progress';
+import { ResourcesService as Resources } from '@millrace/proto/v1/resources';
 import { InstanceState, JobPhase, SearchesService as Searches, UserTaskState } from '@millrace/proto/v1/searches';
+import { StatisticsService as Statistics } from '@millrace/proto/v1/statistics';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
@@ -246,6 +248,84 @@ test('a message starts a run, whose fenced attempt is handed over', async () => 
   const job = await take('cart', {}, { 'millrace-lost-leases-max': '3' });
   expect(job).toMatchObject({ variables: { a: 1 }, customHeaders: { 'millrace:backoff': expect.any(String) } });
   expect(await job.write('hand-over', {})).toMatchObject({ status: 204 });
+});
+
+const modelOf = (name: string) => ({ name, content: readFileSync(new URL(`../models/${name}`, import.meta.url), 'utf8') });
+const itemsOf = async <Item>(page: Promise<{ readonly items: readonly Item[] }>) => (await page).items;
+
+test('variables, timers and messages are found, but not by a stranger', async () => {
+  const { api } = client;
+  const model = modelOf('event-gateway.bpmn');
+  await client.deploy({ ...model, content: model.content.replace('PT1S', 'P1D') });
+  const variables = { orderId: 'o7', long: 'x'.repeat(10_000) };
+  const { processInstanceKey } = await client.createInstance({ processId: 'event-gateway', variables });
+  const filter = { processInstanceKey };
+  expect(await itemsOf(api.searchVariables({ filter: { name: 'long' } }))).toMatchObject([{ value: variables.long }]);
+  expect(await itemsOf(api.searchVariables({ filter: { value: 'o7' } }))).toMatchObject([{ name: 'orderId', ...filter }]);
+  const expression = { expression: '=orderId + mark', variables: { mark: '!' }, scopeKey: processInstanceKey };
+  expect(await api.evaluateExpression(expression)).toEqual({ result: 'o7!', warnings: [] });
+  expect(await as('stranger')(Searches.evaluateExpression, { expression: '=orderId', scopeKey: BigInt(processInstanceKey) })).toMatchObject(
+    { result: 'null' },
+  );
+  expect(await itemsOf(api.searchTimers({ filter }))).toMatchObject([{ processDefinitionId: 'event-gateway' }]);
+  expect(await itemsOf(api.searchSequenceFlows({ filter }))).toHaveLength(1);
+  expect(await itemsOf(api.getProcessInstanceCallHierarchy(filter))).toMatchObject([filter]);
+  await expect
+    .poll(() => itemsOf(api.searchMessageSubscriptions({ filter })), WAIT)
+    .toMatchObject([{ messageSubscriptionState: 'created' }]);
+  expect(await itemsOf(api.countMessageSubscriptions({ filter }))).toMatchObject([{ subscriptions: 1, processInstances: 1 }]);
+  expect(await itemsOf(as('stranger')(Searches.searchTimers, {}))).toEqual([]);
+  const message = { name: 'paid', correlationKey: 'o7', variables: { total: 3 } };
+  await api.publishMessage({ ...message, timeToLive: '1h' });
+  expect(await itemsOf(api.searchMessages({ filter: { name: 'paid', state: 'buffered' } }))).toMatchObject([message]);
+  await expect.poll(() => itemsOf(api.searchCorrelatedMessageSubscriptions({ filter })), WAIT).toMatchObject([{ messageName: 'paid' }]);
+  expect(await itemsOf(as('stranger')(Searches.searchMessages, {}))).toEqual([]);
+  expect(await itemsOf(as('stranger')(Searches.searchVariables, {}))).toEqual([]);
+});
+
+test('decisions, forms and files are found with their content', async () => {
+  const { api } = client;
+  await client.deploy(['discount.dmn', 'order.form', 'readme.txt'].map(modelOf));
+  await api.evaluateDecision({ decisionId: 'discount', variables: { total: 200 } });
+  expect(await itemsOf(api.searchDecisionInstances({ filter: { state: 'evaluated' } }))).toMatchObject([
+    { result: 20, matchedRules: [{ ruleId: 'discountRule2' }], processInstanceKey: undefined },
+  ]);
+  expect(await itemsOf(api.searchDecisionDefinitions({ filter: { isLatestVersion: true } }))).toMatchObject([{ name: 'discount' }]);
+  expect(await itemsOf(api.searchDecisionRequirements())).toMatchObject([{ resourceName: 'discount.dmn' }]);
+  expect(await itemsOf(api.searchResources())).toMatchObject([{ resourceName: 'readme.txt' }]);
+  const [form] = await itemsOf(call(Resources.searchForms, { filter: { formId: 'order-form' } }));
+  const { content } = await call(Resources.getResourceContent, { resourceKey: form?.formKey ?? 0n });
+  expect(Buffer.from(content).toString()).toBe(modelOf('order.form').content);
+  const [process] = await itemsOf(call(Searches.searchProcessDefinitions, { filter: { processDefinitionId } }));
+  const resourceKey = process?.processDefinitionKey ?? 0n;
+  expect(await call(Resources.getStartProcessForm, { processDefinitionKey: resourceKey })).toEqual({});
+  await expect(as('stranger')(Resources.getResourceContent, { resourceKey })).rejects.toMatchObject({ code: status.NOT_FOUND });
+});
+
+test('statistics count what the caller may see, page by page', async () => {
+  const { api } = client;
+  const type = 'counted';
+  await api.enqueueJobs({ items: [{ type }, { type }, { type }, { type: 'uncounted' }] });
+  const { jobKey, jobLeaseToken } = await take(type);
+  await post(`/v2/jobs/${jobKey}/failure`, { jobLeaseToken, errorMessage: 'no ink' });
+  const filter = { processDefinitionId: `job.${type}` };
+  await expect.poll(() => itemsOf(api.countOpenJobs({ type })), WAIT).toMatchObject([{ waiting: 2, running: 0, stopped: 1 }]);
+  expect(await itemsOf(api.countOpenJobs({ type, tenantId: 'other' }))).toEqual([]);
+  expect(await itemsOf(api.countIncidents({ filter }))).toMatchObject([{ errorMessage: 'no ink', incidents: 1 }]);
+  const [version] = await itemsOf(api.countProcessInstances(filter));
+  expect(version).toMatchObject({ active: 2, withIncident: 1 });
+  const elements = api.countElementInstances({ processDefinitionKey: version?.processDefinitionKey, filter: { hasIncident: false } });
+  expect(await itemsOf(elements)).toContainEqual(expect.objectContaining({ active: 2, incidents: 0 }));
+  const span = { startTime: Date.now() - 3_600_000, endTime: Date.now() + 3_600_000 };
+  expect(await itemsOf(api.countJobEvents({ ...span, type, byType: true }))).toMatchObject([{ type, created: 3, completed: 0, failed: 1 }]);
+  const intervals = await itemsOf(api.countOverTime({ ...span, jobType: type, resolution: '1h' }));
+  expect(intervals.reduce((sum, { createdJobs }) => sum + createdJobs, 0)).toBe(3);
+  const paged: string[] = [];
+  for await (const { processDefinitionKey } of api.countProcessInstancesAll({ pageSize: 1 })) paged.push(processDefinitionKey);
+  expect(paged).toEqual((await itemsOf(api.countProcessInstances())).map((group) => group.processDefinitionKey));
+  expect(await itemsOf(as('stranger')(Statistics.countOpenJobs, {}))).toEqual([]);
+  await expect(api.countElementInstances()).rejects.toThrow('use either');
+  await expect(call(Statistics.countJobEvents, { endTimeMs: 2n ** 62n })).rejects.toThrow('1970 to 9999');
 });
 
 test('a proxy does not pretend to know that workers are idle', async () => {

@@ -47,10 +47,12 @@ export interface Call {
   readonly path: string;
   readonly request: Message;
   readonly response: Message;
-  /** It is sent again after an unknown outcome. Always true with `requestId`. */
+  /** It is sent again after an unknown outcome. Always true with `requestId` or `batch`. */
   readonly idempotent: boolean;
   /** A field of the request. If it is empty, it gets a random id before the first attempt. */
   readonly requestId: Field | undefined;
+  /** A list of the request, each of whose items has such a field of its own. */
+  readonly batch: { readonly items: Field; readonly requestId: Field } | undefined;
   /** A duration of the request that is added to the deadline; `defaultMs` is added if it is 0. */
   readonly wait: { readonly field: Field; readonly defaultMs: number } | undefined;
   /** Such a call gets a second method, which iterates over `items` and passes `nextToken` as `token` until it is empty. */

@@ -45,7 +45,8 @@ export function readContract(files: readonly DescFile[], options: Options): Mode
 function callOf(method: DescMethod, types: Types, options: Options): Call {
   const { name, idempotent, wait, pages } = options.ofCall(method);
   const [request, response] = [types.message(method.input), types.message(method.output)];
-  const requestId = request.fields.find((field) => field.name === 'request_id');
+  const requestId = requestIdOf(request);
+  const batch = requestId === undefined ? batchOf(request) : undefined;
   const find = (message: Message, wireName: string, what: string, fits = (_: Field) => true): Field => {
     const field = message.fields.find((one) => one.wireName === wireName && fits(one));
     if (field === undefined) throw new Error(`${method.name}: expected the ${what} ${wireName} in ${message.name}`);
@@ -59,8 +60,9 @@ function callOf(method: DescMethod, types: Types, options: Options): Call {
     path: `/${method.parent.typeName}/${method.name}`,
     request,
     response,
-    idempotent: idempotent || requestId !== undefined,
+    idempotent: idempotent || (requestId ?? batch) !== undefined,
     requestId,
+    batch,
     wait: wait ? { field: find(request, wait, 'duration', ({ type }) => type.kind === 'duration'), defaultMs: GATEWAY_WAIT_MS } : undefined,
     pages: pages
       ? {
@@ -70,6 +72,19 @@ function callOf(method: DescMethod, types: Types, options: Options): Call {
         }
       : undefined,
   };
+}
+
+function requestIdOf({ fields }: Message): Field | undefined {
+  return fields.find((field) => field.name === 'request_id');
+}
+
+function batchOf({ name, fields }: Message): Call['batch'] {
+  const batches = fields.flatMap((items) => {
+    const requestId = items.isList && items.type.kind === 'message' ? requestIdOf(items.type.message) : undefined;
+    return requestId === undefined ? [] : [{ items, requestId }];
+  });
+  if (batches.length > 1) throw new Error(`${name} has several lists whose items have request ids: make a call for each`);
+  return batches[0];
 }
 
 /** Converts each message and enum once. */
@@ -127,7 +142,7 @@ class Types {
       if (defaultNumber !== 0) return `${text} Default: ${defaultNumber}.`.trim();
       if (isTenant) return `${text} A client that has a tenant sends it by default.`.trim();
       if (name !== 'request_id' || !this.#requests.has(field.parent)) return text;
-      return `${text.replace(/ Default \(empty\):.*/, '')} Default: a random id, unless this is a part of another request.`;
+      return `${text.replace(/ Default \(empty\):.*/, '')} Default: a random id for a call, and for each item of a batch.`;
     };
     return {
       name,

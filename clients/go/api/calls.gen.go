@@ -410,6 +410,11 @@ func (client Client) CreateProcessInstanceOnce(ctx context.Context, request Crea
 func (client Client) CreateProcessInstances(ctx context.Context, request CreateProcessInstancesRequest) (CreateProcessInstancesResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.CreateProcessInstancesResponse{}
+	for _, item := range w.Items {
+		if item.GetRequestId() == "" {
+			item.RequestId = rand.Text()
+		}
+	}
 	if err := c.call("/millrace.v1.Commands/CreateProcessInstances", w, answer, 0); err != nil {
 		return CreateProcessInstancesResponse{}, err
 	}
@@ -602,6 +607,11 @@ func (client Client) EnqueueJob(ctx context.Context, request EnqueueJobRequest) 
 func (client Client) EnqueueJobs(ctx context.Context, request EnqueueJobsRequest) (EnqueueJobsResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.EnqueueJobsResponse{}
+	for _, item := range w.Items {
+		if item.GetRequestId() == "" {
+			item.RequestId = rand.Text()
+		}
+	}
 	if err := c.call("/millrace.v1.Jobs/EnqueueJobs", w, answer, 0); err != nil {
 		return EnqueueJobsResponse{}, err
 	}
@@ -671,6 +681,110 @@ func (client Client) ReportProgress(ctx context.Context, request ReportProgressR
 		return ReportProgressResponse{}, err
 	}
 	return reportProgressResponseFrom(c, answer), nil
+}
+
+// SearchDecisionDefinitions searches the versions of deployed decisions.
+func (client Client) SearchDecisionDefinitions(ctx context.Context, request SearchDecisionDefinitionsRequest) (SearchDecisionDefinitionsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchDecisionDefinitionsResponse{}
+	if err := c.call("/millrace.v1.Resources/SearchDecisionDefinitions", w, answer, 0); err != nil {
+		return SearchDecisionDefinitionsResponse{}, err
+	}
+	return searchDecisionDefinitionsResponseFrom(c, answer), nil
+}
+
+// SearchDecisionDefinitionsAll iterates over all pages of [Client.SearchDecisionDefinitions], and fetches each when it is needed. An error ends it.
+func (client Client) SearchDecisionDefinitionsAll(ctx context.Context, request SearchDecisionDefinitionsRequest) iter.Seq2[DecisionDefinitionInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]DecisionDefinitionInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchDecisionDefinitions(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchDecisionRequirements searches decision requirements: the graphs that decisions belong to.
+func (client Client) SearchDecisionRequirements(ctx context.Context, request SearchDecisionRequirementsRequest) (SearchDecisionRequirementsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchDecisionRequirementsResponse{}
+	if err := c.call("/millrace.v1.Resources/SearchDecisionRequirements", w, answer, 0); err != nil {
+		return SearchDecisionRequirementsResponse{}, err
+	}
+	return searchDecisionRequirementsResponseFrom(c, answer), nil
+}
+
+// SearchDecisionRequirementsAll iterates over all pages of [Client.SearchDecisionRequirements], and fetches each when it is needed. An error ends it.
+func (client Client) SearchDecisionRequirementsAll(ctx context.Context, request SearchDecisionRequirementsRequest) iter.Seq2[DecisionRequirementsInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]DecisionRequirementsInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchDecisionRequirements(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchForms searches the versions of deployed forms.
+func (client Client) SearchForms(ctx context.Context, request SearchFormsRequest) (SearchFormsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchFormsResponse{}
+	if err := c.call("/millrace.v1.Resources/SearchForms", w, answer, 0); err != nil {
+		return SearchFormsResponse{}, err
+	}
+	return searchFormsResponseFrom(c, answer), nil
+}
+
+// SearchFormsAll iterates over all pages of [Client.SearchForms], and fetches each when it is needed. An error ends it.
+func (client Client) SearchFormsAll(ctx context.Context, request SearchFormsRequest) iter.Seq2[FormInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]FormInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchForms(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchResources searches deployed files that are neither processes nor decisions nor forms.
+func (client Client) SearchResources(ctx context.Context, request SearchResourcesRequest) (SearchResourcesResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchResourcesResponse{}
+	if err := c.call("/millrace.v1.Resources/SearchResources", w, answer, 0); err != nil {
+		return SearchResourcesResponse{}, err
+	}
+	return searchResourcesResponseFrom(c, answer), nil
+}
+
+// SearchResourcesAll iterates over all pages of [Client.SearchResources], and fetches each when it is needed. An error ends it.
+func (client Client) SearchResourcesAll(ctx context.Context, request SearchResourcesRequest) iter.Seq2[ResourceInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]ResourceInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchResources(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// GetResourceContent gets a deployed file: BPMN, DMN, the schema of a form, or any other.
+//
+// Errors: NOT_FOUND.
+func (client Client) GetResourceContent(ctx context.Context, request GetResourceContentRequest) (GetResourceContentResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.GetResourceContentResponse{}
+	if err := c.call("/millrace.v1.Resources/GetResourceContent", w, answer, 0); err != nil {
+		return GetResourceContentResponse{}, err
+	}
+	return getResourceContentResponseFrom(c, answer), nil
+}
+
+// GetStartProcessForm gets the form of the start event of a process, deployed or embedded.
+//
+// Errors: NOT_FOUND when the process definition is unknown.
+func (client Client) GetStartProcessForm(ctx context.Context, request GetStartProcessFormRequest) (GetStartProcessFormResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.GetStartProcessFormResponse{}
+	if err := c.call("/millrace.v1.Resources/GetStartProcessForm", w, answer, 0); err != nil {
+		return GetStartProcessFormResponse{}, err
+	}
+	return getStartProcessFormResponseFrom(c, answer), nil
 }
 
 // GetRun gets a run with its input and result. It needs the permission to read.
@@ -1094,6 +1208,319 @@ func (client Client) SearchProcessDefinitionsAll(ctx context.Context, request Se
 		next := request
 		next.PageToken = token
 		page, err := client.SearchProcessDefinitions(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchVariables searches variables across scopes and instances.
+func (client Client) SearchVariables(ctx context.Context, request SearchVariablesRequest) (SearchVariablesResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchVariablesResponse{}
+	if err := c.call("/millrace.v1.Searches/SearchVariables", w, answer, 0); err != nil {
+		return SearchVariablesResponse{}, err
+	}
+	return searchVariablesResponseFrom(c, answer), nil
+}
+
+// SearchVariablesAll iterates over all pages of [Client.SearchVariables], and fetches each when it is needed. An error ends it.
+func (client Client) SearchVariablesAll(ctx context.Context, request SearchVariablesRequest) iter.Seq2[VariableInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]VariableInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchVariables(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// EvaluateExpression evaluates a FEEL expression as a model would.
+//
+// Errors: INVALID_ARGUMENT when it is malformed or fails.
+func (client Client) EvaluateExpression(ctx context.Context, request EvaluateExpressionRequest) (EvaluateExpressionResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.EvaluateExpressionResponse{}
+	if err := c.call("/millrace.v1.Searches/EvaluateExpression", w, answer, 0); err != nil {
+		return EvaluateExpressionResponse{}, err
+	}
+	return evaluateExpressionResponseFrom(c, answer), nil
+}
+
+// SearchSequenceFlows searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+func (client Client) SearchSequenceFlows(ctx context.Context, request SearchSequenceFlowsRequest) (SearchSequenceFlowsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchSequenceFlowsResponse{}
+	if err := c.call("/millrace.v1.Searches/SearchSequenceFlows", w, answer, 0); err != nil {
+		return SearchSequenceFlowsResponse{}, err
+	}
+	return searchSequenceFlowsResponseFrom(c, answer), nil
+}
+
+// SearchSequenceFlowsAll iterates over all pages of [Client.SearchSequenceFlows], and fetches each when it is needed. An error ends it.
+func (client Client) SearchSequenceFlowsAll(ctx context.Context, request SearchSequenceFlowsRequest) iter.Seq2[SequenceFlowInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]SequenceFlowInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchSequenceFlows(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// GetProcessInstanceCallHierarchy gets the chain of calls that has led to a process instance.
+//
+// Errors: NOT_FOUND.
+func (client Client) GetProcessInstanceCallHierarchy(ctx context.Context, request GetProcessInstanceCallHierarchyRequest) (GetProcessInstanceCallHierarchyResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.GetProcessInstanceCallHierarchyResponse{}
+	if err := c.call("/millrace.v1.Searches/GetProcessInstanceCallHierarchy", w, answer, 0); err != nil {
+		return GetProcessInstanceCallHierarchyResponse{}, err
+	}
+	return getProcessInstanceCallHierarchyResponseFrom(c, answer), nil
+}
+
+// SearchMessages searches published messages. They belong to no process, so a caller who is limited to some processes
+// sees none.
+func (client Client) SearchMessages(ctx context.Context, request SearchMessagesRequest) (SearchMessagesResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchMessagesResponse{}
+	if err := c.call("/millrace.v1.Searches/SearchMessages", w, answer, 0); err != nil {
+		return SearchMessagesResponse{}, err
+	}
+	return searchMessagesResponseFrom(c, answer), nil
+}
+
+// SearchMessagesAll iterates over all pages of [Client.SearchMessages], and fetches each when it is needed. An error ends it.
+func (client Client) SearchMessagesAll(ctx context.Context, request SearchMessagesRequest) iter.Seq2[MessageInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]MessageInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchMessages(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchMessageSubscriptions searches the elements that wait, or have waited, for a message.
+func (client Client) SearchMessageSubscriptions(ctx context.Context, request SearchMessageSubscriptionsRequest) (SearchMessageSubscriptionsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchMessageSubscriptionsResponse{}
+	if err := c.call("/millrace.v1.Searches/SearchMessageSubscriptions", w, answer, 0); err != nil {
+		return SearchMessageSubscriptionsResponse{}, err
+	}
+	return searchMessageSubscriptionsResponseFrom(c, answer), nil
+}
+
+// SearchMessageSubscriptionsAll iterates over all pages of [Client.SearchMessageSubscriptions], and fetches each when it is needed. An error ends it.
+func (client Client) SearchMessageSubscriptionsAll(ctx context.Context, request SearchMessageSubscriptionsRequest) iter.Seq2[MessageSubscriptionInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]MessageSubscriptionInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchMessageSubscriptions(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchCorrelatedMessageSubscriptions searches which messages have reached which elements.
+func (client Client) SearchCorrelatedMessageSubscriptions(ctx context.Context, request SearchCorrelatedMessageSubscriptionsRequest) (SearchCorrelatedMessageSubscriptionsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchCorrelatedMessageSubscriptionsResponse{}
+	if err := c.call("/millrace.v1.Searches/SearchCorrelatedMessageSubscriptions", w, answer, 0); err != nil {
+		return SearchCorrelatedMessageSubscriptionsResponse{}, err
+	}
+	return searchCorrelatedMessageSubscriptionsResponseFrom(c, answer), nil
+}
+
+// SearchCorrelatedMessageSubscriptionsAll iterates over all pages of [Client.SearchCorrelatedMessageSubscriptions], and fetches each when it is needed. An error ends it.
+func (client Client) SearchCorrelatedMessageSubscriptionsAll(ctx context.Context, request SearchCorrelatedMessageSubscriptionsRequest) iter.Seq2[CorrelationInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]CorrelationInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchCorrelatedMessageSubscriptions(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchTimers searches the timers that instances and start events wait for.
+func (client Client) SearchTimers(ctx context.Context, request SearchTimersRequest) (SearchTimersResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchTimersResponse{}
+	if err := c.call("/millrace.v1.Searches/SearchTimers", w, answer, 0); err != nil {
+		return SearchTimersResponse{}, err
+	}
+	return searchTimersResponseFrom(c, answer), nil
+}
+
+// SearchTimersAll iterates over all pages of [Client.SearchTimers], and fetches each when it is needed. An error ends it.
+func (client Client) SearchTimersAll(ctx context.Context, request SearchTimersRequest) iter.Seq2[TimerInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]TimerInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchTimers(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// SearchDecisionInstances searches evaluated decisions. An evaluation has one item for each decision that it needed.
+func (client Client) SearchDecisionInstances(ctx context.Context, request SearchDecisionInstancesRequest) (SearchDecisionInstancesResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.SearchDecisionInstancesResponse{}
+	if err := c.call("/millrace.v1.Searches/SearchDecisionInstances", w, answer, 0); err != nil {
+		return SearchDecisionInstancesResponse{}, err
+	}
+	return searchDecisionInstancesResponseFrom(c, answer), nil
+}
+
+// SearchDecisionInstancesAll iterates over all pages of [Client.SearchDecisionInstances], and fetches each when it is needed. An error ends it.
+func (client Client) SearchDecisionInstancesAll(ctx context.Context, request SearchDecisionInstancesRequest) iter.Seq2[DecisionInstanceInfo, error] {
+	return allPages(request.PageToken, func(token string) ([]DecisionInstanceInfo, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.SearchDecisionInstances(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// CountProcessInstances counts the running instances of each version of each process.
+func (client Client) CountProcessInstances(ctx context.Context, request CountProcessInstancesRequest) (CountProcessInstancesResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.CountProcessInstancesResponse{}
+	if err := c.call("/millrace.v1.Statistics/CountProcessInstances", w, answer, 0); err != nil {
+		return CountProcessInstancesResponse{}, err
+	}
+	return countProcessInstancesResponseFrom(c, answer), nil
+}
+
+// CountProcessInstancesAll iterates over all pages of [Client.CountProcessInstances], and fetches each when it is needed. An error ends it.
+func (client Client) CountProcessInstancesAll(ctx context.Context, request CountProcessInstancesRequest) iter.Seq2[ProcessInstanceCounts, error] {
+	return allPages(request.PageToken, func(token string) ([]ProcessInstanceCounts, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.CountProcessInstances(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// CountElementInstances counts how often each element of a process definition, or of one instance, was reached.
+//
+// Errors: INVALID_ARGUMENT unless exactly one of the two keys is given.
+func (client Client) CountElementInstances(ctx context.Context, request CountElementInstancesRequest) (CountElementInstancesResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.CountElementInstancesResponse{}
+	if err := c.call("/millrace.v1.Statistics/CountElementInstances", w, answer, 0); err != nil {
+		return CountElementInstancesResponse{}, err
+	}
+	return countElementInstancesResponseFrom(c, answer), nil
+}
+
+// CountElementInstancesAll iterates over all pages of [Client.CountElementInstances], and fetches each when it is needed. An error ends it.
+func (client Client) CountElementInstancesAll(ctx context.Context, request CountElementInstancesRequest) iter.Seq2[ElementCounts, error] {
+	return allPages(request.PageToken, func(token string) ([]ElementCounts, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.CountElementInstances(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// CountIncidents counts open incidents by process, element and error, the largest group first. Messages that differ
+// only in their numbers are one error.
+func (client Client) CountIncidents(ctx context.Context, request CountIncidentsRequest) (CountIncidentsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.CountIncidentsResponse{}
+	if err := c.call("/millrace.v1.Statistics/CountIncidents", w, answer, 0); err != nil {
+		return CountIncidentsResponse{}, err
+	}
+	return countIncidentsResponseFrom(c, answer), nil
+}
+
+// CountIncidentsAll iterates over all pages of [Client.CountIncidents], and fetches each when it is needed. An error ends it.
+func (client Client) CountIncidentsAll(ctx context.Context, request CountIncidentsRequest) iter.Seq2[IncidentCounts, error] {
+	return allPages(request.PageToken, func(token string) ([]IncidentCounts, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.CountIncidents(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// CountMessageSubscriptions counts the waits for a message in the instances of each version of each process.
+func (client Client) CountMessageSubscriptions(ctx context.Context, request CountMessageSubscriptionsRequest) (CountMessageSubscriptionsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.CountMessageSubscriptionsResponse{}
+	if err := c.call("/millrace.v1.Statistics/CountMessageSubscriptions", w, answer, 0); err != nil {
+		return CountMessageSubscriptionsResponse{}, err
+	}
+	return countMessageSubscriptionsResponseFrom(c, answer), nil
+}
+
+// CountMessageSubscriptionsAll iterates over all pages of [Client.CountMessageSubscriptions], and fetches each when it is needed. An error ends it.
+func (client Client) CountMessageSubscriptionsAll(ctx context.Context, request CountMessageSubscriptionsRequest) iter.Seq2[MessageSubscriptionCounts, error] {
+	return allPages(request.PageToken, func(token string) ([]MessageSubscriptionCounts, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.CountMessageSubscriptions(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// CountOpenJobs counts the jobs that have not ended, by type and process.
+func (client Client) CountOpenJobs(ctx context.Context, request CountOpenJobsRequest) (CountOpenJobsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.CountOpenJobsResponse{}
+	if err := c.call("/millrace.v1.Statistics/CountOpenJobs", w, answer, 0); err != nil {
+		return CountOpenJobsResponse{}, err
+	}
+	return countOpenJobsResponseFrom(c, answer), nil
+}
+
+// CountOpenJobsAll iterates over all pages of [Client.CountOpenJobs], and fetches each when it is needed. An error ends it.
+func (client Client) CountOpenJobsAll(ctx context.Context, request CountOpenJobsRequest) iter.Seq2[OpenJobCounts, error] {
+	return allPages(request.PageToken, func(token string) ([]OpenJobCounts, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.CountOpenJobs(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// CountJobEvents counts the jobs that were created, completed and failed in a time, as far as the history has them,
+// in all tenants that the caller may see.
+func (client Client) CountJobEvents(ctx context.Context, request CountJobEventsRequest) (CountJobEventsResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.CountJobEventsResponse{}
+	if err := c.call("/millrace.v1.Statistics/CountJobEvents", w, answer, 0); err != nil {
+		return CountJobEventsResponse{}, err
+	}
+	return countJobEventsResponseFrom(c, answer), nil
+}
+
+// CountJobEventsAll iterates over all pages of [Client.CountJobEvents], and fetches each when it is needed. An error ends it.
+func (client Client) CountJobEventsAll(ctx context.Context, request CountJobEventsRequest) iter.Seq2[JobEventCounts, error] {
+	return allPages(request.PageToken, func(token string) ([]JobEventCounts, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.CountJobEvents(ctx, next)
+		return page.Items, page.NextPageToken, err
+	})
+}
+
+// CountOverTime gets throughput, backlog and durations for each interval of a time. The figures stay when instances
+// are deleted.
+//
+// Errors: INVALID_ARGUMENT for too many intervals, and for a finer resolution than the history keeps
+// at that age.
+func (client Client) CountOverTime(ctx context.Context, request CountOverTimeRequest) (CountOverTimeResponse, error) {
+	c := client.converter(ctx)
+	w, answer := request.toWire(c), &millracepb.CountOverTimeResponse{}
+	if err := c.call("/millrace.v1.Statistics/CountOverTime", w, answer, 0); err != nil {
+		return CountOverTimeResponse{}, err
+	}
+	return countOverTimeResponseFrom(c, answer), nil
+}
+
+// CountOverTimeAll iterates over all pages of [Client.CountOverTime], and fetches each when it is needed. An error ends it.
+func (client Client) CountOverTimeAll(ctx context.Context, request CountOverTimeRequest) iter.Seq2[IntervalCounts, error] {
+	return allPages(request.PageToken, func(token string) ([]IntervalCounts, string, error) {
+		next := request
+		next.PageToken = token
+		page, err := client.CountOverTime(ctx, next)
 		return page.Items, page.NextPageToken, err
 	})
 }

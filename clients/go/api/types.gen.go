@@ -369,6 +369,45 @@ const (
 	UserTaskStateFailed UserTaskState = "failed"
 )
 
+// MessageState: where a published message stands.
+type MessageState string
+
+const (
+	// It waits for subscriptions until its deadline.
+	MessageStateBuffered MessageState = "buffered"
+
+	// Its time to live is over.
+	MessageStateExpired MessageState = "expired"
+)
+
+// MessageSubscriptionState: what has happened last to a subscription.
+type MessageSubscriptionState string
+
+const (
+	// It has begun to wait.
+	MessageSubscriptionStateCreated MessageSubscriptionState = "created"
+
+	// A message has reached it. One that does not interrupt goes on waiting.
+	MessageSubscriptionStateCorrelated MessageSubscriptionState = "correlated"
+
+	// It waits no longer.
+	MessageSubscriptionStateDeleted MessageSubscriptionState = "deleted"
+
+	// Its instance was migrated.
+	MessageSubscriptionStateMigrated MessageSubscriptionState = "migrated"
+)
+
+// DecisionInstanceState: how the evaluation of a decision has ended.
+type DecisionInstanceState string
+
+const (
+	// It has a result.
+	DecisionInstanceStateEvaluated DecisionInstanceState = "evaluated"
+
+	// It has none.
+	DecisionInstanceStateFailed DecisionInstanceState = "failed"
+)
+
 // SuspensionKind: what a suspension is about.
 type SuspensionKind string
 
@@ -1745,7 +1784,7 @@ type CreateProcessInstanceOnceRequest struct {
 	// The instance, as in the gateway contract. Required.
 	Instance CreateProcessInstanceRequest
 
-	// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+	// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
 	RequestID string
 
 	// Waits until the instance has completed. Default: false.
@@ -1846,7 +1885,7 @@ type PublishMessageOnceRequest struct {
 	Message PublishMessageRequest
 
 	// Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
-	// Default: a random id, unless this is a part of another request.
+	// Default: a random id for a call, and for each item of a batch.
 	RequestID string
 }
 
@@ -1883,7 +1922,7 @@ type CorrelateMessageRequest struct {
 	// Tenant of the instance. Default: "<default>". A client that has a tenant sends it by default.
 	TenantID string
 
-	// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+	// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
 	RequestID string
 }
 
@@ -2011,7 +2050,7 @@ type EvaluateConditionalOnceRequest struct {
 	// The evaluation, as in the gateway contract. Required.
 	Evaluation EvaluateConditionalRequest
 
-	// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+	// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
 	RequestID string
 }
 
@@ -2234,8 +2273,8 @@ type EnqueueJobRequest struct {
 	// Default: "<default>". A client that has a tenant sends it by default.
 	TenantID string
 
-	// Makes the command safe to repeat: a repeat gets the first response. Default: a random id, unless
-	// this is a part of another request.
+	// Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
+	// and for each item of a batch.
 	RequestID string
 
 	// At most 256 characters. While a run of this type and tenant has the id, a call gets that run and
@@ -2557,6 +2596,343 @@ type ReportProgressResponse struct {
 	_ extensible
 }
 
+// DecisionDefinitionFilter: selects decision definitions. All conditions must hold.
+type DecisionDefinitionFilter struct {
+	_ extensible
+
+	// Of the decision with this id.
+	DecisionDefinitionID *string
+
+	// In this graph.
+	DecisionRequirementsKey int64
+
+	// true: only the latest version of each decision.
+	IsLatestVersion *bool
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchDecisionDefinitionsRequest is the decision definitions to find.
+type SearchDecisionDefinitionsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter DecisionDefinitionFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// DecisionDefinitionInfo is one version of a decision.
+type DecisionDefinitionInfo struct {
+	_ extensible
+
+	// Its key.
+	DecisionDefinitionKey int64
+
+	// Its id in the model.
+	DecisionDefinitionID string
+
+	// The name in the diagram.
+	Name string
+
+	// Its number, from 1.
+	Version int32
+
+	// The id of the graph that it belongs to.
+	DecisionRequirementsID string
+
+	// The key of that graph, which has the DMN file.
+	DecisionRequirementsKey int64
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchDecisionDefinitionsResponse is one page of decision definitions.
+type SearchDecisionDefinitionsResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []DecisionDefinitionInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// DecisionRequirementsFilter: selects decision requirements. All conditions must hold.
+type DecisionRequirementsFilter struct {
+	_ extensible
+
+	// With this id.
+	DecisionRequirementsID *string
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchDecisionRequirementsRequest is the decision requirements to find.
+type SearchDecisionRequirementsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter DecisionRequirementsFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// DecisionRequirementsInfo is one version of a DMN file.
+type DecisionRequirementsInfo struct {
+	_ extensible
+
+	// Its key.
+	DecisionRequirementsKey int64
+
+	// Its id in the model.
+	DecisionRequirementsID string
+
+	// The name in the diagram.
+	DecisionRequirementsName string
+
+	// Its number, from 1.
+	Version int32
+
+	// The name of its file.
+	ResourceName string
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchDecisionRequirementsResponse is one page of decision requirements.
+type SearchDecisionRequirementsResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []DecisionRequirementsInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// FormFilter: selects forms. All conditions must hold.
+type FormFilter struct {
+	_ extensible
+
+	// With this id.
+	FormID *string
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchFormsRequest is the forms to find.
+type SearchFormsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter FormFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// FormInfo is one version of a form.
+type FormInfo struct {
+	_ extensible
+
+	// Its key.
+	FormKey int64
+
+	// The id in its schema.
+	FormID string
+
+	// Its number, from 1.
+	Version int32
+
+	// Absent if it has none.
+	VersionTag string
+
+	// The name of its file.
+	ResourceName string
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchFormsResponse is one page of forms.
+type SearchFormsResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []FormInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// ResourceFilter: selects files. All conditions must hold.
+type ResourceFilter struct {
+	_ extensible
+
+	// With this id.
+	ResourceID *string
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchResourcesRequest is the files to find.
+type SearchResourcesRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter ResourceFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// ResourceInfo is one version of a file.
+type ResourceInfo struct {
+	_ extensible
+
+	// Its key.
+	ResourceKey int64
+
+	// The id by which models link to it.
+	ResourceID string
+
+	// Its number, from 1.
+	Version int32
+
+	// Absent if it has none.
+	VersionTag string
+
+	// The name of its file.
+	ResourceName string
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchResourcesResponse is one page of files.
+type SearchResourcesResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []ResourceInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// GetResourceContentRequest is the file to get.
+type GetResourceContentRequest struct {
+	_ extensible
+
+	// Key of a process definition, decision requirements, a form or another file.
+	// Required.
+	ResourceKey int64
+}
+
+// GetResourceContentResponse is the file.
+type GetResourceContentResponse struct {
+	_ extensible
+
+	// Its name.
+	ResourceName string
+
+	// As it was deployed.
+	Content []byte
+}
+
+// GetStartProcessFormRequest is the process whose form is wanted.
+type GetStartProcessFormRequest struct {
+	_ extensible
+
+	// The key of its version.
+	// Required.
+	ProcessDefinitionKey int64
+}
+
+// GetStartProcessFormResponse is the form.
+type GetStartProcessFormResponse struct {
+	_ extensible
+
+	// Absent if the process has no form.
+	FormID string
+
+	// The text of the form, as it was deployed.
+	Schema string
+}
+
 // RunRef: names a run: by Key, or by Type and ID.
 type RunRef struct {
 	_ extensible
@@ -2865,7 +3241,7 @@ type SendToRunRequest struct {
 	// An object. Default (empty): {}.
 	Data any
 
-	// Makes the call safe to repeat. Default: a random id, unless this is a part of another request.
+	// Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
 	RequestID string
 
 	// Unless a run with the id of Ref is open, the same command starts this one. Its type, id and tenant
@@ -3163,8 +3539,8 @@ type RunScheduleRequest struct {
 	// Default: "<default>". A client that has a tenant sends it by default.
 	TenantID string
 
-	// Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random
-	// id, unless this is a part of another request.
+	// Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random id
+	// for a call, and for each item of a batch.
 	RequestID string
 }
 
@@ -4111,6 +4487,1135 @@ type SearchProcessDefinitionsResponse struct {
 
 	// true: there are more than TotalItems.
 	HasMoreTotalItems bool
+}
+
+// VariableFilter: selects variables. All conditions must hold.
+type VariableFilter struct {
+	_ extensible
+
+	// Of this process instance or run.
+	ProcessInstanceKey int64
+
+	// Directly in this process instance or element instance.
+	ScopeKey int64
+
+	// With this name.
+	Name *string
+
+	// The value. A value that the codec has sealed or offloaded does not match.
+	Value any
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchVariablesRequest is the variables to find.
+type SearchVariablesRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter VariableFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// VariableInfo is one variable of one scope.
+type VariableInfo struct {
+	_ extensible
+
+	// Its key.
+	VariableKey int64
+
+	// Its name.
+	Name string
+
+	// The whole value, as it is stored. To decode sealed or offloaded values, get the variables of the
+	// scope.
+	Value json.RawMessage
+
+	// The process instance or element instance that has it.
+	ScopeKey int64
+
+	// Its process instance or run.
+	ProcessInstanceKey int64
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchVariablesResponse is one page of variables.
+type SearchVariablesResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []VariableInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// EvaluateExpressionRequest is the expression and what it sees.
+type EvaluateExpressionRequest struct {
+	_ extensible
+
+	// It begins with "=". Any other text is its own result.
+	// Required.
+	Expression string
+
+	// An object, which does not pass the codec. Its members hide the variables of the scope.
+	Variables any
+
+	// A process instance or element instance whose variables it sees. Default (absent): none.
+	ScopeKey int64
+}
+
+// EvaluateExpressionResponse is the value of the expression.
+type EvaluateExpressionResponse struct {
+	_ extensible
+
+	// JSON text.
+	Result json.RawMessage
+
+	// Why parts of it were null, such as an unknown variable.
+	Warnings []string
+}
+
+// SequenceFlowFilter: selects sequence flows. All conditions must hold.
+type SequenceFlowFilter struct {
+	_ extensible
+
+	// Of this process instance or run.
+	ProcessInstanceKey int64
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchSequenceFlowsRequest is the sequence flows to find.
+type SearchSequenceFlowsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter SequenceFlowFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// SequenceFlowInfo is a sequence flow that an instance has taken.
+type SequenceFlowInfo struct {
+	_ extensible
+
+	// The id of its element in the model.
+	ElementID string
+
+	// Its process instance or run.
+	ProcessInstanceKey int64
+
+	// The id of its process.
+	ProcessDefinitionID string
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchSequenceFlowsResponse is one page of sequence flows.
+type SearchSequenceFlowsResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []SequenceFlowInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// GetProcessInstanceCallHierarchyRequest is the instance whose callers are wanted.
+type GetProcessInstanceCallHierarchyRequest struct {
+	_ extensible
+
+	// Its key.
+	// Required.
+	ProcessInstanceKey int64
+}
+
+// CallLevel is one instance in a chain of calls.
+type CallLevel struct {
+	_ extensible
+
+	// Its key.
+	ProcessInstanceKey int64
+
+	// The id of its process.
+	ProcessDefinitionID string
+
+	// The key of its version of the process.
+	ProcessDefinitionKey int64
+}
+
+// GetProcessInstanceCallHierarchyResponse is the chain of calls.
+type GetProcessInstanceCallHierarchyResponse struct {
+	_ extensible
+
+	// From the instance that nobody has called down to this one.
+	Items []CallLevel
+}
+
+// MessageFilter: selects messages. All conditions must hold.
+type MessageFilter struct {
+	_ extensible
+
+	// With this name.
+	Name *string
+
+	// With this correlation key.
+	CorrelationKey *string
+
+	// With this id.
+	MessageID *string
+
+	// In this state.
+	State MessageState
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchMessagesRequest is the messages to find.
+type SearchMessagesRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter MessageFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// MessageInfo is a published message.
+type MessageInfo struct {
+	_ extensible
+
+	// Its key.
+	MessageKey int64
+
+	// Its name.
+	Name string
+
+	// Empty if it is only for start events.
+	CorrelationKey string
+
+	// Absent if it has none.
+	MessageID string
+
+	// Where it stands.
+	State MessageState
+
+	// An object.
+	Variables Variables
+
+	// When it was published.
+	PublicationTime time.Time
+
+	// When its time to live ends.
+	Deadline time.Time
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchMessagesResponse is one page of messages.
+type SearchMessagesResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []MessageInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// MessageSubscriptionFilter: selects message subscriptions. All conditions must hold.
+type MessageSubscriptionFilter struct {
+	_ extensible
+
+	// Of this process instance or run.
+	ProcessInstanceKey int64
+
+	// Of the process with this id.
+	ProcessDefinitionID *string
+
+	// For messages with this name.
+	MessageName *string
+
+	// With this correlation key.
+	CorrelationKey *string
+
+	// In this state.
+	MessageSubscriptionState MessageSubscriptionState
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchMessageSubscriptionsRequest is the message subscriptions to find.
+type SearchMessageSubscriptionsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter MessageSubscriptionFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// MessageSubscriptionInfo is the wait of an element for a message.
+type MessageSubscriptionInfo struct {
+	_ extensible
+
+	// Its key.
+	MessageSubscriptionKey int64
+
+	// The name of the message.
+	MessageName string
+
+	// Absent for the start event of a process.
+	CorrelationKey string
+
+	// What has happened last.
+	MessageSubscriptionState MessageSubscriptionState
+
+	// When that happened.
+	LastUpdatedDate time.Time
+
+	// Absent for the start event of a process.
+	ProcessInstanceKey int64
+
+	// The element instance that waits.
+	ElementInstanceKey int64
+
+	// The id of its process.
+	ProcessDefinitionID string
+
+	// The id of its element in the model.
+	ElementID string
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchMessageSubscriptionsResponse is one page of message subscriptions.
+type SearchMessageSubscriptionsResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []MessageSubscriptionInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// CorrelationFilter: selects correlations. All conditions must hold.
+type CorrelationFilter struct {
+	_ extensible
+
+	// Of this process instance or run.
+	ProcessInstanceKey int64
+
+	// Of the process with this id.
+	ProcessDefinitionID *string
+
+	// For messages with this name.
+	MessageName *string
+
+	// With this correlation key.
+	CorrelationKey *string
+
+	// Of this message.
+	MessageKey int64
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchCorrelatedMessageSubscriptionsRequest is the correlations to find.
+type SearchCorrelatedMessageSubscriptionsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter CorrelationFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// CorrelationInfo is a message that has reached a subscription.
+type CorrelationInfo struct {
+	_ extensible
+
+	// The message.
+	MessageKey int64
+
+	// The subscription.
+	SubscriptionKey int64
+
+	// The name of the message.
+	MessageName string
+
+	// Absent if it has none.
+	CorrelationKey string
+
+	// When it arrived.
+	CorrelationTime time.Time
+
+	// Its process instance or run.
+	ProcessInstanceKey int64
+
+	// The id of its process.
+	ProcessDefinitionID string
+
+	// The id of its element in the model.
+	ElementID string
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchCorrelatedMessageSubscriptionsResponse is one page of correlations.
+type SearchCorrelatedMessageSubscriptionsResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []CorrelationInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// TimerFilter: selects timers. All conditions must hold.
+type TimerFilter struct {
+	_ extensible
+
+	// Of this process instance or run.
+	ProcessInstanceKey int64
+
+	// Of the process with this id.
+	ProcessDefinitionID *string
+
+	// At the element with this id.
+	ElementID *string
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchTimersRequest is the timers to find.
+type SearchTimersRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter TimerFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// TimerInfo is a timer that has yet to fire.
+type TimerInfo struct {
+	_ extensible
+
+	// Its key.
+	TimerKey int64
+
+	// When it fires.
+	DueDate time.Time
+
+	// How often it repeats from now on; -1: without end.
+	Repetitions int32
+
+	// Absent for the start event of a process.
+	ProcessInstanceKey int64
+
+	// The element instance that waits.
+	ElementInstanceKey int64
+
+	// The id of its process.
+	ProcessDefinitionID string
+
+	// The id of its element in the model.
+	ElementID string
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchTimersResponse is one page of timers.
+type SearchTimersResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []TimerInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// DecisionInstanceFilter: selects evaluated decisions. All conditions must hold.
+type DecisionInstanceFilter struct {
+	_ extensible
+
+	// Of this process instance or run.
+	ProcessInstanceKey int64
+
+	// Of the decision with this id.
+	DecisionDefinitionID *string
+
+	// Of this evaluation.
+	DecisionEvaluationKey int64
+
+	// In this state.
+	State DecisionInstanceState
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// Further conditions: a filter of the REST API, with operators such as $gt, $in and $or.
+	Conditions any
+}
+
+// SearchDecisionInstancesRequest is the evaluated decisions to find.
+type SearchDecisionInstancesRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter DecisionInstanceFilter
+
+	// Default: by key.
+	Sort []SortField
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// DecisionInstanceInfo is an evaluated decision.
+type DecisionInstanceInfo struct {
+	_ extensible
+
+	// The key of the evaluation, a hyphen, and the place of the decision in it, from 1.
+	DecisionEvaluationInstanceKey string
+
+	// The evaluation.
+	DecisionEvaluationKey int64
+
+	// The id of the decision in the model.
+	DecisionDefinitionID string
+
+	// The key of its version.
+	DecisionDefinitionKey int64
+
+	// The number of that version.
+	DecisionDefinitionVersion int32
+
+	// How it has ended.
+	State DecisionInstanceState
+
+	// When it was evaluated.
+	EvaluationDate time.Time
+
+	// Why it has failed.
+	EvaluationFailure string
+
+	// The output.
+	Result json.RawMessage
+
+	// JSON text of a list: the inputs with id, name and value.
+	EvaluatedInputs json.RawMessage
+
+	// JSON text of a list: the matched rules with their outputs.
+	MatchedRules json.RawMessage
+
+	// Absent if a client has asked for the evaluation.
+	ProcessInstanceKey int64
+
+	// Its business rule task.
+	ElementInstanceKey int64
+
+	// Its tenant.
+	TenantID string
+}
+
+// SearchDecisionInstancesResponse is one page of evaluated decisions.
+type SearchDecisionInstancesResponse struct {
+	_ extensible
+
+	// Fewer than PageSize if they are large.
+	Items []DecisionInstanceInfo
+
+	// Empty after the last page.
+	NextPageToken string
+
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32
+
+	// true: there are more than TotalItems.
+	HasMoreTotalItems bool
+}
+
+// CountProcessInstancesRequest: what to count.
+type CountProcessInstancesRequest struct {
+	_ extensible
+
+	// Of the process with this id.
+	ProcessDefinitionID *string
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// ProcessInstanceCounts is the running instances of one version. Each is in one of the counts.
+type ProcessInstanceCounts struct {
+	_ extensible
+
+	// The id of the process.
+	ProcessDefinitionID string
+
+	// The key of its version.
+	ProcessDefinitionKey int64
+
+	// The number of that version.
+	ProcessDefinitionVersion int32
+
+	// Those without an open incident.
+	Active int64
+
+	// Those with one.
+	WithIncident int64
+
+	// Those that wait to be resumed.
+	Suspended int64
+
+	// The tenant.
+	TenantID string
+}
+
+// CountProcessInstancesResponse is one page of counts.
+type CountProcessInstancesResponse struct {
+	_ extensible
+
+	// The groups.
+	Items []ProcessInstanceCounts
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
+// CountElementInstancesRequest: what to count.
+type CountElementInstancesRequest struct {
+	_ extensible
+
+	// Of all instances of this version of a process.
+	ProcessDefinitionKey int64
+
+	// Of this instance.
+	ProcessInstanceKey int64
+
+	// Selects among the instances of the definition that the history has. Default (absent): all since the
+	// deployment, also deleted ones.
+	Filter *ProcessInstanceFilter
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// ElementCounts is the executions of one element.
+type ElementCounts struct {
+	_ extensible
+
+	// Its id in the model.
+	ElementID string
+
+	// Those that have not ended.
+	Active int64
+
+	// Those that have reached their end.
+	Completed int64
+
+	// Those that were canceled or interrupted.
+	Canceled int64
+
+	// Those with an open incident, also inside them or in an instance that they have called.
+	Incidents int64
+
+	// The sum of the times of the completed ones.
+	TotalDuration time.Duration
+}
+
+// CountElementInstancesResponse is one page of counts.
+type CountElementInstancesResponse struct {
+	_ extensible
+
+	// The groups.
+	Items []ElementCounts
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
+// CountIncidentsRequest: what to count.
+type CountIncidentsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter IncidentFilter
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// IncidentCounts is the open incidents with one error at one element.
+type IncidentCounts struct {
+	_ extensible
+
+	// The id of the process.
+	ProcessDefinitionID string
+
+	// The key of its version.
+	ProcessDefinitionKey int64
+
+	// The id of the element in the model.
+	ElementID string
+
+	// Such as JOB_NO_RETRIES.
+	ErrorType string
+
+	// One of the messages, cut after 500 characters.
+	ErrorMessage string
+
+	// Selects the error, as "errorHashCode" in the conditions of a filter of incidents.
+	ErrorHashCode int64
+
+	// How many there are.
+	Incidents int64
+
+	// How many instances have one.
+	ProcessInstances int64
+
+	// When the oldest was raised.
+	FirstCreationTime time.Time
+
+	// When the newest was raised.
+	LastCreationTime time.Time
+}
+
+// CountIncidentsResponse is one page of counts.
+type CountIncidentsResponse struct {
+	_ extensible
+
+	// The groups.
+	Items []IncidentCounts
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
+// CountMessageSubscriptionsRequest: what to count.
+type CountMessageSubscriptionsRequest struct {
+	_ extensible
+
+	// Default (absent): all.
+	Filter MessageSubscriptionFilter
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// MessageSubscriptionCounts is the open subscriptions of one version.
+type MessageSubscriptionCounts struct {
+	_ extensible
+
+	// The id of the process.
+	ProcessDefinitionID string
+
+	// The key of its version.
+	ProcessDefinitionKey int64
+
+	// How many there are.
+	Subscriptions int64
+
+	// How many instances have one.
+	ProcessInstances int64
+
+	// The tenant.
+	TenantID string
+}
+
+// CountMessageSubscriptionsResponse is one page of counts.
+type CountMessageSubscriptionsResponse struct {
+	_ extensible
+
+	// The groups.
+	Items []MessageSubscriptionCounts
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
+// CountOpenJobsRequest: what to count.
+type CountOpenJobsRequest struct {
+	_ extensible
+
+	// Of this job type.
+	Type *string
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// OpenJobCounts is the open jobs of one type in one process. Each is in one of the counts.
+type OpenJobCounts struct {
+	_ extensible
+
+	// The job type.
+	Type string
+
+	// The id of the process.
+	ProcessDefinitionID string
+
+	// Those that wait for a worker.
+	Waiting int64
+
+	// Those that a worker has.
+	Running int64
+
+	// Those that are delayed, or whose handler waits for a time, a message or a call.
+	Sleeping int64
+
+	// Those whose next attempt is not due yet.
+	BackingOff int64
+
+	// Those whose instance or type is suspended.
+	Suspended int64
+
+	// Those with an incident.
+	Stopped int64
+
+	// When the longest wait for a worker began. Absent if none waits.
+	WaitingSince time.Time
+
+	// The tenant.
+	TenantID string
+}
+
+// CountOpenJobsResponse is one page of counts.
+type CountOpenJobsResponse struct {
+	_ extensible
+
+	// The groups.
+	Items []OpenJobCounts
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
+// CountJobEventsRequest: what to count.
+type CountJobEventsRequest struct {
+	_ extensible
+
+	// The first instant that counts.
+	// Required.
+	StartTime time.Time
+
+	// The last instant that counts.
+	// Required.
+	EndTime time.Time
+
+	// Of this job type.
+	Type *string
+
+	// true: one group for each job type.
+	ByType bool
+
+	// true: one group for each worker.
+	ByWorker bool
+
+	// true: one group for each error. Then only failures count.
+	ByError bool
+
+	// One group for each interval of this length in which something has happened. Default (absent): no
+	// intervals.
+	Resolution *time.Duration
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// JobEventCounts: what has happened in one group. What the request does not group by is empty.
+type JobEventCounts struct {
+	_ extensible
+
+	// The job type.
+	Type string
+
+	// Empty for jobs that no worker has had.
+	Worker string
+
+	// The code of a thrown error.
+	ErrorCode string
+
+	// Cut after 500 characters.
+	ErrorMessage string
+
+	// When the interval begins.
+	StartTime time.Time
+
+	// New jobs.
+	Created int64
+
+	// Completed jobs.
+	Completed int64
+
+	// Failed attempts and thrown errors.
+	Failed int64
+}
+
+// CountJobEventsResponse is one page of counts.
+type CountJobEventsResponse struct {
+	_ extensible
+
+	// The groups.
+	Items []JobEventCounts
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
+// CountOverTimeRequest: what to count.
+type CountOverTimeRequest struct {
+	_ extensible
+
+	// It is in the first interval.
+	// Required.
+	StartTime time.Time
+
+	// The last interval begins before it.
+	// Required.
+	EndTime time.Time
+
+	// The length of an interval: whole minutes. Intervals begin at its multiples since 1970.
+	// Required.
+	Resolution time.Duration
+
+	// Of the process with this id.
+	ProcessDefinitionID *string
+
+	// Of this job type. The figures of instances are then 0.
+	JobType *string
+
+	// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+	// default.
+	TenantID string
+
+	// At most 1,000. Default (0): 100.
+	PageSize int32
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+}
+
+// DurationQuantiles: how long some things took, within 19 %.
+type DurationQuantiles struct {
+	_ extensible
+
+	// Half of them took at most so long.
+	Median time.Duration
+
+	// The 95th percentile.
+	High time.Duration
+}
+
+// IntervalCounts: what has happened in one interval. A duration counts where it ends, and is absent if none did.
+type IntervalCounts struct {
+	_ extensible
+
+	// When it begins.
+	StartTime time.Time
+
+	// Instances that began.
+	StartedInstances int64
+
+	// Instances that reached their end.
+	CompletedInstances int64
+
+	// Instances that were canceled.
+	CanceledInstances int64
+
+	// Instances that were running at its end.
+	OpenInstances int64
+
+	// Incidents that were raised.
+	Incidents int64
+
+	// New jobs.
+	CreatedJobs int64
+
+	// Completed jobs.
+	CompletedJobs int64
+
+	// Failed attempts.
+	FailedJobs int64
+
+	// Jobs that were open at its end.
+	OpenJobs int64
+
+	// From the start of an instance to its end.
+	InstanceDuration *DurationQuantiles
+
+	// How long jobs waited for a worker.
+	JobWaiting *DurationQuantiles
+
+	// How long workers had them.
+	JobRunning *DurationQuantiles
+
+	// true: events may be missing, and the open ones may be miscounted.
+	IsIncomplete bool
+}
+
+// CountOverTimeResponse is one page of counts.
+type CountOverTimeResponse struct {
+	_ extensible
+
+	// The groups.
+	Items []IntervalCounts
+
+	// Empty after the last page.
+	NextPageToken string
 }
 
 // SuspendProcessInstanceRequest is the instance to suspend.

@@ -176,6 +176,26 @@ var userTaskStateNames = enum[millracepb.UserTaskState, UserTaskState]{
 	{9, UserTaskStateFailed},
 }
 
+var messageStateNames = enum[millracepb.MessageState, MessageState]{
+	{0, ""},
+	{1, MessageStateBuffered},
+	{2, MessageStateExpired},
+}
+
+var messageSubscriptionStateNames = enum[millracepb.MessageSubscriptionState, MessageSubscriptionState]{
+	{0, ""},
+	{1, MessageSubscriptionStateCreated},
+	{2, MessageSubscriptionStateCorrelated},
+	{3, MessageSubscriptionStateDeleted},
+	{4, MessageSubscriptionStateMigrated},
+}
+
+var decisionInstanceStateNames = enum[millracepb.DecisionInstanceState, DecisionInstanceState]{
+	{0, ""},
+	{1, DecisionInstanceStateEvaluated},
+	{2, DecisionInstanceStateFailed},
+}
+
 var suspensionKindNames = enum[millracepb.SuspensionKind, SuspensionKind]{
 	{0, ""},
 	{1, SuspensionKindProcessInstance},
@@ -1061,6 +1081,108 @@ func (m ReportProgressRequest) toWire(c converter) *millracepb.ReportProgressReq
 	return w
 }
 
+func (m DecisionDefinitionFilter) toWire(c converter) *millracepb.DecisionDefinitionFilter {
+	w := &millracepb.DecisionDefinitionFilter{}
+	if m.DecisionDefinitionID != nil {
+		w.DecisionDefinitionId = Ptr(*m.DecisionDefinitionID)
+	}
+	if m.DecisionRequirementsKey != 0 {
+		w.DecisionRequirementsKey = Ptr(m.DecisionRequirementsKey)
+	}
+	if m.IsLatestVersion != nil {
+		w.IsLatestVersion = Ptr(*m.IsLatestVersion)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchDecisionDefinitionsRequest) toWire(c converter) *millracepb.SearchDecisionDefinitionsRequest {
+	w := &millracepb.SearchDecisionDefinitionsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m DecisionRequirementsFilter) toWire(c converter) *millracepb.DecisionRequirementsFilter {
+	w := &millracepb.DecisionRequirementsFilter{}
+	if m.DecisionRequirementsID != nil {
+		w.DecisionRequirementsId = Ptr(*m.DecisionRequirementsID)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchDecisionRequirementsRequest) toWire(c converter) *millracepb.SearchDecisionRequirementsRequest {
+	w := &millracepb.SearchDecisionRequirementsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m FormFilter) toWire(c converter) *millracepb.FormFilter {
+	w := &millracepb.FormFilter{}
+	if m.FormID != nil {
+		w.FormId = Ptr(*m.FormID)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchFormsRequest) toWire(c converter) *millracepb.SearchFormsRequest {
+	w := &millracepb.SearchFormsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m ResourceFilter) toWire(c converter) *millracepb.ResourceFilter {
+	w := &millracepb.ResourceFilter{}
+	if m.ResourceID != nil {
+		w.ResourceId = Ptr(*m.ResourceID)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchResourcesRequest) toWire(c converter) *millracepb.SearchResourcesRequest {
+	w := &millracepb.SearchResourcesRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m GetResourceContentRequest) toWire(c converter) *millracepb.GetResourceContentRequest {
+	w := &millracepb.GetResourceContentRequest{}
+	w.ResourceKey = m.ResourceKey
+	return w
+}
+
+func (m GetStartProcessFormRequest) toWire(c converter) *millracepb.GetStartProcessFormRequest {
+	w := &millracepb.GetStartProcessFormRequest{}
+	w.ProcessDefinitionKey = m.ProcessDefinitionKey
+	return w
+}
+
 func (m RunRef) toWire(c converter) *millracepb.RunRef {
 	w := &millracepb.RunRef{}
 	w.Key = m.Key
@@ -1495,6 +1617,315 @@ func (m SearchProcessDefinitionsRequest) toWire(c converter) *millracepb.SearchP
 	for _, item := range m.Sort {
 		w.Sort = append(w.Sort, item.toWire(c))
 	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m VariableFilter) toWire(c converter) *millracepb.VariableFilter {
+	w := &millracepb.VariableFilter{}
+	if m.ProcessInstanceKey != 0 {
+		w.ProcessInstanceKey = Ptr(m.ProcessInstanceKey)
+	}
+	if m.ScopeKey != 0 {
+		w.ScopeKey = Ptr(m.ScopeKey)
+	}
+	if m.Name != nil {
+		w.Name = Ptr(*m.Name)
+	}
+	if m.Value != nil {
+		w.Value = Ptr(c.json(m.Value))
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchVariablesRequest) toWire(c converter) *millracepb.SearchVariablesRequest {
+	w := &millracepb.SearchVariablesRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m EvaluateExpressionRequest) toWire(c converter) *millracepb.EvaluateExpressionRequest {
+	w := &millracepb.EvaluateExpressionRequest{}
+	w.Expression = m.Expression
+	w.Variables = c.json(m.Variables)
+	if m.ScopeKey != 0 {
+		w.ScopeKey = Ptr(m.ScopeKey)
+	}
+	return w
+}
+
+func (m SequenceFlowFilter) toWire(c converter) *millracepb.SequenceFlowFilter {
+	w := &millracepb.SequenceFlowFilter{}
+	if m.ProcessInstanceKey != 0 {
+		w.ProcessInstanceKey = Ptr(m.ProcessInstanceKey)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchSequenceFlowsRequest) toWire(c converter) *millracepb.SearchSequenceFlowsRequest {
+	w := &millracepb.SearchSequenceFlowsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m GetProcessInstanceCallHierarchyRequest) toWire(c converter) *millracepb.GetProcessInstanceCallHierarchyRequest {
+	w := &millracepb.GetProcessInstanceCallHierarchyRequest{}
+	w.ProcessInstanceKey = m.ProcessInstanceKey
+	return w
+}
+
+func (m MessageFilter) toWire(c converter) *millracepb.MessageFilter {
+	w := &millracepb.MessageFilter{}
+	if m.Name != nil {
+		w.Name = Ptr(*m.Name)
+	}
+	if m.CorrelationKey != nil {
+		w.CorrelationKey = Ptr(*m.CorrelationKey)
+	}
+	if m.MessageID != nil {
+		w.MessageId = Ptr(*m.MessageID)
+	}
+	if m.State != "" {
+		w.State = Ptr(messageStateNames.toWire(c, m.State))
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchMessagesRequest) toWire(c converter) *millracepb.SearchMessagesRequest {
+	w := &millracepb.SearchMessagesRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m MessageSubscriptionFilter) toWire(c converter) *millracepb.MessageSubscriptionFilter {
+	w := &millracepb.MessageSubscriptionFilter{}
+	if m.ProcessInstanceKey != 0 {
+		w.ProcessInstanceKey = Ptr(m.ProcessInstanceKey)
+	}
+	if m.ProcessDefinitionID != nil {
+		w.ProcessDefinitionId = Ptr(*m.ProcessDefinitionID)
+	}
+	if m.MessageName != nil {
+		w.MessageName = Ptr(*m.MessageName)
+	}
+	if m.CorrelationKey != nil {
+		w.CorrelationKey = Ptr(*m.CorrelationKey)
+	}
+	if m.MessageSubscriptionState != "" {
+		w.MessageSubscriptionState = Ptr(messageSubscriptionStateNames.toWire(c, m.MessageSubscriptionState))
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchMessageSubscriptionsRequest) toWire(c converter) *millracepb.SearchMessageSubscriptionsRequest {
+	w := &millracepb.SearchMessageSubscriptionsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CorrelationFilter) toWire(c converter) *millracepb.CorrelationFilter {
+	w := &millracepb.CorrelationFilter{}
+	if m.ProcessInstanceKey != 0 {
+		w.ProcessInstanceKey = Ptr(m.ProcessInstanceKey)
+	}
+	if m.ProcessDefinitionID != nil {
+		w.ProcessDefinitionId = Ptr(*m.ProcessDefinitionID)
+	}
+	if m.MessageName != nil {
+		w.MessageName = Ptr(*m.MessageName)
+	}
+	if m.CorrelationKey != nil {
+		w.CorrelationKey = Ptr(*m.CorrelationKey)
+	}
+	if m.MessageKey != 0 {
+		w.MessageKey = Ptr(m.MessageKey)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchCorrelatedMessageSubscriptionsRequest) toWire(c converter) *millracepb.SearchCorrelatedMessageSubscriptionsRequest {
+	w := &millracepb.SearchCorrelatedMessageSubscriptionsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m TimerFilter) toWire(c converter) *millracepb.TimerFilter {
+	w := &millracepb.TimerFilter{}
+	if m.ProcessInstanceKey != 0 {
+		w.ProcessInstanceKey = Ptr(m.ProcessInstanceKey)
+	}
+	if m.ProcessDefinitionID != nil {
+		w.ProcessDefinitionId = Ptr(*m.ProcessDefinitionID)
+	}
+	if m.ElementID != nil {
+		w.ElementId = Ptr(*m.ElementID)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchTimersRequest) toWire(c converter) *millracepb.SearchTimersRequest {
+	w := &millracepb.SearchTimersRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m DecisionInstanceFilter) toWire(c converter) *millracepb.DecisionInstanceFilter {
+	w := &millracepb.DecisionInstanceFilter{}
+	if m.ProcessInstanceKey != 0 {
+		w.ProcessInstanceKey = Ptr(m.ProcessInstanceKey)
+	}
+	if m.DecisionDefinitionID != nil {
+		w.DecisionDefinitionId = Ptr(*m.DecisionDefinitionID)
+	}
+	if m.DecisionEvaluationKey != 0 {
+		w.DecisionEvaluationKey = Ptr(m.DecisionEvaluationKey)
+	}
+	if m.State != "" {
+		w.State = Ptr(decisionInstanceStateNames.toWire(c, m.State))
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.Conditions = c.json(m.Conditions)
+	return w
+}
+
+func (m SearchDecisionInstancesRequest) toWire(c converter) *millracepb.SearchDecisionInstancesRequest {
+	w := &millracepb.SearchDecisionInstancesRequest{}
+	w.Filter = m.Filter.toWire(c)
+	for _, item := range m.Sort {
+		w.Sort = append(w.Sort, item.toWire(c))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CountProcessInstancesRequest) toWire(c converter) *millracepb.CountProcessInstancesRequest {
+	w := &millracepb.CountProcessInstancesRequest{}
+	if m.ProcessDefinitionID != nil {
+		w.ProcessDefinitionId = Ptr(*m.ProcessDefinitionID)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CountElementInstancesRequest) toWire(c converter) *millracepb.CountElementInstancesRequest {
+	w := &millracepb.CountElementInstancesRequest{}
+	if m.ProcessDefinitionKey != 0 {
+		w.ProcessDefinitionKey = Ptr(m.ProcessDefinitionKey)
+	}
+	if m.ProcessInstanceKey != 0 {
+		w.ProcessInstanceKey = Ptr(m.ProcessInstanceKey)
+	}
+	if m.Filter != nil {
+		w.Filter = m.Filter.toWire(c)
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CountIncidentsRequest) toWire(c converter) *millracepb.CountIncidentsRequest {
+	w := &millracepb.CountIncidentsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CountMessageSubscriptionsRequest) toWire(c converter) *millracepb.CountMessageSubscriptionsRequest {
+	w := &millracepb.CountMessageSubscriptionsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CountOpenJobsRequest) toWire(c converter) *millracepb.CountOpenJobsRequest {
+	w := &millracepb.CountOpenJobsRequest{}
+	if m.Type != nil {
+		w.Type = Ptr(*m.Type)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CountJobEventsRequest) toWire(c converter) *millracepb.CountJobEventsRequest {
+	w := &millracepb.CountJobEventsRequest{}
+	w.StartTimeMs = m.StartTime.UnixMilli()
+	w.EndTimeMs = m.EndTime.UnixMilli()
+	if m.Type != nil {
+		w.Type = Ptr(*m.Type)
+	}
+	w.ByType = m.ByType
+	w.ByWorker = m.ByWorker
+	w.ByError = m.ByError
+	if m.Resolution != nil {
+		w.ResolutionMs = Ptr(milliseconds[int64](c, *m.Resolution))
+	}
+	w.PageSize = m.PageSize
+	w.PageToken = m.PageToken
+	return w
+}
+
+func (m CountOverTimeRequest) toWire(c converter) *millracepb.CountOverTimeRequest {
+	w := &millracepb.CountOverTimeRequest{}
+	w.StartTimeMs = m.StartTime.UnixMilli()
+	w.EndTimeMs = m.EndTime.UnixMilli()
+	w.ResolutionMs = milliseconds[int64](c, m.Resolution)
+	if m.ProcessDefinitionID != nil {
+		w.ProcessDefinitionId = Ptr(*m.ProcessDefinitionID)
+	}
+	if m.JobType != nil {
+		w.JobType = Ptr(*m.JobType)
+	}
+	w.TenantId = c.Tenant(m.TenantID)
 	w.PageSize = m.PageSize
 	w.PageToken = m.PageToken
 	return w
@@ -2188,6 +2619,99 @@ func reportProgressResponseFrom(c converter, w *millracepb.ReportProgressRespons
 	return m
 }
 
+func decisionDefinitionInfoFrom(c converter, w *millracepb.DecisionDefinitionInfo) (m DecisionDefinitionInfo) {
+	m.DecisionDefinitionKey = w.GetDecisionDefinitionKey()
+	m.DecisionDefinitionID = w.GetDecisionDefinitionId()
+	m.Name = w.GetName()
+	m.Version = w.GetVersion()
+	m.DecisionRequirementsID = w.GetDecisionRequirementsId()
+	m.DecisionRequirementsKey = w.GetDecisionRequirementsKey()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchDecisionDefinitionsResponseFrom(c converter, w *millracepb.SearchDecisionDefinitionsResponse) (m SearchDecisionDefinitionsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, decisionDefinitionInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func decisionRequirementsInfoFrom(c converter, w *millracepb.DecisionRequirementsInfo) (m DecisionRequirementsInfo) {
+	m.DecisionRequirementsKey = w.GetDecisionRequirementsKey()
+	m.DecisionRequirementsID = w.GetDecisionRequirementsId()
+	m.DecisionRequirementsName = w.GetDecisionRequirementsName()
+	m.Version = w.GetVersion()
+	m.ResourceName = w.GetResourceName()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchDecisionRequirementsResponseFrom(c converter, w *millracepb.SearchDecisionRequirementsResponse) (m SearchDecisionRequirementsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, decisionRequirementsInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func formInfoFrom(c converter, w *millracepb.FormInfo) (m FormInfo) {
+	m.FormKey = w.GetFormKey()
+	m.FormID = w.GetFormId()
+	m.Version = w.GetVersion()
+	m.VersionTag = w.GetVersionTag()
+	m.ResourceName = w.GetResourceName()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchFormsResponseFrom(c converter, w *millracepb.SearchFormsResponse) (m SearchFormsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, formInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func resourceInfoFrom(c converter, w *millracepb.ResourceInfo) (m ResourceInfo) {
+	m.ResourceKey = w.GetResourceKey()
+	m.ResourceID = w.GetResourceId()
+	m.Version = w.GetVersion()
+	m.VersionTag = w.GetVersionTag()
+	m.ResourceName = w.GetResourceName()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchResourcesResponseFrom(c converter, w *millracepb.SearchResourcesResponse) (m SearchResourcesResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, resourceInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func getResourceContentResponseFrom(c converter, w *millracepb.GetResourceContentResponse) (m GetResourceContentResponse) {
+	m.ResourceName = w.GetResourceName()
+	m.Content = w.GetContent()
+	return m
+}
+
+func getStartProcessFormResponseFrom(c converter, w *millracepb.GetStartProcessFormResponse) (m GetStartProcessFormResponse) {
+	m.FormID = w.GetFormId()
+	m.Schema = w.GetSchema()
+	return m
+}
+
 func runProgressFrom(c converter, w *millracepb.RunProgress) (m RunProgress) {
 	if has(w, "done") {
 		m.Done = Ptr(w.GetDone())
@@ -2695,6 +3219,344 @@ func searchProcessDefinitionsResponseFrom(c converter, w *millracepb.SearchProce
 	m.NextPageToken = w.GetNextPageToken()
 	m.TotalItems = w.GetTotalItems()
 	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func variableInfoFrom(c converter, w *millracepb.VariableInfo) (m VariableInfo) {
+	m.VariableKey = w.GetVariableKey()
+	m.Name = w.GetName()
+	m.Value = rawJSON(w.GetValue())
+	m.ScopeKey = w.GetScopeKey()
+	m.ProcessInstanceKey = w.GetProcessInstanceKey()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchVariablesResponseFrom(c converter, w *millracepb.SearchVariablesResponse) (m SearchVariablesResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, variableInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func evaluateExpressionResponseFrom(c converter, w *millracepb.EvaluateExpressionResponse) (m EvaluateExpressionResponse) {
+	m.Result = rawJSON(w.GetResult())
+	m.Warnings = w.GetWarnings()
+	return m
+}
+
+func sequenceFlowInfoFrom(c converter, w *millracepb.SequenceFlowInfo) (m SequenceFlowInfo) {
+	m.ElementID = w.GetElementId()
+	m.ProcessInstanceKey = w.GetProcessInstanceKey()
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchSequenceFlowsResponseFrom(c converter, w *millracepb.SearchSequenceFlowsResponse) (m SearchSequenceFlowsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, sequenceFlowInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func callLevelFrom(c converter, w *millracepb.CallLevel) (m CallLevel) {
+	m.ProcessInstanceKey = w.GetProcessInstanceKey()
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.ProcessDefinitionKey = w.GetProcessDefinitionKey()
+	return m
+}
+
+func getProcessInstanceCallHierarchyResponseFrom(c converter, w *millracepb.GetProcessInstanceCallHierarchyResponse) (m GetProcessInstanceCallHierarchyResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, callLevelFrom(c, item))
+	}
+	return m
+}
+
+func messageInfoFrom(c converter, w *millracepb.MessageInfo) (m MessageInfo) {
+	m.MessageKey = w.GetMessageKey()
+	m.Name = w.GetName()
+	m.CorrelationKey = w.GetCorrelationKey()
+	m.MessageID = w.GetMessageId()
+	m.State = messageStateNames.fromWire(w.GetState())
+	m.Variables = c.variables(w.GetVariables())
+	m.PublicationTime = time.UnixMilli(w.GetPublicationTimeMs())
+	m.Deadline = time.UnixMilli(w.GetDeadlineMs())
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchMessagesResponseFrom(c converter, w *millracepb.SearchMessagesResponse) (m SearchMessagesResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, messageInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func messageSubscriptionInfoFrom(c converter, w *millracepb.MessageSubscriptionInfo) (m MessageSubscriptionInfo) {
+	m.MessageSubscriptionKey = w.GetMessageSubscriptionKey()
+	m.MessageName = w.GetMessageName()
+	m.CorrelationKey = w.GetCorrelationKey()
+	m.MessageSubscriptionState = messageSubscriptionStateNames.fromWire(w.GetMessageSubscriptionState())
+	m.LastUpdatedDate = time.UnixMilli(w.GetLastUpdatedDateMs())
+	m.ProcessInstanceKey = w.GetProcessInstanceKey()
+	m.ElementInstanceKey = w.GetElementInstanceKey()
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.ElementID = w.GetElementId()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchMessageSubscriptionsResponseFrom(c converter, w *millracepb.SearchMessageSubscriptionsResponse) (m SearchMessageSubscriptionsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, messageSubscriptionInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func correlationInfoFrom(c converter, w *millracepb.CorrelationInfo) (m CorrelationInfo) {
+	m.MessageKey = w.GetMessageKey()
+	m.SubscriptionKey = w.GetSubscriptionKey()
+	m.MessageName = w.GetMessageName()
+	m.CorrelationKey = w.GetCorrelationKey()
+	m.CorrelationTime = time.UnixMilli(w.GetCorrelationTimeMs())
+	m.ProcessInstanceKey = w.GetProcessInstanceKey()
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.ElementID = w.GetElementId()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchCorrelatedMessageSubscriptionsResponseFrom(c converter, w *millracepb.SearchCorrelatedMessageSubscriptionsResponse) (m SearchCorrelatedMessageSubscriptionsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, correlationInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func timerInfoFrom(c converter, w *millracepb.TimerInfo) (m TimerInfo) {
+	m.TimerKey = w.GetTimerKey()
+	m.DueDate = time.UnixMilli(w.GetDueDateMs())
+	m.Repetitions = w.GetRepetitions()
+	m.ProcessInstanceKey = w.GetProcessInstanceKey()
+	m.ElementInstanceKey = w.GetElementInstanceKey()
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.ElementID = w.GetElementId()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchTimersResponseFrom(c converter, w *millracepb.SearchTimersResponse) (m SearchTimersResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, timerInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func decisionInstanceInfoFrom(c converter, w *millracepb.DecisionInstanceInfo) (m DecisionInstanceInfo) {
+	m.DecisionEvaluationInstanceKey = w.GetDecisionEvaluationInstanceKey()
+	m.DecisionEvaluationKey = w.GetDecisionEvaluationKey()
+	m.DecisionDefinitionID = w.GetDecisionDefinitionId()
+	m.DecisionDefinitionKey = w.GetDecisionDefinitionKey()
+	m.DecisionDefinitionVersion = w.GetDecisionDefinitionVersion()
+	m.State = decisionInstanceStateNames.fromWire(w.GetState())
+	m.EvaluationDate = time.UnixMilli(w.GetEvaluationDateMs())
+	m.EvaluationFailure = w.GetEvaluationFailure()
+	m.Result = rawJSON(w.GetResult())
+	m.EvaluatedInputs = rawJSON(w.GetEvaluatedInputs())
+	m.MatchedRules = rawJSON(w.GetMatchedRules())
+	m.ProcessInstanceKey = w.GetProcessInstanceKey()
+	m.ElementInstanceKey = w.GetElementInstanceKey()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func searchDecisionInstancesResponseFrom(c converter, w *millracepb.SearchDecisionInstancesResponse) (m SearchDecisionInstancesResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, decisionInstanceInfoFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	m.TotalItems = w.GetTotalItems()
+	m.HasMoreTotalItems = w.GetHasMoreTotalItems()
+	return m
+}
+
+func processInstanceCountsFrom(c converter, w *millracepb.ProcessInstanceCounts) (m ProcessInstanceCounts) {
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.ProcessDefinitionKey = w.GetProcessDefinitionKey()
+	m.ProcessDefinitionVersion = w.GetProcessDefinitionVersion()
+	m.Active = w.GetActive()
+	m.WithIncident = w.GetWithIncident()
+	m.Suspended = w.GetSuspended()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func countProcessInstancesResponseFrom(c converter, w *millracepb.CountProcessInstancesResponse) (m CountProcessInstancesResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, processInstanceCountsFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
+func elementCountsFrom(c converter, w *millracepb.ElementCounts) (m ElementCounts) {
+	m.ElementID = w.GetElementId()
+	m.Active = w.GetActive()
+	m.Completed = w.GetCompleted()
+	m.Canceled = w.GetCanceled()
+	m.Incidents = w.GetIncidents()
+	m.TotalDuration = duration(w.GetTotalDurationMs())
+	return m
+}
+
+func countElementInstancesResponseFrom(c converter, w *millracepb.CountElementInstancesResponse) (m CountElementInstancesResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, elementCountsFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
+func incidentCountsFrom(c converter, w *millracepb.IncidentCounts) (m IncidentCounts) {
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.ProcessDefinitionKey = w.GetProcessDefinitionKey()
+	m.ElementID = w.GetElementId()
+	m.ErrorType = w.GetErrorType()
+	m.ErrorMessage = w.GetErrorMessage()
+	m.ErrorHashCode = w.GetErrorHashCode()
+	m.Incidents = w.GetIncidents()
+	m.ProcessInstances = w.GetProcessInstances()
+	m.FirstCreationTime = time.UnixMilli(w.GetFirstCreationTimeMs())
+	m.LastCreationTime = time.UnixMilli(w.GetLastCreationTimeMs())
+	return m
+}
+
+func countIncidentsResponseFrom(c converter, w *millracepb.CountIncidentsResponse) (m CountIncidentsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, incidentCountsFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
+func messageSubscriptionCountsFrom(c converter, w *millracepb.MessageSubscriptionCounts) (m MessageSubscriptionCounts) {
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.ProcessDefinitionKey = w.GetProcessDefinitionKey()
+	m.Subscriptions = w.GetSubscriptions()
+	m.ProcessInstances = w.GetProcessInstances()
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func countMessageSubscriptionsResponseFrom(c converter, w *millracepb.CountMessageSubscriptionsResponse) (m CountMessageSubscriptionsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, messageSubscriptionCountsFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
+func openJobCountsFrom(c converter, w *millracepb.OpenJobCounts) (m OpenJobCounts) {
+	m.Type = w.GetType()
+	m.ProcessDefinitionID = w.GetProcessDefinitionId()
+	m.Waiting = w.GetWaiting()
+	m.Running = w.GetRunning()
+	m.Sleeping = w.GetSleeping()
+	m.BackingOff = w.GetBackingOff()
+	m.Suspended = w.GetSuspended()
+	m.Stopped = w.GetStopped()
+	if has(w, "waiting_since_ms") {
+		m.WaitingSince = time.UnixMilli(w.GetWaitingSinceMs())
+	}
+	m.TenantID = w.GetTenantId()
+	return m
+}
+
+func countOpenJobsResponseFrom(c converter, w *millracepb.CountOpenJobsResponse) (m CountOpenJobsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, openJobCountsFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
+func jobEventCountsFrom(c converter, w *millracepb.JobEventCounts) (m JobEventCounts) {
+	m.Type = w.GetType()
+	m.Worker = w.GetWorker()
+	m.ErrorCode = w.GetErrorCode()
+	m.ErrorMessage = w.GetErrorMessage()
+	if has(w, "start_time_ms") {
+		m.StartTime = time.UnixMilli(w.GetStartTimeMs())
+	}
+	m.Created = w.GetCreated()
+	m.Completed = w.GetCompleted()
+	m.Failed = w.GetFailed()
+	return m
+}
+
+func countJobEventsResponseFrom(c converter, w *millracepb.CountJobEventsResponse) (m CountJobEventsResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, jobEventCountsFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
+func durationQuantilesFrom(c converter, w *millracepb.DurationQuantiles) (m DurationQuantiles) {
+	m.Median = duration(w.GetMedianMs())
+	m.High = duration(w.GetHighMs())
+	return m
+}
+
+func intervalCountsFrom(c converter, w *millracepb.IntervalCounts) (m IntervalCounts) {
+	m.StartTime = time.UnixMilli(w.GetStartTimeMs())
+	m.StartedInstances = w.GetStartedInstances()
+	m.CompletedInstances = w.GetCompletedInstances()
+	m.CanceledInstances = w.GetCanceledInstances()
+	m.OpenInstances = w.GetOpenInstances()
+	m.Incidents = w.GetIncidents()
+	m.CreatedJobs = w.GetCreatedJobs()
+	m.CompletedJobs = w.GetCompletedJobs()
+	m.FailedJobs = w.GetFailedJobs()
+	m.OpenJobs = w.GetOpenJobs()
+	if has(w, "instance_duration") {
+		m.InstanceDuration = Ptr(durationQuantilesFrom(c, w.GetInstanceDuration()))
+	}
+	if has(w, "job_waiting") {
+		m.JobWaiting = Ptr(durationQuantilesFrom(c, w.GetJobWaiting()))
+	}
+	if has(w, "job_running") {
+		m.JobRunning = Ptr(durationQuantilesFrom(c, w.GetJobRunning()))
+	}
+	m.IsIncomplete = w.GetIsIncomplete()
+	return m
+}
+
+func countOverTimeResponseFrom(c converter, w *millracepb.CountOverTimeResponse) (m CountOverTimeResponse) {
+	for _, item := range w.GetItems() {
+		m.Items = append(m.Items, intervalCountsFrom(c, item))
+	}
+	m.NextPageToken = w.GetNextPageToken()
 	return m
 }
 

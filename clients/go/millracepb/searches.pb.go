@@ -349,6 +349,173 @@ func (UserTaskState) EnumDescriptor() ([]byte, []int) {
 	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{4}
 }
 
+// Where a published message stands.
+type MessageState int32
+
+const (
+	// None of the others.
+	MessageState_MESSAGE_STATE_UNSPECIFIED MessageState = 0
+	// It waits for subscriptions until its deadline.
+	MessageState_MESSAGE_STATE_BUFFERED MessageState = 1
+	// Its time to live is over.
+	MessageState_MESSAGE_STATE_EXPIRED MessageState = 2
+)
+
+// Enum value maps for MessageState.
+var (
+	MessageState_name = map[int32]string{
+		0: "MESSAGE_STATE_UNSPECIFIED",
+		1: "MESSAGE_STATE_BUFFERED",
+		2: "MESSAGE_STATE_EXPIRED",
+	}
+	MessageState_value = map[string]int32{
+		"MESSAGE_STATE_UNSPECIFIED": 0,
+		"MESSAGE_STATE_BUFFERED":    1,
+		"MESSAGE_STATE_EXPIRED":     2,
+	}
+)
+
+func (x MessageState) Enum() *MessageState {
+	p := new(MessageState)
+	*p = x
+	return p
+}
+
+func (x MessageState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MessageState) Descriptor() protoreflect.EnumDescriptor {
+	return file_millrace_v1_searches_proto_enumTypes[5].Descriptor()
+}
+
+func (MessageState) Type() protoreflect.EnumType {
+	return &file_millrace_v1_searches_proto_enumTypes[5]
+}
+
+func (x MessageState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MessageState.Descriptor instead.
+func (MessageState) EnumDescriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{5}
+}
+
+// What has happened last to a subscription.
+type MessageSubscriptionState int32
+
+const (
+	// None of the others.
+	MessageSubscriptionState_MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED MessageSubscriptionState = 0
+	// It has begun to wait.
+	MessageSubscriptionState_MESSAGE_SUBSCRIPTION_STATE_CREATED MessageSubscriptionState = 1
+	// A message has reached it. One that does not interrupt goes on waiting.
+	MessageSubscriptionState_MESSAGE_SUBSCRIPTION_STATE_CORRELATED MessageSubscriptionState = 2
+	// It waits no longer.
+	MessageSubscriptionState_MESSAGE_SUBSCRIPTION_STATE_DELETED MessageSubscriptionState = 3
+	// Its instance was migrated.
+	MessageSubscriptionState_MESSAGE_SUBSCRIPTION_STATE_MIGRATED MessageSubscriptionState = 4
+)
+
+// Enum value maps for MessageSubscriptionState.
+var (
+	MessageSubscriptionState_name = map[int32]string{
+		0: "MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED",
+		1: "MESSAGE_SUBSCRIPTION_STATE_CREATED",
+		2: "MESSAGE_SUBSCRIPTION_STATE_CORRELATED",
+		3: "MESSAGE_SUBSCRIPTION_STATE_DELETED",
+		4: "MESSAGE_SUBSCRIPTION_STATE_MIGRATED",
+	}
+	MessageSubscriptionState_value = map[string]int32{
+		"MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED": 0,
+		"MESSAGE_SUBSCRIPTION_STATE_CREATED":     1,
+		"MESSAGE_SUBSCRIPTION_STATE_CORRELATED":  2,
+		"MESSAGE_SUBSCRIPTION_STATE_DELETED":     3,
+		"MESSAGE_SUBSCRIPTION_STATE_MIGRATED":    4,
+	}
+)
+
+func (x MessageSubscriptionState) Enum() *MessageSubscriptionState {
+	p := new(MessageSubscriptionState)
+	*p = x
+	return p
+}
+
+func (x MessageSubscriptionState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MessageSubscriptionState) Descriptor() protoreflect.EnumDescriptor {
+	return file_millrace_v1_searches_proto_enumTypes[6].Descriptor()
+}
+
+func (MessageSubscriptionState) Type() protoreflect.EnumType {
+	return &file_millrace_v1_searches_proto_enumTypes[6]
+}
+
+func (x MessageSubscriptionState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MessageSubscriptionState.Descriptor instead.
+func (MessageSubscriptionState) EnumDescriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{6}
+}
+
+// How the evaluation of a decision has ended.
+type DecisionInstanceState int32
+
+const (
+	// None of the others.
+	DecisionInstanceState_DECISION_INSTANCE_STATE_UNSPECIFIED DecisionInstanceState = 0
+	// It has a result.
+	DecisionInstanceState_DECISION_INSTANCE_STATE_EVALUATED DecisionInstanceState = 1
+	// It has none.
+	DecisionInstanceState_DECISION_INSTANCE_STATE_FAILED DecisionInstanceState = 2
+)
+
+// Enum value maps for DecisionInstanceState.
+var (
+	DecisionInstanceState_name = map[int32]string{
+		0: "DECISION_INSTANCE_STATE_UNSPECIFIED",
+		1: "DECISION_INSTANCE_STATE_EVALUATED",
+		2: "DECISION_INSTANCE_STATE_FAILED",
+	}
+	DecisionInstanceState_value = map[string]int32{
+		"DECISION_INSTANCE_STATE_UNSPECIFIED": 0,
+		"DECISION_INSTANCE_STATE_EVALUATED":   1,
+		"DECISION_INSTANCE_STATE_FAILED":      2,
+	}
+)
+
+func (x DecisionInstanceState) Enum() *DecisionInstanceState {
+	p := new(DecisionInstanceState)
+	*p = x
+	return p
+}
+
+func (x DecisionInstanceState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (DecisionInstanceState) Descriptor() protoreflect.EnumDescriptor {
+	return file_millrace_v1_searches_proto_enumTypes[7].Descriptor()
+}
+
+func (DecisionInstanceState) Type() protoreflect.EnumType {
+	return &file_millrace_v1_searches_proto_enumTypes[7]
+}
+
+func (x DecisionInstanceState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use DecisionInstanceState.Descriptor instead.
+func (DecisionInstanceState) EnumDescriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{7}
+}
+
 // One criterion of an order. The first one decides first.
 type SortField struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4164,6 +4331,2722 @@ func (x *SearchProcessDefinitionsResponse) GetHasMoreTotalItems() bool {
 	return false
 }
 
+// One variable of one scope.
+type VariableInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its key.
+	VariableKey int64 `protobuf:"varint,1,opt,name=variable_key,json=variableKey,proto3" json:"variable_key,omitempty"`
+	// Its name.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// JSON text of the whole value, as it is stored. To decode sealed or offloaded values, get the variables of the
+	// scope.
+	Value string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// The process instance or element instance that has it.
+	ScopeKey int64 `protobuf:"varint,4,opt,name=scope_key,json=scopeKey,proto3" json:"scope_key,omitempty"`
+	// Its process instance or run.
+	ProcessInstanceKey int64 `protobuf:"varint,5,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
+	// Its tenant.
+	TenantId      string `protobuf:"bytes,6,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VariableInfo) Reset() {
+	*x = VariableInfo{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VariableInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VariableInfo) ProtoMessage() {}
+
+func (x *VariableInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VariableInfo.ProtoReflect.Descriptor instead.
+func (*VariableInfo) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *VariableInfo) GetVariableKey() int64 {
+	if x != nil {
+		return x.VariableKey
+	}
+	return 0
+}
+
+func (x *VariableInfo) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *VariableInfo) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *VariableInfo) GetScopeKey() int64 {
+	if x != nil {
+		return x.ScopeKey
+	}
+	return 0
+}
+
+func (x *VariableInfo) GetProcessInstanceKey() int64 {
+	if x != nil {
+		return x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *VariableInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+// Selects variables. All conditions must hold.
+type VariableFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of this process instance or run.
+	ProcessInstanceKey *int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// Directly in this process instance or element instance.
+	ScopeKey *int64 `protobuf:"varint,2,opt,name=scope_key,json=scopeKey,proto3,oneof" json:"scope_key,omitempty"`
+	// With this name.
+	Name *string `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	// JSON text of the value. A value that the codec has sealed or offloaded does not match.
+	Value *string `protobuf:"bytes,4,opt,name=value,proto3,oneof" json:"value,omitempty"`
+	// Default (empty): all tenants that the caller may see.
+	TenantId string `protobuf:"bytes,5,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+	Conditions    string `protobuf:"bytes,6,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VariableFilter) Reset() {
+	*x = VariableFilter{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VariableFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VariableFilter) ProtoMessage() {}
+
+func (x *VariableFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VariableFilter.ProtoReflect.Descriptor instead.
+func (*VariableFilter) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *VariableFilter) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *VariableFilter) GetScopeKey() int64 {
+	if x != nil && x.ScopeKey != nil {
+		return *x.ScopeKey
+	}
+	return 0
+}
+
+func (x *VariableFilter) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
+func (x *VariableFilter) GetValue() string {
+	if x != nil && x.Value != nil {
+		return *x.Value
+	}
+	return ""
+}
+
+func (x *VariableFilter) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *VariableFilter) GetConditions() string {
+	if x != nil {
+		return x.Conditions
+	}
+	return ""
+}
+
+// The variables to find.
+type SearchVariablesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all.
+	Filter *VariableFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Default: by key.
+	Sort []*SortField `protobuf:"bytes,2,rep,name=sort,proto3" json:"sort,omitempty"`
+	// At most 1,000. Default (0): 100.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchVariablesRequest) Reset() {
+	*x = SearchVariablesRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchVariablesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchVariablesRequest) ProtoMessage() {}
+
+func (x *SearchVariablesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchVariablesRequest.ProtoReflect.Descriptor instead.
+func (*SearchVariablesRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *SearchVariablesRequest) GetFilter() *VariableFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchVariablesRequest) GetSort() []*SortField {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+func (x *SearchVariablesRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *SearchVariablesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// One page of variables.
+type SearchVariablesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Fewer than `page_size` if they are large.
+	Items []*VariableInfo `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32 `protobuf:"varint,3,opt,name=total_items,json=totalItems,proto3" json:"total_items,omitempty"`
+	// true: there are more than `total_items`.
+	HasMoreTotalItems bool `protobuf:"varint,4,opt,name=has_more_total_items,json=hasMoreTotalItems,proto3" json:"has_more_total_items,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SearchVariablesResponse) Reset() {
+	*x = SearchVariablesResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchVariablesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchVariablesResponse) ProtoMessage() {}
+
+func (x *SearchVariablesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchVariablesResponse.ProtoReflect.Descriptor instead.
+func (*SearchVariablesResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *SearchVariablesResponse) GetItems() []*VariableInfo {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SearchVariablesResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *SearchVariablesResponse) GetTotalItems() int32 {
+	if x != nil {
+		return x.TotalItems
+	}
+	return 0
+}
+
+func (x *SearchVariablesResponse) GetHasMoreTotalItems() bool {
+	if x != nil {
+		return x.HasMoreTotalItems
+	}
+	return false
+}
+
+// The expression and what it sees.
+type EvaluateExpressionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It begins with "=". Any other text is its own result.
+	Expression string `protobuf:"bytes,1,opt,name=expression,proto3" json:"expression,omitempty"`
+	// JSON text of an object, which does not pass the codec. Its members hide the variables of the scope.
+	Variables string `protobuf:"bytes,2,opt,name=variables,proto3" json:"variables,omitempty"`
+	// A process instance or element instance whose variables it sees. Default (absent): none.
+	ScopeKey      *int64 `protobuf:"varint,3,opt,name=scope_key,json=scopeKey,proto3,oneof" json:"scope_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EvaluateExpressionRequest) Reset() {
+	*x = EvaluateExpressionRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EvaluateExpressionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EvaluateExpressionRequest) ProtoMessage() {}
+
+func (x *EvaluateExpressionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EvaluateExpressionRequest.ProtoReflect.Descriptor instead.
+func (*EvaluateExpressionRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *EvaluateExpressionRequest) GetExpression() string {
+	if x != nil {
+		return x.Expression
+	}
+	return ""
+}
+
+func (x *EvaluateExpressionRequest) GetVariables() string {
+	if x != nil {
+		return x.Variables
+	}
+	return ""
+}
+
+func (x *EvaluateExpressionRequest) GetScopeKey() int64 {
+	if x != nil && x.ScopeKey != nil {
+		return *x.ScopeKey
+	}
+	return 0
+}
+
+// The value of the expression.
+type EvaluateExpressionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// JSON text.
+	Result string `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
+	// Why parts of it were null, such as an unknown variable.
+	Warnings      []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EvaluateExpressionResponse) Reset() {
+	*x = EvaluateExpressionResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EvaluateExpressionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EvaluateExpressionResponse) ProtoMessage() {}
+
+func (x *EvaluateExpressionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EvaluateExpressionResponse.ProtoReflect.Descriptor instead.
+func (*EvaluateExpressionResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *EvaluateExpressionResponse) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
+func (x *EvaluateExpressionResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+// A sequence flow that an instance has taken.
+type SequenceFlowInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of its element in the model.
+	ElementId string `protobuf:"bytes,1,opt,name=element_id,json=elementId,proto3" json:"element_id,omitempty"`
+	// Its process instance or run.
+	ProcessInstanceKey int64 `protobuf:"varint,2,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
+	// The id of its process.
+	ProcessDefinitionId string `protobuf:"bytes,3,opt,name=process_definition_id,json=processDefinitionId,proto3" json:"process_definition_id,omitempty"`
+	// Its tenant.
+	TenantId      string `protobuf:"bytes,4,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SequenceFlowInfo) Reset() {
+	*x = SequenceFlowInfo{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SequenceFlowInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SequenceFlowInfo) ProtoMessage() {}
+
+func (x *SequenceFlowInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SequenceFlowInfo.ProtoReflect.Descriptor instead.
+func (*SequenceFlowInfo) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *SequenceFlowInfo) GetElementId() string {
+	if x != nil {
+		return x.ElementId
+	}
+	return ""
+}
+
+func (x *SequenceFlowInfo) GetProcessInstanceKey() int64 {
+	if x != nil {
+		return x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *SequenceFlowInfo) GetProcessDefinitionId() string {
+	if x != nil {
+		return x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *SequenceFlowInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+// Selects sequence flows. All conditions must hold.
+type SequenceFlowFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of this process instance or run.
+	ProcessInstanceKey *int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// Default (empty): all tenants that the caller may see.
+	TenantId string `protobuf:"bytes,2,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+	Conditions    string `protobuf:"bytes,3,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SequenceFlowFilter) Reset() {
+	*x = SequenceFlowFilter{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SequenceFlowFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SequenceFlowFilter) ProtoMessage() {}
+
+func (x *SequenceFlowFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SequenceFlowFilter.ProtoReflect.Descriptor instead.
+func (*SequenceFlowFilter) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *SequenceFlowFilter) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *SequenceFlowFilter) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *SequenceFlowFilter) GetConditions() string {
+	if x != nil {
+		return x.Conditions
+	}
+	return ""
+}
+
+// The sequence flows to find.
+type SearchSequenceFlowsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all.
+	Filter *SequenceFlowFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Default: by key.
+	Sort []*SortField `protobuf:"bytes,2,rep,name=sort,proto3" json:"sort,omitempty"`
+	// At most 1,000. Default (0): 100.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchSequenceFlowsRequest) Reset() {
+	*x = SearchSequenceFlowsRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchSequenceFlowsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchSequenceFlowsRequest) ProtoMessage() {}
+
+func (x *SearchSequenceFlowsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchSequenceFlowsRequest.ProtoReflect.Descriptor instead.
+func (*SearchSequenceFlowsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *SearchSequenceFlowsRequest) GetFilter() *SequenceFlowFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchSequenceFlowsRequest) GetSort() []*SortField {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+func (x *SearchSequenceFlowsRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *SearchSequenceFlowsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// One page of sequence flows.
+type SearchSequenceFlowsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Fewer than `page_size` if they are large.
+	Items []*SequenceFlowInfo `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32 `protobuf:"varint,3,opt,name=total_items,json=totalItems,proto3" json:"total_items,omitempty"`
+	// true: there are more than `total_items`.
+	HasMoreTotalItems bool `protobuf:"varint,4,opt,name=has_more_total_items,json=hasMoreTotalItems,proto3" json:"has_more_total_items,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SearchSequenceFlowsResponse) Reset() {
+	*x = SearchSequenceFlowsResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchSequenceFlowsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchSequenceFlowsResponse) ProtoMessage() {}
+
+func (x *SearchSequenceFlowsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchSequenceFlowsResponse.ProtoReflect.Descriptor instead.
+func (*SearchSequenceFlowsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *SearchSequenceFlowsResponse) GetItems() []*SequenceFlowInfo {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SearchSequenceFlowsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *SearchSequenceFlowsResponse) GetTotalItems() int32 {
+	if x != nil {
+		return x.TotalItems
+	}
+	return 0
+}
+
+func (x *SearchSequenceFlowsResponse) GetHasMoreTotalItems() bool {
+	if x != nil {
+		return x.HasMoreTotalItems
+	}
+	return false
+}
+
+// One instance in a chain of calls.
+type CallLevel struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its key.
+	ProcessInstanceKey int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
+	// The id of its process.
+	ProcessDefinitionId string `protobuf:"bytes,2,opt,name=process_definition_id,json=processDefinitionId,proto3" json:"process_definition_id,omitempty"`
+	// The key of its version of the process.
+	ProcessDefinitionKey int64 `protobuf:"varint,3,opt,name=process_definition_key,json=processDefinitionKey,proto3" json:"process_definition_key,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
+}
+
+func (x *CallLevel) Reset() {
+	*x = CallLevel{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallLevel) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallLevel) ProtoMessage() {}
+
+func (x *CallLevel) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallLevel.ProtoReflect.Descriptor instead.
+func (*CallLevel) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *CallLevel) GetProcessInstanceKey() int64 {
+	if x != nil {
+		return x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *CallLevel) GetProcessDefinitionId() string {
+	if x != nil {
+		return x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *CallLevel) GetProcessDefinitionKey() int64 {
+	if x != nil {
+		return x.ProcessDefinitionKey
+	}
+	return 0
+}
+
+// The instance whose callers are wanted.
+type GetProcessInstanceCallHierarchyRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its key.
+	ProcessInstanceKey int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *GetProcessInstanceCallHierarchyRequest) Reset() {
+	*x = GetProcessInstanceCallHierarchyRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetProcessInstanceCallHierarchyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetProcessInstanceCallHierarchyRequest) ProtoMessage() {}
+
+func (x *GetProcessInstanceCallHierarchyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetProcessInstanceCallHierarchyRequest.ProtoReflect.Descriptor instead.
+func (*GetProcessInstanceCallHierarchyRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *GetProcessInstanceCallHierarchyRequest) GetProcessInstanceKey() int64 {
+	if x != nil {
+		return x.ProcessInstanceKey
+	}
+	return 0
+}
+
+// The chain of calls.
+type GetProcessInstanceCallHierarchyResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the instance that nobody has called down to this one.
+	Items         []*CallLevel `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetProcessInstanceCallHierarchyResponse) Reset() {
+	*x = GetProcessInstanceCallHierarchyResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetProcessInstanceCallHierarchyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetProcessInstanceCallHierarchyResponse) ProtoMessage() {}
+
+func (x *GetProcessInstanceCallHierarchyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetProcessInstanceCallHierarchyResponse.ProtoReflect.Descriptor instead.
+func (*GetProcessInstanceCallHierarchyResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *GetProcessInstanceCallHierarchyResponse) GetItems() []*CallLevel {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+// A published message.
+type MessageInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its key.
+	MessageKey int64 `protobuf:"varint,1,opt,name=message_key,json=messageKey,proto3" json:"message_key,omitempty"`
+	// Its name.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Empty if it is only for start events.
+	CorrelationKey string `protobuf:"bytes,3,opt,name=correlation_key,json=correlationKey,proto3" json:"correlation_key,omitempty"`
+	// Absent if it has none.
+	MessageId *string `protobuf:"bytes,4,opt,name=message_id,json=messageId,proto3,oneof" json:"message_id,omitempty"`
+	// Where it stands.
+	State MessageState `protobuf:"varint,5,opt,name=state,proto3,enum=millrace.v1.MessageState" json:"state,omitempty"`
+	// JSON text of an object.
+	Variables string `protobuf:"bytes,6,opt,name=variables,proto3" json:"variables,omitempty"`
+	// When it was published.
+	PublicationTimeMs int64 `protobuf:"varint,7,opt,name=publication_time_ms,json=publicationTimeMs,proto3" json:"publication_time_ms,omitempty"`
+	// When its time to live ends.
+	DeadlineMs int64 `protobuf:"varint,8,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`
+	// Its tenant.
+	TenantId      string `protobuf:"bytes,9,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageInfo) Reset() {
+	*x = MessageInfo{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageInfo) ProtoMessage() {}
+
+func (x *MessageInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageInfo.ProtoReflect.Descriptor instead.
+func (*MessageInfo) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *MessageInfo) GetMessageKey() int64 {
+	if x != nil {
+		return x.MessageKey
+	}
+	return 0
+}
+
+func (x *MessageInfo) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MessageInfo) GetCorrelationKey() string {
+	if x != nil {
+		return x.CorrelationKey
+	}
+	return ""
+}
+
+func (x *MessageInfo) GetMessageId() string {
+	if x != nil && x.MessageId != nil {
+		return *x.MessageId
+	}
+	return ""
+}
+
+func (x *MessageInfo) GetState() MessageState {
+	if x != nil {
+		return x.State
+	}
+	return MessageState_MESSAGE_STATE_UNSPECIFIED
+}
+
+func (x *MessageInfo) GetVariables() string {
+	if x != nil {
+		return x.Variables
+	}
+	return ""
+}
+
+func (x *MessageInfo) GetPublicationTimeMs() int64 {
+	if x != nil {
+		return x.PublicationTimeMs
+	}
+	return 0
+}
+
+func (x *MessageInfo) GetDeadlineMs() int64 {
+	if x != nil {
+		return x.DeadlineMs
+	}
+	return 0
+}
+
+func (x *MessageInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+// Selects messages. All conditions must hold.
+type MessageFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// With this name.
+	Name *string `protobuf:"bytes,1,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	// With this correlation key.
+	CorrelationKey *string `protobuf:"bytes,2,opt,name=correlation_key,json=correlationKey,proto3,oneof" json:"correlation_key,omitempty"`
+	// With this id.
+	MessageId *string `protobuf:"bytes,3,opt,name=message_id,json=messageId,proto3,oneof" json:"message_id,omitempty"`
+	// In this state.
+	State *MessageState `protobuf:"varint,4,opt,name=state,proto3,enum=millrace.v1.MessageState,oneof" json:"state,omitempty"`
+	// Default (empty): all tenants that the caller may see.
+	TenantId string `protobuf:"bytes,5,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+	Conditions    string `protobuf:"bytes,6,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageFilter) Reset() {
+	*x = MessageFilter{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageFilter) ProtoMessage() {}
+
+func (x *MessageFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageFilter.ProtoReflect.Descriptor instead.
+func (*MessageFilter) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *MessageFilter) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
+func (x *MessageFilter) GetCorrelationKey() string {
+	if x != nil && x.CorrelationKey != nil {
+		return *x.CorrelationKey
+	}
+	return ""
+}
+
+func (x *MessageFilter) GetMessageId() string {
+	if x != nil && x.MessageId != nil {
+		return *x.MessageId
+	}
+	return ""
+}
+
+func (x *MessageFilter) GetState() MessageState {
+	if x != nil && x.State != nil {
+		return *x.State
+	}
+	return MessageState_MESSAGE_STATE_UNSPECIFIED
+}
+
+func (x *MessageFilter) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *MessageFilter) GetConditions() string {
+	if x != nil {
+		return x.Conditions
+	}
+	return ""
+}
+
+// The messages to find.
+type SearchMessagesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all.
+	Filter *MessageFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Default: by key.
+	Sort []*SortField `protobuf:"bytes,2,rep,name=sort,proto3" json:"sort,omitempty"`
+	// At most 1,000. Default (0): 100.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchMessagesRequest) Reset() {
+	*x = SearchMessagesRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchMessagesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchMessagesRequest) ProtoMessage() {}
+
+func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchMessagesRequest.ProtoReflect.Descriptor instead.
+func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *SearchMessagesRequest) GetFilter() *MessageFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchMessagesRequest) GetSort() []*SortField {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+func (x *SearchMessagesRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *SearchMessagesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// One page of messages.
+type SearchMessagesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Fewer than `page_size` if they are large.
+	Items []*MessageInfo `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32 `protobuf:"varint,3,opt,name=total_items,json=totalItems,proto3" json:"total_items,omitempty"`
+	// true: there are more than `total_items`.
+	HasMoreTotalItems bool `protobuf:"varint,4,opt,name=has_more_total_items,json=hasMoreTotalItems,proto3" json:"has_more_total_items,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SearchMessagesResponse) Reset() {
+	*x = SearchMessagesResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchMessagesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchMessagesResponse) ProtoMessage() {}
+
+func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchMessagesResponse.ProtoReflect.Descriptor instead.
+func (*SearchMessagesResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *SearchMessagesResponse) GetItems() []*MessageInfo {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SearchMessagesResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *SearchMessagesResponse) GetTotalItems() int32 {
+	if x != nil {
+		return x.TotalItems
+	}
+	return 0
+}
+
+func (x *SearchMessagesResponse) GetHasMoreTotalItems() bool {
+	if x != nil {
+		return x.HasMoreTotalItems
+	}
+	return false
+}
+
+// The wait of an element for a message.
+type MessageSubscriptionInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its key.
+	MessageSubscriptionKey int64 `protobuf:"varint,1,opt,name=message_subscription_key,json=messageSubscriptionKey,proto3" json:"message_subscription_key,omitempty"`
+	// The name of the message.
+	MessageName string `protobuf:"bytes,2,opt,name=message_name,json=messageName,proto3" json:"message_name,omitempty"`
+	// Absent for the start event of a process.
+	CorrelationKey *string `protobuf:"bytes,3,opt,name=correlation_key,json=correlationKey,proto3,oneof" json:"correlation_key,omitempty"`
+	// What has happened last.
+	MessageSubscriptionState MessageSubscriptionState `protobuf:"varint,4,opt,name=message_subscription_state,json=messageSubscriptionState,proto3,enum=millrace.v1.MessageSubscriptionState" json:"message_subscription_state,omitempty"`
+	// When that happened.
+	LastUpdatedDateMs int64 `protobuf:"varint,5,opt,name=last_updated_date_ms,json=lastUpdatedDateMs,proto3" json:"last_updated_date_ms,omitempty"`
+	// Absent for the start event of a process.
+	ProcessInstanceKey *int64 `protobuf:"varint,6,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// The element instance that waits.
+	ElementInstanceKey *int64 `protobuf:"varint,7,opt,name=element_instance_key,json=elementInstanceKey,proto3,oneof" json:"element_instance_key,omitempty"`
+	// The id of its process.
+	ProcessDefinitionId string `protobuf:"bytes,8,opt,name=process_definition_id,json=processDefinitionId,proto3" json:"process_definition_id,omitempty"`
+	// The id of its element in the model.
+	ElementId string `protobuf:"bytes,9,opt,name=element_id,json=elementId,proto3" json:"element_id,omitempty"`
+	// Its tenant.
+	TenantId      string `protobuf:"bytes,10,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageSubscriptionInfo) Reset() {
+	*x = MessageSubscriptionInfo{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageSubscriptionInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageSubscriptionInfo) ProtoMessage() {}
+
+func (x *MessageSubscriptionInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageSubscriptionInfo.ProtoReflect.Descriptor instead.
+func (*MessageSubscriptionInfo) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *MessageSubscriptionInfo) GetMessageSubscriptionKey() int64 {
+	if x != nil {
+		return x.MessageSubscriptionKey
+	}
+	return 0
+}
+
+func (x *MessageSubscriptionInfo) GetMessageName() string {
+	if x != nil {
+		return x.MessageName
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionInfo) GetCorrelationKey() string {
+	if x != nil && x.CorrelationKey != nil {
+		return *x.CorrelationKey
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionInfo) GetMessageSubscriptionState() MessageSubscriptionState {
+	if x != nil {
+		return x.MessageSubscriptionState
+	}
+	return MessageSubscriptionState_MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED
+}
+
+func (x *MessageSubscriptionInfo) GetLastUpdatedDateMs() int64 {
+	if x != nil {
+		return x.LastUpdatedDateMs
+	}
+	return 0
+}
+
+func (x *MessageSubscriptionInfo) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *MessageSubscriptionInfo) GetElementInstanceKey() int64 {
+	if x != nil && x.ElementInstanceKey != nil {
+		return *x.ElementInstanceKey
+	}
+	return 0
+}
+
+func (x *MessageSubscriptionInfo) GetProcessDefinitionId() string {
+	if x != nil {
+		return x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionInfo) GetElementId() string {
+	if x != nil {
+		return x.ElementId
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+// Selects message subscriptions. All conditions must hold.
+type MessageSubscriptionFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of this process instance or run.
+	ProcessInstanceKey *int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// Of the process with this id.
+	ProcessDefinitionId *string `protobuf:"bytes,2,opt,name=process_definition_id,json=processDefinitionId,proto3,oneof" json:"process_definition_id,omitempty"`
+	// For messages with this name.
+	MessageName *string `protobuf:"bytes,3,opt,name=message_name,json=messageName,proto3,oneof" json:"message_name,omitempty"`
+	// With this correlation key.
+	CorrelationKey *string `protobuf:"bytes,4,opt,name=correlation_key,json=correlationKey,proto3,oneof" json:"correlation_key,omitempty"`
+	// In this state.
+	MessageSubscriptionState *MessageSubscriptionState `protobuf:"varint,5,opt,name=message_subscription_state,json=messageSubscriptionState,proto3,enum=millrace.v1.MessageSubscriptionState,oneof" json:"message_subscription_state,omitempty"`
+	// Default (empty): all tenants that the caller may see.
+	TenantId string `protobuf:"bytes,6,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+	Conditions    string `protobuf:"bytes,7,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MessageSubscriptionFilter) Reset() {
+	*x = MessageSubscriptionFilter{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MessageSubscriptionFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MessageSubscriptionFilter) ProtoMessage() {}
+
+func (x *MessageSubscriptionFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MessageSubscriptionFilter.ProtoReflect.Descriptor instead.
+func (*MessageSubscriptionFilter) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *MessageSubscriptionFilter) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *MessageSubscriptionFilter) GetProcessDefinitionId() string {
+	if x != nil && x.ProcessDefinitionId != nil {
+		return *x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionFilter) GetMessageName() string {
+	if x != nil && x.MessageName != nil {
+		return *x.MessageName
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionFilter) GetCorrelationKey() string {
+	if x != nil && x.CorrelationKey != nil {
+		return *x.CorrelationKey
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionFilter) GetMessageSubscriptionState() MessageSubscriptionState {
+	if x != nil && x.MessageSubscriptionState != nil {
+		return *x.MessageSubscriptionState
+	}
+	return MessageSubscriptionState_MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED
+}
+
+func (x *MessageSubscriptionFilter) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *MessageSubscriptionFilter) GetConditions() string {
+	if x != nil {
+		return x.Conditions
+	}
+	return ""
+}
+
+// The message subscriptions to find.
+type SearchMessageSubscriptionsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all.
+	Filter *MessageSubscriptionFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Default: by key.
+	Sort []*SortField `protobuf:"bytes,2,rep,name=sort,proto3" json:"sort,omitempty"`
+	// At most 1,000. Default (0): 100.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchMessageSubscriptionsRequest) Reset() {
+	*x = SearchMessageSubscriptionsRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchMessageSubscriptionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchMessageSubscriptionsRequest) ProtoMessage() {}
+
+func (x *SearchMessageSubscriptionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchMessageSubscriptionsRequest.ProtoReflect.Descriptor instead.
+func (*SearchMessageSubscriptionsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *SearchMessageSubscriptionsRequest) GetFilter() *MessageSubscriptionFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchMessageSubscriptionsRequest) GetSort() []*SortField {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+func (x *SearchMessageSubscriptionsRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *SearchMessageSubscriptionsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// One page of message subscriptions.
+type SearchMessageSubscriptionsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Fewer than `page_size` if they are large.
+	Items []*MessageSubscriptionInfo `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32 `protobuf:"varint,3,opt,name=total_items,json=totalItems,proto3" json:"total_items,omitempty"`
+	// true: there are more than `total_items`.
+	HasMoreTotalItems bool `protobuf:"varint,4,opt,name=has_more_total_items,json=hasMoreTotalItems,proto3" json:"has_more_total_items,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SearchMessageSubscriptionsResponse) Reset() {
+	*x = SearchMessageSubscriptionsResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchMessageSubscriptionsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchMessageSubscriptionsResponse) ProtoMessage() {}
+
+func (x *SearchMessageSubscriptionsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchMessageSubscriptionsResponse.ProtoReflect.Descriptor instead.
+func (*SearchMessageSubscriptionsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *SearchMessageSubscriptionsResponse) GetItems() []*MessageSubscriptionInfo {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SearchMessageSubscriptionsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *SearchMessageSubscriptionsResponse) GetTotalItems() int32 {
+	if x != nil {
+		return x.TotalItems
+	}
+	return 0
+}
+
+func (x *SearchMessageSubscriptionsResponse) GetHasMoreTotalItems() bool {
+	if x != nil {
+		return x.HasMoreTotalItems
+	}
+	return false
+}
+
+// A message that has reached a subscription.
+type CorrelationInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The message.
+	MessageKey int64 `protobuf:"varint,1,opt,name=message_key,json=messageKey,proto3" json:"message_key,omitempty"`
+	// The subscription.
+	SubscriptionKey int64 `protobuf:"varint,2,opt,name=subscription_key,json=subscriptionKey,proto3" json:"subscription_key,omitempty"`
+	// The name of the message.
+	MessageName string `protobuf:"bytes,3,opt,name=message_name,json=messageName,proto3" json:"message_name,omitempty"`
+	// Absent if it has none.
+	CorrelationKey *string `protobuf:"bytes,4,opt,name=correlation_key,json=correlationKey,proto3,oneof" json:"correlation_key,omitempty"`
+	// When it arrived.
+	CorrelationTimeMs int64 `protobuf:"varint,5,opt,name=correlation_time_ms,json=correlationTimeMs,proto3" json:"correlation_time_ms,omitempty"`
+	// Its process instance or run.
+	ProcessInstanceKey int64 `protobuf:"varint,6,opt,name=process_instance_key,json=processInstanceKey,proto3" json:"process_instance_key,omitempty"`
+	// The id of its process.
+	ProcessDefinitionId string `protobuf:"bytes,7,opt,name=process_definition_id,json=processDefinitionId,proto3" json:"process_definition_id,omitempty"`
+	// The id of its element in the model.
+	ElementId string `protobuf:"bytes,8,opt,name=element_id,json=elementId,proto3" json:"element_id,omitempty"`
+	// Its tenant.
+	TenantId      string `protobuf:"bytes,9,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CorrelationInfo) Reset() {
+	*x = CorrelationInfo{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CorrelationInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CorrelationInfo) ProtoMessage() {}
+
+func (x *CorrelationInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CorrelationInfo.ProtoReflect.Descriptor instead.
+func (*CorrelationInfo) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *CorrelationInfo) GetMessageKey() int64 {
+	if x != nil {
+		return x.MessageKey
+	}
+	return 0
+}
+
+func (x *CorrelationInfo) GetSubscriptionKey() int64 {
+	if x != nil {
+		return x.SubscriptionKey
+	}
+	return 0
+}
+
+func (x *CorrelationInfo) GetMessageName() string {
+	if x != nil {
+		return x.MessageName
+	}
+	return ""
+}
+
+func (x *CorrelationInfo) GetCorrelationKey() string {
+	if x != nil && x.CorrelationKey != nil {
+		return *x.CorrelationKey
+	}
+	return ""
+}
+
+func (x *CorrelationInfo) GetCorrelationTimeMs() int64 {
+	if x != nil {
+		return x.CorrelationTimeMs
+	}
+	return 0
+}
+
+func (x *CorrelationInfo) GetProcessInstanceKey() int64 {
+	if x != nil {
+		return x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *CorrelationInfo) GetProcessDefinitionId() string {
+	if x != nil {
+		return x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *CorrelationInfo) GetElementId() string {
+	if x != nil {
+		return x.ElementId
+	}
+	return ""
+}
+
+func (x *CorrelationInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+// Selects correlations. All conditions must hold.
+type CorrelationFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of this process instance or run.
+	ProcessInstanceKey *int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// Of the process with this id.
+	ProcessDefinitionId *string `protobuf:"bytes,2,opt,name=process_definition_id,json=processDefinitionId,proto3,oneof" json:"process_definition_id,omitempty"`
+	// For messages with this name.
+	MessageName *string `protobuf:"bytes,3,opt,name=message_name,json=messageName,proto3,oneof" json:"message_name,omitempty"`
+	// With this correlation key.
+	CorrelationKey *string `protobuf:"bytes,4,opt,name=correlation_key,json=correlationKey,proto3,oneof" json:"correlation_key,omitempty"`
+	// Of this message.
+	MessageKey *int64 `protobuf:"varint,5,opt,name=message_key,json=messageKey,proto3,oneof" json:"message_key,omitempty"`
+	// Default (empty): all tenants that the caller may see.
+	TenantId string `protobuf:"bytes,6,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+	Conditions    string `protobuf:"bytes,7,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CorrelationFilter) Reset() {
+	*x = CorrelationFilter{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CorrelationFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CorrelationFilter) ProtoMessage() {}
+
+func (x *CorrelationFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CorrelationFilter.ProtoReflect.Descriptor instead.
+func (*CorrelationFilter) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *CorrelationFilter) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *CorrelationFilter) GetProcessDefinitionId() string {
+	if x != nil && x.ProcessDefinitionId != nil {
+		return *x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *CorrelationFilter) GetMessageName() string {
+	if x != nil && x.MessageName != nil {
+		return *x.MessageName
+	}
+	return ""
+}
+
+func (x *CorrelationFilter) GetCorrelationKey() string {
+	if x != nil && x.CorrelationKey != nil {
+		return *x.CorrelationKey
+	}
+	return ""
+}
+
+func (x *CorrelationFilter) GetMessageKey() int64 {
+	if x != nil && x.MessageKey != nil {
+		return *x.MessageKey
+	}
+	return 0
+}
+
+func (x *CorrelationFilter) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *CorrelationFilter) GetConditions() string {
+	if x != nil {
+		return x.Conditions
+	}
+	return ""
+}
+
+// The correlations to find.
+type SearchCorrelatedMessageSubscriptionsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all.
+	Filter *CorrelationFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Default: by key.
+	Sort []*SortField `protobuf:"bytes,2,rep,name=sort,proto3" json:"sort,omitempty"`
+	// At most 1,000. Default (0): 100.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsRequest) Reset() {
+	*x = SearchCorrelatedMessageSubscriptionsRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchCorrelatedMessageSubscriptionsRequest) ProtoMessage() {}
+
+func (x *SearchCorrelatedMessageSubscriptionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchCorrelatedMessageSubscriptionsRequest.ProtoReflect.Descriptor instead.
+func (*SearchCorrelatedMessageSubscriptionsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsRequest) GetFilter() *CorrelationFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsRequest) GetSort() []*SortField {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// One page of correlations.
+type SearchCorrelatedMessageSubscriptionsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Fewer than `page_size` if they are large.
+	Items []*CorrelationInfo `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32 `protobuf:"varint,3,opt,name=total_items,json=totalItems,proto3" json:"total_items,omitempty"`
+	// true: there are more than `total_items`.
+	HasMoreTotalItems bool `protobuf:"varint,4,opt,name=has_more_total_items,json=hasMoreTotalItems,proto3" json:"has_more_total_items,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsResponse) Reset() {
+	*x = SearchCorrelatedMessageSubscriptionsResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchCorrelatedMessageSubscriptionsResponse) ProtoMessage() {}
+
+func (x *SearchCorrelatedMessageSubscriptionsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchCorrelatedMessageSubscriptionsResponse.ProtoReflect.Descriptor instead.
+func (*SearchCorrelatedMessageSubscriptionsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsResponse) GetItems() []*CorrelationInfo {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsResponse) GetTotalItems() int32 {
+	if x != nil {
+		return x.TotalItems
+	}
+	return 0
+}
+
+func (x *SearchCorrelatedMessageSubscriptionsResponse) GetHasMoreTotalItems() bool {
+	if x != nil {
+		return x.HasMoreTotalItems
+	}
+	return false
+}
+
+// A timer that has yet to fire.
+type TimerInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its key.
+	TimerKey int64 `protobuf:"varint,1,opt,name=timer_key,json=timerKey,proto3" json:"timer_key,omitempty"`
+	// When it fires.
+	DueDateMs int64 `protobuf:"varint,2,opt,name=due_date_ms,json=dueDateMs,proto3" json:"due_date_ms,omitempty"`
+	// How often it repeats from now on; -1: without end.
+	Repetitions int32 `protobuf:"varint,3,opt,name=repetitions,proto3" json:"repetitions,omitempty"`
+	// Absent for the start event of a process.
+	ProcessInstanceKey *int64 `protobuf:"varint,4,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// The element instance that waits.
+	ElementInstanceKey *int64 `protobuf:"varint,5,opt,name=element_instance_key,json=elementInstanceKey,proto3,oneof" json:"element_instance_key,omitempty"`
+	// The id of its process.
+	ProcessDefinitionId string `protobuf:"bytes,6,opt,name=process_definition_id,json=processDefinitionId,proto3" json:"process_definition_id,omitempty"`
+	// The id of its element in the model.
+	ElementId string `protobuf:"bytes,7,opt,name=element_id,json=elementId,proto3" json:"element_id,omitempty"`
+	// Its tenant.
+	TenantId      string `protobuf:"bytes,8,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimerInfo) Reset() {
+	*x = TimerInfo{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimerInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimerInfo) ProtoMessage() {}
+
+func (x *TimerInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimerInfo.ProtoReflect.Descriptor instead.
+func (*TimerInfo) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *TimerInfo) GetTimerKey() int64 {
+	if x != nil {
+		return x.TimerKey
+	}
+	return 0
+}
+
+func (x *TimerInfo) GetDueDateMs() int64 {
+	if x != nil {
+		return x.DueDateMs
+	}
+	return 0
+}
+
+func (x *TimerInfo) GetRepetitions() int32 {
+	if x != nil {
+		return x.Repetitions
+	}
+	return 0
+}
+
+func (x *TimerInfo) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *TimerInfo) GetElementInstanceKey() int64 {
+	if x != nil && x.ElementInstanceKey != nil {
+		return *x.ElementInstanceKey
+	}
+	return 0
+}
+
+func (x *TimerInfo) GetProcessDefinitionId() string {
+	if x != nil {
+		return x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *TimerInfo) GetElementId() string {
+	if x != nil {
+		return x.ElementId
+	}
+	return ""
+}
+
+func (x *TimerInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+// Selects timers. All conditions must hold.
+type TimerFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of this process instance or run.
+	ProcessInstanceKey *int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// Of the process with this id.
+	ProcessDefinitionId *string `protobuf:"bytes,2,opt,name=process_definition_id,json=processDefinitionId,proto3,oneof" json:"process_definition_id,omitempty"`
+	// At the element with this id.
+	ElementId *string `protobuf:"bytes,3,opt,name=element_id,json=elementId,proto3,oneof" json:"element_id,omitempty"`
+	// Default (empty): all tenants that the caller may see.
+	TenantId string `protobuf:"bytes,4,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+	Conditions    string `protobuf:"bytes,5,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimerFilter) Reset() {
+	*x = TimerFilter{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimerFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimerFilter) ProtoMessage() {}
+
+func (x *TimerFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimerFilter.ProtoReflect.Descriptor instead.
+func (*TimerFilter) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *TimerFilter) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *TimerFilter) GetProcessDefinitionId() string {
+	if x != nil && x.ProcessDefinitionId != nil {
+		return *x.ProcessDefinitionId
+	}
+	return ""
+}
+
+func (x *TimerFilter) GetElementId() string {
+	if x != nil && x.ElementId != nil {
+		return *x.ElementId
+	}
+	return ""
+}
+
+func (x *TimerFilter) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *TimerFilter) GetConditions() string {
+	if x != nil {
+		return x.Conditions
+	}
+	return ""
+}
+
+// The timers to find.
+type SearchTimersRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all.
+	Filter *TimerFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Default: by key.
+	Sort []*SortField `protobuf:"bytes,2,rep,name=sort,proto3" json:"sort,omitempty"`
+	// At most 1,000. Default (0): 100.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchTimersRequest) Reset() {
+	*x = SearchTimersRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[71]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchTimersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchTimersRequest) ProtoMessage() {}
+
+func (x *SearchTimersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[71]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchTimersRequest.ProtoReflect.Descriptor instead.
+func (*SearchTimersRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{71}
+}
+
+func (x *SearchTimersRequest) GetFilter() *TimerFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchTimersRequest) GetSort() []*SortField {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+func (x *SearchTimersRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *SearchTimersRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// One page of timers.
+type SearchTimersResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Fewer than `page_size` if they are large.
+	Items []*TimerInfo `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32 `protobuf:"varint,3,opt,name=total_items,json=totalItems,proto3" json:"total_items,omitempty"`
+	// true: there are more than `total_items`.
+	HasMoreTotalItems bool `protobuf:"varint,4,opt,name=has_more_total_items,json=hasMoreTotalItems,proto3" json:"has_more_total_items,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SearchTimersResponse) Reset() {
+	*x = SearchTimersResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[72]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchTimersResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchTimersResponse) ProtoMessage() {}
+
+func (x *SearchTimersResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[72]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchTimersResponse.ProtoReflect.Descriptor instead.
+func (*SearchTimersResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{72}
+}
+
+func (x *SearchTimersResponse) GetItems() []*TimerInfo {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SearchTimersResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *SearchTimersResponse) GetTotalItems() int32 {
+	if x != nil {
+		return x.TotalItems
+	}
+	return 0
+}
+
+func (x *SearchTimersResponse) GetHasMoreTotalItems() bool {
+	if x != nil {
+		return x.HasMoreTotalItems
+	}
+	return false
+}
+
+// An evaluated decision.
+type DecisionInstanceInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The key of the evaluation, a hyphen, and the place of the decision in it, from 1.
+	DecisionEvaluationInstanceKey string `protobuf:"bytes,1,opt,name=decision_evaluation_instance_key,json=decisionEvaluationInstanceKey,proto3" json:"decision_evaluation_instance_key,omitempty"`
+	// The evaluation.
+	DecisionEvaluationKey int64 `protobuf:"varint,2,opt,name=decision_evaluation_key,json=decisionEvaluationKey,proto3" json:"decision_evaluation_key,omitempty"`
+	// The id of the decision in the model.
+	DecisionDefinitionId string `protobuf:"bytes,3,opt,name=decision_definition_id,json=decisionDefinitionId,proto3" json:"decision_definition_id,omitempty"`
+	// The key of its version.
+	DecisionDefinitionKey int64 `protobuf:"varint,4,opt,name=decision_definition_key,json=decisionDefinitionKey,proto3" json:"decision_definition_key,omitempty"`
+	// The number of that version.
+	DecisionDefinitionVersion int32 `protobuf:"varint,5,opt,name=decision_definition_version,json=decisionDefinitionVersion,proto3" json:"decision_definition_version,omitempty"`
+	// How it has ended.
+	State DecisionInstanceState `protobuf:"varint,6,opt,name=state,proto3,enum=millrace.v1.DecisionInstanceState" json:"state,omitempty"`
+	// When it was evaluated.
+	EvaluationDateMs int64 `protobuf:"varint,7,opt,name=evaluation_date_ms,json=evaluationDateMs,proto3" json:"evaluation_date_ms,omitempty"`
+	// Why it has failed.
+	EvaluationFailure *string `protobuf:"bytes,8,opt,name=evaluation_failure,json=evaluationFailure,proto3,oneof" json:"evaluation_failure,omitempty"`
+	// JSON text of its output.
+	Result string `protobuf:"bytes,9,opt,name=result,proto3" json:"result,omitempty"`
+	// JSON text of a list: the inputs with id, name and value.
+	EvaluatedInputs string `protobuf:"bytes,10,opt,name=evaluated_inputs,json=evaluatedInputs,proto3" json:"evaluated_inputs,omitempty"`
+	// JSON text of a list: the matched rules with their outputs.
+	MatchedRules string `protobuf:"bytes,11,opt,name=matched_rules,json=matchedRules,proto3" json:"matched_rules,omitempty"`
+	// Absent if a client has asked for the evaluation.
+	ProcessInstanceKey *int64 `protobuf:"varint,12,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// Its business rule task.
+	ElementInstanceKey *int64 `protobuf:"varint,13,opt,name=element_instance_key,json=elementInstanceKey,proto3,oneof" json:"element_instance_key,omitempty"`
+	// Its tenant.
+	TenantId      string `protobuf:"bytes,14,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DecisionInstanceInfo) Reset() {
+	*x = DecisionInstanceInfo{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DecisionInstanceInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DecisionInstanceInfo) ProtoMessage() {}
+
+func (x *DecisionInstanceInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DecisionInstanceInfo.ProtoReflect.Descriptor instead.
+func (*DecisionInstanceInfo) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{73}
+}
+
+func (x *DecisionInstanceInfo) GetDecisionEvaluationInstanceKey() string {
+	if x != nil {
+		return x.DecisionEvaluationInstanceKey
+	}
+	return ""
+}
+
+func (x *DecisionInstanceInfo) GetDecisionEvaluationKey() int64 {
+	if x != nil {
+		return x.DecisionEvaluationKey
+	}
+	return 0
+}
+
+func (x *DecisionInstanceInfo) GetDecisionDefinitionId() string {
+	if x != nil {
+		return x.DecisionDefinitionId
+	}
+	return ""
+}
+
+func (x *DecisionInstanceInfo) GetDecisionDefinitionKey() int64 {
+	if x != nil {
+		return x.DecisionDefinitionKey
+	}
+	return 0
+}
+
+func (x *DecisionInstanceInfo) GetDecisionDefinitionVersion() int32 {
+	if x != nil {
+		return x.DecisionDefinitionVersion
+	}
+	return 0
+}
+
+func (x *DecisionInstanceInfo) GetState() DecisionInstanceState {
+	if x != nil {
+		return x.State
+	}
+	return DecisionInstanceState_DECISION_INSTANCE_STATE_UNSPECIFIED
+}
+
+func (x *DecisionInstanceInfo) GetEvaluationDateMs() int64 {
+	if x != nil {
+		return x.EvaluationDateMs
+	}
+	return 0
+}
+
+func (x *DecisionInstanceInfo) GetEvaluationFailure() string {
+	if x != nil && x.EvaluationFailure != nil {
+		return *x.EvaluationFailure
+	}
+	return ""
+}
+
+func (x *DecisionInstanceInfo) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
+func (x *DecisionInstanceInfo) GetEvaluatedInputs() string {
+	if x != nil {
+		return x.EvaluatedInputs
+	}
+	return ""
+}
+
+func (x *DecisionInstanceInfo) GetMatchedRules() string {
+	if x != nil {
+		return x.MatchedRules
+	}
+	return ""
+}
+
+func (x *DecisionInstanceInfo) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *DecisionInstanceInfo) GetElementInstanceKey() int64 {
+	if x != nil && x.ElementInstanceKey != nil {
+		return *x.ElementInstanceKey
+	}
+	return 0
+}
+
+func (x *DecisionInstanceInfo) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+// Selects evaluated decisions. All conditions must hold.
+type DecisionInstanceFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of this process instance or run.
+	ProcessInstanceKey *int64 `protobuf:"varint,1,opt,name=process_instance_key,json=processInstanceKey,proto3,oneof" json:"process_instance_key,omitempty"`
+	// Of the decision with this id.
+	DecisionDefinitionId *string `protobuf:"bytes,2,opt,name=decision_definition_id,json=decisionDefinitionId,proto3,oneof" json:"decision_definition_id,omitempty"`
+	// Of this evaluation.
+	DecisionEvaluationKey *int64 `protobuf:"varint,3,opt,name=decision_evaluation_key,json=decisionEvaluationKey,proto3,oneof" json:"decision_evaluation_key,omitempty"`
+	// In this state.
+	State *DecisionInstanceState `protobuf:"varint,4,opt,name=state,proto3,enum=millrace.v1.DecisionInstanceState,oneof" json:"state,omitempty"`
+	// Default (empty): all tenants that the caller may see.
+	TenantId string `protobuf:"bytes,5,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
+	// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+	Conditions    string `protobuf:"bytes,6,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DecisionInstanceFilter) Reset() {
+	*x = DecisionInstanceFilter{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DecisionInstanceFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DecisionInstanceFilter) ProtoMessage() {}
+
+func (x *DecisionInstanceFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DecisionInstanceFilter.ProtoReflect.Descriptor instead.
+func (*DecisionInstanceFilter) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *DecisionInstanceFilter) GetProcessInstanceKey() int64 {
+	if x != nil && x.ProcessInstanceKey != nil {
+		return *x.ProcessInstanceKey
+	}
+	return 0
+}
+
+func (x *DecisionInstanceFilter) GetDecisionDefinitionId() string {
+	if x != nil && x.DecisionDefinitionId != nil {
+		return *x.DecisionDefinitionId
+	}
+	return ""
+}
+
+func (x *DecisionInstanceFilter) GetDecisionEvaluationKey() int64 {
+	if x != nil && x.DecisionEvaluationKey != nil {
+		return *x.DecisionEvaluationKey
+	}
+	return 0
+}
+
+func (x *DecisionInstanceFilter) GetState() DecisionInstanceState {
+	if x != nil && x.State != nil {
+		return *x.State
+	}
+	return DecisionInstanceState_DECISION_INSTANCE_STATE_UNSPECIFIED
+}
+
+func (x *DecisionInstanceFilter) GetTenantId() string {
+	if x != nil {
+		return x.TenantId
+	}
+	return ""
+}
+
+func (x *DecisionInstanceFilter) GetConditions() string {
+	if x != nil {
+		return x.Conditions
+	}
+	return ""
+}
+
+// The evaluated decisions to find.
+type SearchDecisionInstancesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Default (absent): all.
+	Filter *DecisionInstanceFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Default: by key.
+	Sort []*SortField `protobuf:"bytes,2,rep,name=sort,proto3" json:"sort,omitempty"`
+	// At most 1,000. Default (0): 100.
+	PageSize int32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The `next_page_token` of the last response. Default (empty): the first page.
+	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchDecisionInstancesRequest) Reset() {
+	*x = SearchDecisionInstancesRequest{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchDecisionInstancesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchDecisionInstancesRequest) ProtoMessage() {}
+
+func (x *SearchDecisionInstancesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchDecisionInstancesRequest.ProtoReflect.Descriptor instead.
+func (*SearchDecisionInstancesRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *SearchDecisionInstancesRequest) GetFilter() *DecisionInstanceFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *SearchDecisionInstancesRequest) GetSort() []*SortField {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+func (x *SearchDecisionInstancesRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *SearchDecisionInstancesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// One page of evaluated decisions.
+type SearchDecisionInstancesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Fewer than `page_size` if they are large.
+	Items []*DecisionInstanceInfo `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// Empty after the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The matches of all pages, as far as they were counted.
+	TotalItems int32 `protobuf:"varint,3,opt,name=total_items,json=totalItems,proto3" json:"total_items,omitempty"`
+	// true: there are more than `total_items`.
+	HasMoreTotalItems bool `protobuf:"varint,4,opt,name=has_more_total_items,json=hasMoreTotalItems,proto3" json:"has_more_total_items,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *SearchDecisionInstancesResponse) Reset() {
+	*x = SearchDecisionInstancesResponse{}
+	mi := &file_millrace_v1_searches_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchDecisionInstancesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchDecisionInstancesResponse) ProtoMessage() {}
+
+func (x *SearchDecisionInstancesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_searches_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchDecisionInstancesResponse.ProtoReflect.Descriptor instead.
+func (*SearchDecisionInstancesResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_searches_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *SearchDecisionInstancesResponse) GetItems() []*DecisionInstanceInfo {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SearchDecisionInstancesResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *SearchDecisionInstancesResponse) GetTotalItems() int32 {
+	if x != nil {
+		return x.TotalItems
+	}
+	return 0
+}
+
+func (x *SearchDecisionInstancesResponse) GetHasMoreTotalItems() bool {
+	if x != nil {
+		return x.HasMoreTotalItems
+	}
+	return false
+}
+
 var File_millrace_v1_searches_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_searches_proto_rawDesc = "" +
@@ -4589,6 +7472,287 @@ const file_millrace_v1_searches_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
 	"\vtotal_items\x18\x03 \x01(\x05R\n" +
 	"totalItems\x12/\n" +
+	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems\"\xc7\x01\n" +
+	"\fVariableInfo\x12!\n" +
+	"\fvariable_key\x18\x01 \x01(\x03R\vvariableKey\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\tR\x05value\x12\x1b\n" +
+	"\tscope_key\x18\x04 \x01(\x03R\bscopeKey\x120\n" +
+	"\x14process_instance_key\x18\x05 \x01(\x03R\x12processInstanceKey\x12\x1b\n" +
+	"\ttenant_id\x18\x06 \x01(\tR\btenantId\"\x94\x02\n" +
+	"\x0eVariableFilter\x125\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x12 \n" +
+	"\tscope_key\x18\x02 \x01(\x03H\x01R\bscopeKey\x88\x01\x01\x12\x17\n" +
+	"\x04name\x18\x03 \x01(\tH\x02R\x04name\x88\x01\x01\x12\x19\n" +
+	"\x05value\x18\x04 \x01(\tH\x03R\x05value\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x05 \x01(\tR\btenantId\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\x06 \x01(\tR\n" +
+	"conditionsB\x17\n" +
+	"\x15_process_instance_keyB\f\n" +
+	"\n" +
+	"_scope_keyB\a\n" +
+	"\x05_nameB\b\n" +
+	"\x06_value\"\xb5\x01\n" +
+	"\x16SearchVariablesRequest\x123\n" +
+	"\x06filter\x18\x01 \x01(\v2\x1b.millrace.v1.VariableFilterR\x06filter\x12*\n" +
+	"\x04sort\x18\x02 \x03(\v2\x16.millrace.v1.SortFieldR\x04sort\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xc4\x01\n" +
+	"\x17SearchVariablesResponse\x12/\n" +
+	"\x05items\x18\x01 \x03(\v2\x19.millrace.v1.VariableInfoR\x05items\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vtotal_items\x18\x03 \x01(\x05R\n" +
+	"totalItems\x12/\n" +
+	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems\"\x89\x01\n" +
+	"\x19EvaluateExpressionRequest\x12\x1e\n" +
+	"\n" +
+	"expression\x18\x01 \x01(\tR\n" +
+	"expression\x12\x1c\n" +
+	"\tvariables\x18\x02 \x01(\tR\tvariables\x12 \n" +
+	"\tscope_key\x18\x03 \x01(\x03H\x00R\bscopeKey\x88\x01\x01B\f\n" +
+	"\n" +
+	"_scope_key\"P\n" +
+	"\x1aEvaluateExpressionResponse\x12\x16\n" +
+	"\x06result\x18\x01 \x01(\tR\x06result\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"\xb4\x01\n" +
+	"\x10SequenceFlowInfo\x12\x1d\n" +
+	"\n" +
+	"element_id\x18\x01 \x01(\tR\telementId\x120\n" +
+	"\x14process_instance_key\x18\x02 \x01(\x03R\x12processInstanceKey\x122\n" +
+	"\x15process_definition_id\x18\x03 \x01(\tR\x13processDefinitionId\x12\x1b\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xa1\x01\n" +
+	"\x12SequenceFlowFilter\x125\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\x03 \x01(\tR\n" +
+	"conditionsB\x17\n" +
+	"\x15_process_instance_key\"\xbd\x01\n" +
+	"\x1aSearchSequenceFlowsRequest\x127\n" +
+	"\x06filter\x18\x01 \x01(\v2\x1f.millrace.v1.SequenceFlowFilterR\x06filter\x12*\n" +
+	"\x04sort\x18\x02 \x03(\v2\x16.millrace.v1.SortFieldR\x04sort\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xcc\x01\n" +
+	"\x1bSearchSequenceFlowsResponse\x123\n" +
+	"\x05items\x18\x01 \x03(\v2\x1d.millrace.v1.SequenceFlowInfoR\x05items\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vtotal_items\x18\x03 \x01(\x05R\n" +
+	"totalItems\x12/\n" +
+	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems\"\xa7\x01\n" +
+	"\tCallLevel\x120\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x122\n" +
+	"\x15process_definition_id\x18\x02 \x01(\tR\x13processDefinitionId\x124\n" +
+	"\x16process_definition_key\x18\x03 \x01(\x03R\x14processDefinitionKey\"Z\n" +
+	"&GetProcessInstanceCallHierarchyRequest\x120\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\"W\n" +
+	"'GetProcessInstanceCallHierarchyResponse\x12,\n" +
+	"\x05items\x18\x01 \x03(\v2\x16.millrace.v1.CallLevelR\x05items\"\xdb\x02\n" +
+	"\vMessageInfo\x12\x1f\n" +
+	"\vmessage_key\x18\x01 \x01(\x03R\n" +
+	"messageKey\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
+	"\x0fcorrelation_key\x18\x03 \x01(\tR\x0ecorrelationKey\x12\"\n" +
+	"\n" +
+	"message_id\x18\x04 \x01(\tH\x00R\tmessageId\x88\x01\x01\x12/\n" +
+	"\x05state\x18\x05 \x01(\x0e2\x19.millrace.v1.MessageStateR\x05state\x12\x1c\n" +
+	"\tvariables\x18\x06 \x01(\tR\tvariables\x12.\n" +
+	"\x13publication_time_ms\x18\a \x01(\x03R\x11publicationTimeMs\x12\x1f\n" +
+	"\vdeadline_ms\x18\b \x01(\x03R\n" +
+	"deadlineMs\x12\x1b\n" +
+	"\ttenant_id\x18\t \x01(\tR\btenantIdB\r\n" +
+	"\v_message_id\"\xa3\x02\n" +
+	"\rMessageFilter\x12\x17\n" +
+	"\x04name\x18\x01 \x01(\tH\x00R\x04name\x88\x01\x01\x12,\n" +
+	"\x0fcorrelation_key\x18\x02 \x01(\tH\x01R\x0ecorrelationKey\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"message_id\x18\x03 \x01(\tH\x02R\tmessageId\x88\x01\x01\x124\n" +
+	"\x05state\x18\x04 \x01(\x0e2\x19.millrace.v1.MessageStateH\x03R\x05state\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x05 \x01(\tR\btenantId\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\x06 \x01(\tR\n" +
+	"conditionsB\a\n" +
+	"\x05_nameB\x12\n" +
+	"\x10_correlation_keyB\r\n" +
+	"\v_message_idB\b\n" +
+	"\x06_state\"\xb3\x01\n" +
+	"\x15SearchMessagesRequest\x122\n" +
+	"\x06filter\x18\x01 \x01(\v2\x1a.millrace.v1.MessageFilterR\x06filter\x12*\n" +
+	"\x04sort\x18\x02 \x03(\v2\x16.millrace.v1.SortFieldR\x04sort\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xc2\x01\n" +
+	"\x16SearchMessagesResponse\x12.\n" +
+	"\x05items\x18\x01 \x03(\v2\x18.millrace.v1.MessageInfoR\x05items\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vtotal_items\x18\x03 \x01(\x05R\n" +
+	"totalItems\x12/\n" +
+	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems\"\xde\x04\n" +
+	"\x17MessageSubscriptionInfo\x128\n" +
+	"\x18message_subscription_key\x18\x01 \x01(\x03R\x16messageSubscriptionKey\x12!\n" +
+	"\fmessage_name\x18\x02 \x01(\tR\vmessageName\x12,\n" +
+	"\x0fcorrelation_key\x18\x03 \x01(\tH\x00R\x0ecorrelationKey\x88\x01\x01\x12c\n" +
+	"\x1amessage_subscription_state\x18\x04 \x01(\x0e2%.millrace.v1.MessageSubscriptionStateR\x18messageSubscriptionState\x12/\n" +
+	"\x14last_updated_date_ms\x18\x05 \x01(\x03R\x11lastUpdatedDateMs\x125\n" +
+	"\x14process_instance_key\x18\x06 \x01(\x03H\x01R\x12processInstanceKey\x88\x01\x01\x125\n" +
+	"\x14element_instance_key\x18\a \x01(\x03H\x02R\x12elementInstanceKey\x88\x01\x01\x122\n" +
+	"\x15process_definition_id\x18\b \x01(\tR\x13processDefinitionId\x12\x1d\n" +
+	"\n" +
+	"element_id\x18\t \x01(\tR\telementId\x12\x1b\n" +
+	"\ttenant_id\x18\n" +
+	" \x01(\tR\btenantIdB\x12\n" +
+	"\x10_correlation_keyB\x17\n" +
+	"\x15_process_instance_keyB\x17\n" +
+	"\x15_element_instance_key\"\xff\x03\n" +
+	"\x19MessageSubscriptionFilter\x125\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x127\n" +
+	"\x15process_definition_id\x18\x02 \x01(\tH\x01R\x13processDefinitionId\x88\x01\x01\x12&\n" +
+	"\fmessage_name\x18\x03 \x01(\tH\x02R\vmessageName\x88\x01\x01\x12,\n" +
+	"\x0fcorrelation_key\x18\x04 \x01(\tH\x03R\x0ecorrelationKey\x88\x01\x01\x12h\n" +
+	"\x1amessage_subscription_state\x18\x05 \x01(\x0e2%.millrace.v1.MessageSubscriptionStateH\x04R\x18messageSubscriptionState\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x06 \x01(\tR\btenantId\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\a \x01(\tR\n" +
+	"conditionsB\x17\n" +
+	"\x15_process_instance_keyB\x18\n" +
+	"\x16_process_definition_idB\x0f\n" +
+	"\r_message_nameB\x12\n" +
+	"\x10_correlation_keyB\x1d\n" +
+	"\x1b_message_subscription_state\"\xcb\x01\n" +
+	"!SearchMessageSubscriptionsRequest\x12>\n" +
+	"\x06filter\x18\x01 \x01(\v2&.millrace.v1.MessageSubscriptionFilterR\x06filter\x12*\n" +
+	"\x04sort\x18\x02 \x03(\v2\x16.millrace.v1.SortFieldR\x04sort\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xda\x01\n" +
+	"\"SearchMessageSubscriptionsResponse\x12:\n" +
+	"\x05items\x18\x01 \x03(\v2$.millrace.v1.MessageSubscriptionInfoR\x05items\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vtotal_items\x18\x03 \x01(\x05R\n" +
+	"totalItems\x12/\n" +
+	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems\"\x94\x03\n" +
+	"\x0fCorrelationInfo\x12\x1f\n" +
+	"\vmessage_key\x18\x01 \x01(\x03R\n" +
+	"messageKey\x12)\n" +
+	"\x10subscription_key\x18\x02 \x01(\x03R\x0fsubscriptionKey\x12!\n" +
+	"\fmessage_name\x18\x03 \x01(\tR\vmessageName\x12,\n" +
+	"\x0fcorrelation_key\x18\x04 \x01(\tH\x00R\x0ecorrelationKey\x88\x01\x01\x12.\n" +
+	"\x13correlation_time_ms\x18\x05 \x01(\x03R\x11correlationTimeMs\x120\n" +
+	"\x14process_instance_key\x18\x06 \x01(\x03R\x12processInstanceKey\x122\n" +
+	"\x15process_definition_id\x18\a \x01(\tR\x13processDefinitionId\x12\x1d\n" +
+	"\n" +
+	"element_id\x18\b \x01(\tR\telementId\x12\x1b\n" +
+	"\ttenant_id\x18\t \x01(\tR\btenantIdB\x12\n" +
+	"\x10_correlation_key\"\xa4\x03\n" +
+	"\x11CorrelationFilter\x125\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x127\n" +
+	"\x15process_definition_id\x18\x02 \x01(\tH\x01R\x13processDefinitionId\x88\x01\x01\x12&\n" +
+	"\fmessage_name\x18\x03 \x01(\tH\x02R\vmessageName\x88\x01\x01\x12,\n" +
+	"\x0fcorrelation_key\x18\x04 \x01(\tH\x03R\x0ecorrelationKey\x88\x01\x01\x12$\n" +
+	"\vmessage_key\x18\x05 \x01(\x03H\x04R\n" +
+	"messageKey\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x06 \x01(\tR\btenantId\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\a \x01(\tR\n" +
+	"conditionsB\x17\n" +
+	"\x15_process_instance_keyB\x18\n" +
+	"\x16_process_definition_idB\x0f\n" +
+	"\r_message_nameB\x12\n" +
+	"\x10_correlation_keyB\x0e\n" +
+	"\f_message_key\"\xcd\x01\n" +
+	"+SearchCorrelatedMessageSubscriptionsRequest\x126\n" +
+	"\x06filter\x18\x01 \x01(\v2\x1e.millrace.v1.CorrelationFilterR\x06filter\x12*\n" +
+	"\x04sort\x18\x02 \x03(\v2\x16.millrace.v1.SortFieldR\x04sort\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xdc\x01\n" +
+	",SearchCorrelatedMessageSubscriptionsResponse\x122\n" +
+	"\x05items\x18\x01 \x03(\v2\x1c.millrace.v1.CorrelationInfoR\x05items\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vtotal_items\x18\x03 \x01(\x05R\n" +
+	"totalItems\x12/\n" +
+	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems\"\xfa\x02\n" +
+	"\tTimerInfo\x12\x1b\n" +
+	"\ttimer_key\x18\x01 \x01(\x03R\btimerKey\x12\x1e\n" +
+	"\vdue_date_ms\x18\x02 \x01(\x03R\tdueDateMs\x12 \n" +
+	"\vrepetitions\x18\x03 \x01(\x05R\vrepetitions\x125\n" +
+	"\x14process_instance_key\x18\x04 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x125\n" +
+	"\x14element_instance_key\x18\x05 \x01(\x03H\x01R\x12elementInstanceKey\x88\x01\x01\x122\n" +
+	"\x15process_definition_id\x18\x06 \x01(\tR\x13processDefinitionId\x12\x1d\n" +
+	"\n" +
+	"element_id\x18\a \x01(\tR\telementId\x12\x1b\n" +
+	"\ttenant_id\x18\b \x01(\tR\btenantIdB\x17\n" +
+	"\x15_process_instance_keyB\x17\n" +
+	"\x15_element_instance_key\"\xa0\x02\n" +
+	"\vTimerFilter\x125\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x127\n" +
+	"\x15process_definition_id\x18\x02 \x01(\tH\x01R\x13processDefinitionId\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"element_id\x18\x03 \x01(\tH\x02R\telementId\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\x05 \x01(\tR\n" +
+	"conditionsB\x17\n" +
+	"\x15_process_instance_keyB\x18\n" +
+	"\x16_process_definition_idB\r\n" +
+	"\v_element_id\"\xaf\x01\n" +
+	"\x13SearchTimersRequest\x120\n" +
+	"\x06filter\x18\x01 \x01(\v2\x18.millrace.v1.TimerFilterR\x06filter\x12*\n" +
+	"\x04sort\x18\x02 \x03(\v2\x16.millrace.v1.SortFieldR\x04sort\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xbe\x01\n" +
+	"\x14SearchTimersResponse\x12,\n" +
+	"\x05items\x18\x01 \x03(\v2\x16.millrace.v1.TimerInfoR\x05items\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vtotal_items\x18\x03 \x01(\x05R\n" +
+	"totalItems\x12/\n" +
+	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems\"\x9d\x06\n" +
+	"\x14DecisionInstanceInfo\x12G\n" +
+	" decision_evaluation_instance_key\x18\x01 \x01(\tR\x1ddecisionEvaluationInstanceKey\x126\n" +
+	"\x17decision_evaluation_key\x18\x02 \x01(\x03R\x15decisionEvaluationKey\x124\n" +
+	"\x16decision_definition_id\x18\x03 \x01(\tR\x14decisionDefinitionId\x126\n" +
+	"\x17decision_definition_key\x18\x04 \x01(\x03R\x15decisionDefinitionKey\x12>\n" +
+	"\x1bdecision_definition_version\x18\x05 \x01(\x05R\x19decisionDefinitionVersion\x128\n" +
+	"\x05state\x18\x06 \x01(\x0e2\".millrace.v1.DecisionInstanceStateR\x05state\x12,\n" +
+	"\x12evaluation_date_ms\x18\a \x01(\x03R\x10evaluationDateMs\x122\n" +
+	"\x12evaluation_failure\x18\b \x01(\tH\x00R\x11evaluationFailure\x88\x01\x01\x12\x16\n" +
+	"\x06result\x18\t \x01(\tR\x06result\x12)\n" +
+	"\x10evaluated_inputs\x18\n" +
+	" \x01(\tR\x0fevaluatedInputs\x12#\n" +
+	"\rmatched_rules\x18\v \x01(\tR\fmatchedRules\x125\n" +
+	"\x14process_instance_key\x18\f \x01(\x03H\x01R\x12processInstanceKey\x88\x01\x01\x125\n" +
+	"\x14element_instance_key\x18\r \x01(\x03H\x02R\x12elementInstanceKey\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x0e \x01(\tR\btenantIdB\x15\n" +
+	"\x13_evaluation_failureB\x17\n" +
+	"\x15_process_instance_keyB\x17\n" +
+	"\x15_element_instance_key\"\x9d\x03\n" +
+	"\x16DecisionInstanceFilter\x125\n" +
+	"\x14process_instance_key\x18\x01 \x01(\x03H\x00R\x12processInstanceKey\x88\x01\x01\x129\n" +
+	"\x16decision_definition_id\x18\x02 \x01(\tH\x01R\x14decisionDefinitionId\x88\x01\x01\x12;\n" +
+	"\x17decision_evaluation_key\x18\x03 \x01(\x03H\x02R\x15decisionEvaluationKey\x88\x01\x01\x12=\n" +
+	"\x05state\x18\x04 \x01(\x0e2\".millrace.v1.DecisionInstanceStateH\x03R\x05state\x88\x01\x01\x12\x1b\n" +
+	"\ttenant_id\x18\x05 \x01(\tR\btenantId\x12\x1e\n" +
+	"\n" +
+	"conditions\x18\x06 \x01(\tR\n" +
+	"conditionsB\x17\n" +
+	"\x15_process_instance_keyB\x19\n" +
+	"\x17_decision_definition_idB\x1a\n" +
+	"\x18_decision_evaluation_keyB\b\n" +
+	"\x06_state\"\xc5\x01\n" +
+	"\x1eSearchDecisionInstancesRequest\x12;\n" +
+	"\x06filter\x18\x01 \x01(\v2#.millrace.v1.DecisionInstanceFilterR\x06filter\x12*\n" +
+	"\x04sort\x18\x02 \x03(\v2\x16.millrace.v1.SortFieldR\x04sort\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xd4\x01\n" +
+	"\x1fSearchDecisionInstancesResponse\x127\n" +
+	"\x05items\x18\x01 \x03(\v2!.millrace.v1.DecisionInstanceInfoR\x05items\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1f\n" +
+	"\vtotal_items\x18\x03 \x01(\x05R\n" +
+	"totalItems\x12/\n" +
 	"\x14has_more_total_items\x18\x04 \x01(\bR\x11hasMoreTotalItems*\xa5\x01\n" +
 	"\rInstanceState\x12\x1e\n" +
 	"\x1aINSTANCE_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
@@ -4624,7 +7788,21 @@ const file_millrace_v1_searches_proto_rawDesc = "" +
 	"\x19USER_TASK_STATE_COMPLETED\x10\x06\x12\x1d\n" +
 	"\x19USER_TASK_STATE_CANCELING\x10\a\x12\x1c\n" +
 	"\x18USER_TASK_STATE_CANCELED\x10\b\x12\x1a\n" +
-	"\x16USER_TASK_STATE_FAILED\x10\t2\xab\t\n" +
+	"\x16USER_TASK_STATE_FAILED\x10\t*d\n" +
+	"\fMessageState\x12\x1d\n" +
+	"\x19MESSAGE_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
+	"\x16MESSAGE_STATE_BUFFERED\x10\x01\x12\x19\n" +
+	"\x15MESSAGE_STATE_EXPIRED\x10\x02*\xea\x01\n" +
+	"\x18MessageSubscriptionState\x12*\n" +
+	"&MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED\x10\x00\x12&\n" +
+	"\"MESSAGE_SUBSCRIPTION_STATE_CREATED\x10\x01\x12)\n" +
+	"%MESSAGE_SUBSCRIPTION_STATE_CORRELATED\x10\x02\x12&\n" +
+	"\"MESSAGE_SUBSCRIPTION_STATE_DELETED\x10\x03\x12'\n" +
+	"#MESSAGE_SUBSCRIPTION_STATE_MIGRATED\x10\x04*\x8b\x01\n" +
+	"\x15DecisionInstanceState\x12'\n" +
+	"#DECISION_INSTANCE_STATE_UNSPECIFIED\x10\x00\x12%\n" +
+	"!DECISION_INSTANCE_STATE_EVALUATED\x10\x01\x12\"\n" +
+	"\x1eDECISION_INSTANCE_STATE_FAILED\x10\x022\xac\x11\n" +
 	"\bSearches\x12q\n" +
 	"\x16SearchProcessInstances\x12*.millrace.v1.SearchProcessInstancesRequest\x1a+.millrace.v1.SearchProcessInstancesResponse\x12e\n" +
 	"\x12GetProcessInstance\x12&.millrace.v1.GetProcessInstanceRequest\x1a'.millrace.v1.GetProcessInstanceResponse\x12q\n" +
@@ -4638,7 +7816,16 @@ const file_millrace_v1_searches_proto_rawDesc = "" +
 	"\x14SearchJournalEntries\x12(.millrace.v1.SearchJournalEntriesRequest\x1a).millrace.v1.SearchJournalEntriesResponse\x12\\\n" +
 	"\x0fSearchUserTasks\x12#.millrace.v1.SearchUserTasksRequest\x1a$.millrace.v1.SearchUserTasksResponse\x12P\n" +
 	"\vGetUserTask\x12\x1f.millrace.v1.GetUserTaskRequest\x1a .millrace.v1.GetUserTaskResponse\x12w\n" +
-	"\x18SearchProcessDefinitions\x12,.millrace.v1.SearchProcessDefinitionsRequest\x1a-.millrace.v1.SearchProcessDefinitionsResponseB\x91\x01\n" +
+	"\x18SearchProcessDefinitions\x12,.millrace.v1.SearchProcessDefinitionsRequest\x1a-.millrace.v1.SearchProcessDefinitionsResponse\x12\\\n" +
+	"\x0fSearchVariables\x12#.millrace.v1.SearchVariablesRequest\x1a$.millrace.v1.SearchVariablesResponse\x12e\n" +
+	"\x12EvaluateExpression\x12&.millrace.v1.EvaluateExpressionRequest\x1a'.millrace.v1.EvaluateExpressionResponse\x12h\n" +
+	"\x13SearchSequenceFlows\x12'.millrace.v1.SearchSequenceFlowsRequest\x1a(.millrace.v1.SearchSequenceFlowsResponse\x12\x8c\x01\n" +
+	"\x1fGetProcessInstanceCallHierarchy\x123.millrace.v1.GetProcessInstanceCallHierarchyRequest\x1a4.millrace.v1.GetProcessInstanceCallHierarchyResponse\x12Y\n" +
+	"\x0eSearchMessages\x12\".millrace.v1.SearchMessagesRequest\x1a#.millrace.v1.SearchMessagesResponse\x12}\n" +
+	"\x1aSearchMessageSubscriptions\x12..millrace.v1.SearchMessageSubscriptionsRequest\x1a/.millrace.v1.SearchMessageSubscriptionsResponse\x12\x9b\x01\n" +
+	"$SearchCorrelatedMessageSubscriptions\x128.millrace.v1.SearchCorrelatedMessageSubscriptionsRequest\x1a9.millrace.v1.SearchCorrelatedMessageSubscriptionsResponse\x12S\n" +
+	"\fSearchTimers\x12 .millrace.v1.SearchTimersRequest\x1a!.millrace.v1.SearchTimersResponse\x12t\n" +
+	"\x17SearchDecisionInstances\x12+.millrace.v1.SearchDecisionInstancesRequest\x1a,.millrace.v1.SearchDecisionInstancesResponseB\x91\x01\n" +
 	"\x0fcom.millrace.v1B\rSearchesProtoP\x01Z\"millrace.dev/clients/go/millracepb\xa2\x02\x03MXX\xaa\x02\vMillrace.V1\xca\x02\vMillrace\\V1\xe2\x02\x17Millrace\\V1\\GPBMetadata\xea\x02\fMillrace::V1b\x06proto3"
 
 var (
@@ -4653,135 +7840,217 @@ func file_millrace_v1_searches_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_searches_proto_rawDescData
 }
 
-var file_millrace_v1_searches_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_millrace_v1_searches_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_millrace_v1_searches_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_millrace_v1_searches_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_millrace_v1_searches_proto_goTypes = []any{
-	(InstanceState)(0),                       // 0: millrace.v1.InstanceState
-	(IncidentState)(0),                       // 1: millrace.v1.IncidentState
-	(JobPhase)(0),                            // 2: millrace.v1.JobPhase
-	(JournalEntryState)(0),                   // 3: millrace.v1.JournalEntryState
-	(UserTaskState)(0),                       // 4: millrace.v1.UserTaskState
-	(*SortField)(nil),                        // 5: millrace.v1.SortField
-	(*ProcessInstanceInfo)(nil),              // 6: millrace.v1.ProcessInstanceInfo
-	(*ProcessInstanceFilter)(nil),            // 7: millrace.v1.ProcessInstanceFilter
-	(*SearchProcessInstancesRequest)(nil),    // 8: millrace.v1.SearchProcessInstancesRequest
-	(*SearchProcessInstancesResponse)(nil),   // 9: millrace.v1.SearchProcessInstancesResponse
-	(*VariableMatch)(nil),                    // 10: millrace.v1.VariableMatch
-	(*GetProcessInstanceRequest)(nil),        // 11: millrace.v1.GetProcessInstanceRequest
-	(*GetProcessInstanceResponse)(nil),       // 12: millrace.v1.GetProcessInstanceResponse
-	(*ElementInstanceInfo)(nil),              // 13: millrace.v1.ElementInstanceInfo
-	(*ElementInstanceFilter)(nil),            // 14: millrace.v1.ElementInstanceFilter
-	(*SearchElementInstancesRequest)(nil),    // 15: millrace.v1.SearchElementInstancesRequest
-	(*SearchElementInstancesResponse)(nil),   // 16: millrace.v1.SearchElementInstancesResponse
-	(*GetVariablesRequest)(nil),              // 17: millrace.v1.GetVariablesRequest
-	(*GetVariablesResponse)(nil),             // 18: millrace.v1.GetVariablesResponse
-	(*IncidentInfo)(nil),                     // 19: millrace.v1.IncidentInfo
-	(*IncidentFilter)(nil),                   // 20: millrace.v1.IncidentFilter
-	(*SearchIncidentsRequest)(nil),           // 21: millrace.v1.SearchIncidentsRequest
-	(*SearchIncidentsResponse)(nil),          // 22: millrace.v1.SearchIncidentsResponse
-	(*JobInfo)(nil),                          // 23: millrace.v1.JobInfo
-	(*JobFilter)(nil),                        // 24: millrace.v1.JobFilter
-	(*SearchJobsRequest)(nil),                // 25: millrace.v1.SearchJobsRequest
-	(*SearchJobsResponse)(nil),               // 26: millrace.v1.SearchJobsResponse
-	(*JobProgressInfo)(nil),                  // 27: millrace.v1.JobProgressInfo
-	(*JobProgressFilter)(nil),                // 28: millrace.v1.JobProgressFilter
-	(*SearchJobProgressRequest)(nil),         // 29: millrace.v1.SearchJobProgressRequest
-	(*SearchJobProgressResponse)(nil),        // 30: millrace.v1.SearchJobProgressResponse
-	(*JobLogInfo)(nil),                       // 31: millrace.v1.JobLogInfo
-	(*JobLogFilter)(nil),                     // 32: millrace.v1.JobLogFilter
-	(*SearchJobLogsRequest)(nil),             // 33: millrace.v1.SearchJobLogsRequest
-	(*SearchJobLogsResponse)(nil),            // 34: millrace.v1.SearchJobLogsResponse
-	(*JournalEntryInfo)(nil),                 // 35: millrace.v1.JournalEntryInfo
-	(*JournalEntryFilter)(nil),               // 36: millrace.v1.JournalEntryFilter
-	(*SearchJournalEntriesRequest)(nil),      // 37: millrace.v1.SearchJournalEntriesRequest
-	(*SearchJournalEntriesResponse)(nil),     // 38: millrace.v1.SearchJournalEntriesResponse
-	(*UserTaskInfo)(nil),                     // 39: millrace.v1.UserTaskInfo
-	(*UserTaskFilter)(nil),                   // 40: millrace.v1.UserTaskFilter
-	(*SearchUserTasksRequest)(nil),           // 41: millrace.v1.SearchUserTasksRequest
-	(*SearchUserTasksResponse)(nil),          // 42: millrace.v1.SearchUserTasksResponse
-	(*GetUserTaskRequest)(nil),               // 43: millrace.v1.GetUserTaskRequest
-	(*GetUserTaskResponse)(nil),              // 44: millrace.v1.GetUserTaskResponse
-	(*ProcessDefinitionInfo)(nil),            // 45: millrace.v1.ProcessDefinitionInfo
-	(*ProcessDefinitionFilter)(nil),          // 46: millrace.v1.ProcessDefinitionFilter
-	(*SearchProcessDefinitionsRequest)(nil),  // 47: millrace.v1.SearchProcessDefinitionsRequest
-	(*SearchProcessDefinitionsResponse)(nil), // 48: millrace.v1.SearchProcessDefinitionsResponse
-	(LogLevel)(0),                            // 49: millrace.v1.LogLevel
-	(EntryKind)(0),                           // 50: millrace.v1.EntryKind
+	(InstanceState)(0),                                   // 0: millrace.v1.InstanceState
+	(IncidentState)(0),                                   // 1: millrace.v1.IncidentState
+	(JobPhase)(0),                                        // 2: millrace.v1.JobPhase
+	(JournalEntryState)(0),                               // 3: millrace.v1.JournalEntryState
+	(UserTaskState)(0),                                   // 4: millrace.v1.UserTaskState
+	(MessageState)(0),                                    // 5: millrace.v1.MessageState
+	(MessageSubscriptionState)(0),                        // 6: millrace.v1.MessageSubscriptionState
+	(DecisionInstanceState)(0),                           // 7: millrace.v1.DecisionInstanceState
+	(*SortField)(nil),                                    // 8: millrace.v1.SortField
+	(*ProcessInstanceInfo)(nil),                          // 9: millrace.v1.ProcessInstanceInfo
+	(*ProcessInstanceFilter)(nil),                        // 10: millrace.v1.ProcessInstanceFilter
+	(*SearchProcessInstancesRequest)(nil),                // 11: millrace.v1.SearchProcessInstancesRequest
+	(*SearchProcessInstancesResponse)(nil),               // 12: millrace.v1.SearchProcessInstancesResponse
+	(*VariableMatch)(nil),                                // 13: millrace.v1.VariableMatch
+	(*GetProcessInstanceRequest)(nil),                    // 14: millrace.v1.GetProcessInstanceRequest
+	(*GetProcessInstanceResponse)(nil),                   // 15: millrace.v1.GetProcessInstanceResponse
+	(*ElementInstanceInfo)(nil),                          // 16: millrace.v1.ElementInstanceInfo
+	(*ElementInstanceFilter)(nil),                        // 17: millrace.v1.ElementInstanceFilter
+	(*SearchElementInstancesRequest)(nil),                // 18: millrace.v1.SearchElementInstancesRequest
+	(*SearchElementInstancesResponse)(nil),               // 19: millrace.v1.SearchElementInstancesResponse
+	(*GetVariablesRequest)(nil),                          // 20: millrace.v1.GetVariablesRequest
+	(*GetVariablesResponse)(nil),                         // 21: millrace.v1.GetVariablesResponse
+	(*IncidentInfo)(nil),                                 // 22: millrace.v1.IncidentInfo
+	(*IncidentFilter)(nil),                               // 23: millrace.v1.IncidentFilter
+	(*SearchIncidentsRequest)(nil),                       // 24: millrace.v1.SearchIncidentsRequest
+	(*SearchIncidentsResponse)(nil),                      // 25: millrace.v1.SearchIncidentsResponse
+	(*JobInfo)(nil),                                      // 26: millrace.v1.JobInfo
+	(*JobFilter)(nil),                                    // 27: millrace.v1.JobFilter
+	(*SearchJobsRequest)(nil),                            // 28: millrace.v1.SearchJobsRequest
+	(*SearchJobsResponse)(nil),                           // 29: millrace.v1.SearchJobsResponse
+	(*JobProgressInfo)(nil),                              // 30: millrace.v1.JobProgressInfo
+	(*JobProgressFilter)(nil),                            // 31: millrace.v1.JobProgressFilter
+	(*SearchJobProgressRequest)(nil),                     // 32: millrace.v1.SearchJobProgressRequest
+	(*SearchJobProgressResponse)(nil),                    // 33: millrace.v1.SearchJobProgressResponse
+	(*JobLogInfo)(nil),                                   // 34: millrace.v1.JobLogInfo
+	(*JobLogFilter)(nil),                                 // 35: millrace.v1.JobLogFilter
+	(*SearchJobLogsRequest)(nil),                         // 36: millrace.v1.SearchJobLogsRequest
+	(*SearchJobLogsResponse)(nil),                        // 37: millrace.v1.SearchJobLogsResponse
+	(*JournalEntryInfo)(nil),                             // 38: millrace.v1.JournalEntryInfo
+	(*JournalEntryFilter)(nil),                           // 39: millrace.v1.JournalEntryFilter
+	(*SearchJournalEntriesRequest)(nil),                  // 40: millrace.v1.SearchJournalEntriesRequest
+	(*SearchJournalEntriesResponse)(nil),                 // 41: millrace.v1.SearchJournalEntriesResponse
+	(*UserTaskInfo)(nil),                                 // 42: millrace.v1.UserTaskInfo
+	(*UserTaskFilter)(nil),                               // 43: millrace.v1.UserTaskFilter
+	(*SearchUserTasksRequest)(nil),                       // 44: millrace.v1.SearchUserTasksRequest
+	(*SearchUserTasksResponse)(nil),                      // 45: millrace.v1.SearchUserTasksResponse
+	(*GetUserTaskRequest)(nil),                           // 46: millrace.v1.GetUserTaskRequest
+	(*GetUserTaskResponse)(nil),                          // 47: millrace.v1.GetUserTaskResponse
+	(*ProcessDefinitionInfo)(nil),                        // 48: millrace.v1.ProcessDefinitionInfo
+	(*ProcessDefinitionFilter)(nil),                      // 49: millrace.v1.ProcessDefinitionFilter
+	(*SearchProcessDefinitionsRequest)(nil),              // 50: millrace.v1.SearchProcessDefinitionsRequest
+	(*SearchProcessDefinitionsResponse)(nil),             // 51: millrace.v1.SearchProcessDefinitionsResponse
+	(*VariableInfo)(nil),                                 // 52: millrace.v1.VariableInfo
+	(*VariableFilter)(nil),                               // 53: millrace.v1.VariableFilter
+	(*SearchVariablesRequest)(nil),                       // 54: millrace.v1.SearchVariablesRequest
+	(*SearchVariablesResponse)(nil),                      // 55: millrace.v1.SearchVariablesResponse
+	(*EvaluateExpressionRequest)(nil),                    // 56: millrace.v1.EvaluateExpressionRequest
+	(*EvaluateExpressionResponse)(nil),                   // 57: millrace.v1.EvaluateExpressionResponse
+	(*SequenceFlowInfo)(nil),                             // 58: millrace.v1.SequenceFlowInfo
+	(*SequenceFlowFilter)(nil),                           // 59: millrace.v1.SequenceFlowFilter
+	(*SearchSequenceFlowsRequest)(nil),                   // 60: millrace.v1.SearchSequenceFlowsRequest
+	(*SearchSequenceFlowsResponse)(nil),                  // 61: millrace.v1.SearchSequenceFlowsResponse
+	(*CallLevel)(nil),                                    // 62: millrace.v1.CallLevel
+	(*GetProcessInstanceCallHierarchyRequest)(nil),       // 63: millrace.v1.GetProcessInstanceCallHierarchyRequest
+	(*GetProcessInstanceCallHierarchyResponse)(nil),      // 64: millrace.v1.GetProcessInstanceCallHierarchyResponse
+	(*MessageInfo)(nil),                                  // 65: millrace.v1.MessageInfo
+	(*MessageFilter)(nil),                                // 66: millrace.v1.MessageFilter
+	(*SearchMessagesRequest)(nil),                        // 67: millrace.v1.SearchMessagesRequest
+	(*SearchMessagesResponse)(nil),                       // 68: millrace.v1.SearchMessagesResponse
+	(*MessageSubscriptionInfo)(nil),                      // 69: millrace.v1.MessageSubscriptionInfo
+	(*MessageSubscriptionFilter)(nil),                    // 70: millrace.v1.MessageSubscriptionFilter
+	(*SearchMessageSubscriptionsRequest)(nil),            // 71: millrace.v1.SearchMessageSubscriptionsRequest
+	(*SearchMessageSubscriptionsResponse)(nil),           // 72: millrace.v1.SearchMessageSubscriptionsResponse
+	(*CorrelationInfo)(nil),                              // 73: millrace.v1.CorrelationInfo
+	(*CorrelationFilter)(nil),                            // 74: millrace.v1.CorrelationFilter
+	(*SearchCorrelatedMessageSubscriptionsRequest)(nil),  // 75: millrace.v1.SearchCorrelatedMessageSubscriptionsRequest
+	(*SearchCorrelatedMessageSubscriptionsResponse)(nil), // 76: millrace.v1.SearchCorrelatedMessageSubscriptionsResponse
+	(*TimerInfo)(nil),                                    // 77: millrace.v1.TimerInfo
+	(*TimerFilter)(nil),                                  // 78: millrace.v1.TimerFilter
+	(*SearchTimersRequest)(nil),                          // 79: millrace.v1.SearchTimersRequest
+	(*SearchTimersResponse)(nil),                         // 80: millrace.v1.SearchTimersResponse
+	(*DecisionInstanceInfo)(nil),                         // 81: millrace.v1.DecisionInstanceInfo
+	(*DecisionInstanceFilter)(nil),                       // 82: millrace.v1.DecisionInstanceFilter
+	(*SearchDecisionInstancesRequest)(nil),               // 83: millrace.v1.SearchDecisionInstancesRequest
+	(*SearchDecisionInstancesResponse)(nil),              // 84: millrace.v1.SearchDecisionInstancesResponse
+	(LogLevel)(0),                                        // 85: millrace.v1.LogLevel
+	(EntryKind)(0),                                       // 86: millrace.v1.EntryKind
 }
 var file_millrace_v1_searches_proto_depIdxs = []int32{
 	0,  // 0: millrace.v1.ProcessInstanceInfo.state:type_name -> millrace.v1.InstanceState
 	0,  // 1: millrace.v1.ProcessInstanceFilter.state:type_name -> millrace.v1.InstanceState
-	10, // 2: millrace.v1.ProcessInstanceFilter.variables:type_name -> millrace.v1.VariableMatch
-	7,  // 3: millrace.v1.SearchProcessInstancesRequest.filter:type_name -> millrace.v1.ProcessInstanceFilter
-	5,  // 4: millrace.v1.SearchProcessInstancesRequest.sort:type_name -> millrace.v1.SortField
-	6,  // 5: millrace.v1.SearchProcessInstancesResponse.items:type_name -> millrace.v1.ProcessInstanceInfo
-	6,  // 6: millrace.v1.GetProcessInstanceResponse.process_instance:type_name -> millrace.v1.ProcessInstanceInfo
+	13, // 2: millrace.v1.ProcessInstanceFilter.variables:type_name -> millrace.v1.VariableMatch
+	10, // 3: millrace.v1.SearchProcessInstancesRequest.filter:type_name -> millrace.v1.ProcessInstanceFilter
+	8,  // 4: millrace.v1.SearchProcessInstancesRequest.sort:type_name -> millrace.v1.SortField
+	9,  // 5: millrace.v1.SearchProcessInstancesResponse.items:type_name -> millrace.v1.ProcessInstanceInfo
+	9,  // 6: millrace.v1.GetProcessInstanceResponse.process_instance:type_name -> millrace.v1.ProcessInstanceInfo
 	0,  // 7: millrace.v1.ElementInstanceInfo.state:type_name -> millrace.v1.InstanceState
 	0,  // 8: millrace.v1.ElementInstanceFilter.state:type_name -> millrace.v1.InstanceState
-	14, // 9: millrace.v1.SearchElementInstancesRequest.filter:type_name -> millrace.v1.ElementInstanceFilter
-	5,  // 10: millrace.v1.SearchElementInstancesRequest.sort:type_name -> millrace.v1.SortField
-	13, // 11: millrace.v1.SearchElementInstancesResponse.items:type_name -> millrace.v1.ElementInstanceInfo
+	17, // 9: millrace.v1.SearchElementInstancesRequest.filter:type_name -> millrace.v1.ElementInstanceFilter
+	8,  // 10: millrace.v1.SearchElementInstancesRequest.sort:type_name -> millrace.v1.SortField
+	16, // 11: millrace.v1.SearchElementInstancesResponse.items:type_name -> millrace.v1.ElementInstanceInfo
 	1,  // 12: millrace.v1.IncidentInfo.state:type_name -> millrace.v1.IncidentState
 	1,  // 13: millrace.v1.IncidentFilter.state:type_name -> millrace.v1.IncidentState
-	20, // 14: millrace.v1.SearchIncidentsRequest.filter:type_name -> millrace.v1.IncidentFilter
-	5,  // 15: millrace.v1.SearchIncidentsRequest.sort:type_name -> millrace.v1.SortField
-	19, // 16: millrace.v1.SearchIncidentsResponse.items:type_name -> millrace.v1.IncidentInfo
+	23, // 14: millrace.v1.SearchIncidentsRequest.filter:type_name -> millrace.v1.IncidentFilter
+	8,  // 15: millrace.v1.SearchIncidentsRequest.sort:type_name -> millrace.v1.SortField
+	22, // 16: millrace.v1.SearchIncidentsResponse.items:type_name -> millrace.v1.IncidentInfo
 	2,  // 17: millrace.v1.JobInfo.phase:type_name -> millrace.v1.JobPhase
 	2,  // 18: millrace.v1.JobFilter.phase:type_name -> millrace.v1.JobPhase
-	24, // 19: millrace.v1.SearchJobsRequest.filter:type_name -> millrace.v1.JobFilter
-	5,  // 20: millrace.v1.SearchJobsRequest.sort:type_name -> millrace.v1.SortField
-	23, // 21: millrace.v1.SearchJobsResponse.items:type_name -> millrace.v1.JobInfo
-	28, // 22: millrace.v1.SearchJobProgressRequest.filter:type_name -> millrace.v1.JobProgressFilter
-	5,  // 23: millrace.v1.SearchJobProgressRequest.sort:type_name -> millrace.v1.SortField
-	27, // 24: millrace.v1.SearchJobProgressResponse.items:type_name -> millrace.v1.JobProgressInfo
-	49, // 25: millrace.v1.JobLogInfo.level:type_name -> millrace.v1.LogLevel
-	32, // 26: millrace.v1.SearchJobLogsRequest.filter:type_name -> millrace.v1.JobLogFilter
-	5,  // 27: millrace.v1.SearchJobLogsRequest.sort:type_name -> millrace.v1.SortField
-	31, // 28: millrace.v1.SearchJobLogsResponse.items:type_name -> millrace.v1.JobLogInfo
-	50, // 29: millrace.v1.JournalEntryInfo.kind:type_name -> millrace.v1.EntryKind
+	27, // 19: millrace.v1.SearchJobsRequest.filter:type_name -> millrace.v1.JobFilter
+	8,  // 20: millrace.v1.SearchJobsRequest.sort:type_name -> millrace.v1.SortField
+	26, // 21: millrace.v1.SearchJobsResponse.items:type_name -> millrace.v1.JobInfo
+	31, // 22: millrace.v1.SearchJobProgressRequest.filter:type_name -> millrace.v1.JobProgressFilter
+	8,  // 23: millrace.v1.SearchJobProgressRequest.sort:type_name -> millrace.v1.SortField
+	30, // 24: millrace.v1.SearchJobProgressResponse.items:type_name -> millrace.v1.JobProgressInfo
+	85, // 25: millrace.v1.JobLogInfo.level:type_name -> millrace.v1.LogLevel
+	35, // 26: millrace.v1.SearchJobLogsRequest.filter:type_name -> millrace.v1.JobLogFilter
+	8,  // 27: millrace.v1.SearchJobLogsRequest.sort:type_name -> millrace.v1.SortField
+	34, // 28: millrace.v1.SearchJobLogsResponse.items:type_name -> millrace.v1.JobLogInfo
+	86, // 29: millrace.v1.JournalEntryInfo.kind:type_name -> millrace.v1.EntryKind
 	3,  // 30: millrace.v1.JournalEntryInfo.state:type_name -> millrace.v1.JournalEntryState
 	3,  // 31: millrace.v1.JournalEntryFilter.state:type_name -> millrace.v1.JournalEntryState
-	36, // 32: millrace.v1.SearchJournalEntriesRequest.filter:type_name -> millrace.v1.JournalEntryFilter
-	5,  // 33: millrace.v1.SearchJournalEntriesRequest.sort:type_name -> millrace.v1.SortField
-	35, // 34: millrace.v1.SearchJournalEntriesResponse.items:type_name -> millrace.v1.JournalEntryInfo
+	39, // 32: millrace.v1.SearchJournalEntriesRequest.filter:type_name -> millrace.v1.JournalEntryFilter
+	8,  // 33: millrace.v1.SearchJournalEntriesRequest.sort:type_name -> millrace.v1.SortField
+	38, // 34: millrace.v1.SearchJournalEntriesResponse.items:type_name -> millrace.v1.JournalEntryInfo
 	4,  // 35: millrace.v1.UserTaskInfo.state:type_name -> millrace.v1.UserTaskState
 	4,  // 36: millrace.v1.UserTaskFilter.state:type_name -> millrace.v1.UserTaskState
-	40, // 37: millrace.v1.SearchUserTasksRequest.filter:type_name -> millrace.v1.UserTaskFilter
-	5,  // 38: millrace.v1.SearchUserTasksRequest.sort:type_name -> millrace.v1.SortField
-	39, // 39: millrace.v1.SearchUserTasksResponse.items:type_name -> millrace.v1.UserTaskInfo
-	39, // 40: millrace.v1.GetUserTaskResponse.user_task:type_name -> millrace.v1.UserTaskInfo
-	46, // 41: millrace.v1.SearchProcessDefinitionsRequest.filter:type_name -> millrace.v1.ProcessDefinitionFilter
-	5,  // 42: millrace.v1.SearchProcessDefinitionsRequest.sort:type_name -> millrace.v1.SortField
-	45, // 43: millrace.v1.SearchProcessDefinitionsResponse.items:type_name -> millrace.v1.ProcessDefinitionInfo
-	8,  // 44: millrace.v1.Searches.SearchProcessInstances:input_type -> millrace.v1.SearchProcessInstancesRequest
-	11, // 45: millrace.v1.Searches.GetProcessInstance:input_type -> millrace.v1.GetProcessInstanceRequest
-	15, // 46: millrace.v1.Searches.SearchElementInstances:input_type -> millrace.v1.SearchElementInstancesRequest
-	17, // 47: millrace.v1.Searches.GetVariables:input_type -> millrace.v1.GetVariablesRequest
-	21, // 48: millrace.v1.Searches.SearchIncidents:input_type -> millrace.v1.SearchIncidentsRequest
-	25, // 49: millrace.v1.Searches.SearchJobs:input_type -> millrace.v1.SearchJobsRequest
-	29, // 50: millrace.v1.Searches.SearchJobProgress:input_type -> millrace.v1.SearchJobProgressRequest
-	33, // 51: millrace.v1.Searches.SearchJobLogs:input_type -> millrace.v1.SearchJobLogsRequest
-	37, // 52: millrace.v1.Searches.SearchJournalEntries:input_type -> millrace.v1.SearchJournalEntriesRequest
-	41, // 53: millrace.v1.Searches.SearchUserTasks:input_type -> millrace.v1.SearchUserTasksRequest
-	43, // 54: millrace.v1.Searches.GetUserTask:input_type -> millrace.v1.GetUserTaskRequest
-	47, // 55: millrace.v1.Searches.SearchProcessDefinitions:input_type -> millrace.v1.SearchProcessDefinitionsRequest
-	9,  // 56: millrace.v1.Searches.SearchProcessInstances:output_type -> millrace.v1.SearchProcessInstancesResponse
-	12, // 57: millrace.v1.Searches.GetProcessInstance:output_type -> millrace.v1.GetProcessInstanceResponse
-	16, // 58: millrace.v1.Searches.SearchElementInstances:output_type -> millrace.v1.SearchElementInstancesResponse
-	18, // 59: millrace.v1.Searches.GetVariables:output_type -> millrace.v1.GetVariablesResponse
-	22, // 60: millrace.v1.Searches.SearchIncidents:output_type -> millrace.v1.SearchIncidentsResponse
-	26, // 61: millrace.v1.Searches.SearchJobs:output_type -> millrace.v1.SearchJobsResponse
-	30, // 62: millrace.v1.Searches.SearchJobProgress:output_type -> millrace.v1.SearchJobProgressResponse
-	34, // 63: millrace.v1.Searches.SearchJobLogs:output_type -> millrace.v1.SearchJobLogsResponse
-	38, // 64: millrace.v1.Searches.SearchJournalEntries:output_type -> millrace.v1.SearchJournalEntriesResponse
-	42, // 65: millrace.v1.Searches.SearchUserTasks:output_type -> millrace.v1.SearchUserTasksResponse
-	44, // 66: millrace.v1.Searches.GetUserTask:output_type -> millrace.v1.GetUserTaskResponse
-	48, // 67: millrace.v1.Searches.SearchProcessDefinitions:output_type -> millrace.v1.SearchProcessDefinitionsResponse
-	56, // [56:68] is the sub-list for method output_type
-	44, // [44:56] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	43, // 37: millrace.v1.SearchUserTasksRequest.filter:type_name -> millrace.v1.UserTaskFilter
+	8,  // 38: millrace.v1.SearchUserTasksRequest.sort:type_name -> millrace.v1.SortField
+	42, // 39: millrace.v1.SearchUserTasksResponse.items:type_name -> millrace.v1.UserTaskInfo
+	42, // 40: millrace.v1.GetUserTaskResponse.user_task:type_name -> millrace.v1.UserTaskInfo
+	49, // 41: millrace.v1.SearchProcessDefinitionsRequest.filter:type_name -> millrace.v1.ProcessDefinitionFilter
+	8,  // 42: millrace.v1.SearchProcessDefinitionsRequest.sort:type_name -> millrace.v1.SortField
+	48, // 43: millrace.v1.SearchProcessDefinitionsResponse.items:type_name -> millrace.v1.ProcessDefinitionInfo
+	53, // 44: millrace.v1.SearchVariablesRequest.filter:type_name -> millrace.v1.VariableFilter
+	8,  // 45: millrace.v1.SearchVariablesRequest.sort:type_name -> millrace.v1.SortField
+	52, // 46: millrace.v1.SearchVariablesResponse.items:type_name -> millrace.v1.VariableInfo
+	59, // 47: millrace.v1.SearchSequenceFlowsRequest.filter:type_name -> millrace.v1.SequenceFlowFilter
+	8,  // 48: millrace.v1.SearchSequenceFlowsRequest.sort:type_name -> millrace.v1.SortField
+	58, // 49: millrace.v1.SearchSequenceFlowsResponse.items:type_name -> millrace.v1.SequenceFlowInfo
+	62, // 50: millrace.v1.GetProcessInstanceCallHierarchyResponse.items:type_name -> millrace.v1.CallLevel
+	5,  // 51: millrace.v1.MessageInfo.state:type_name -> millrace.v1.MessageState
+	5,  // 52: millrace.v1.MessageFilter.state:type_name -> millrace.v1.MessageState
+	66, // 53: millrace.v1.SearchMessagesRequest.filter:type_name -> millrace.v1.MessageFilter
+	8,  // 54: millrace.v1.SearchMessagesRequest.sort:type_name -> millrace.v1.SortField
+	65, // 55: millrace.v1.SearchMessagesResponse.items:type_name -> millrace.v1.MessageInfo
+	6,  // 56: millrace.v1.MessageSubscriptionInfo.message_subscription_state:type_name -> millrace.v1.MessageSubscriptionState
+	6,  // 57: millrace.v1.MessageSubscriptionFilter.message_subscription_state:type_name -> millrace.v1.MessageSubscriptionState
+	70, // 58: millrace.v1.SearchMessageSubscriptionsRequest.filter:type_name -> millrace.v1.MessageSubscriptionFilter
+	8,  // 59: millrace.v1.SearchMessageSubscriptionsRequest.sort:type_name -> millrace.v1.SortField
+	69, // 60: millrace.v1.SearchMessageSubscriptionsResponse.items:type_name -> millrace.v1.MessageSubscriptionInfo
+	74, // 61: millrace.v1.SearchCorrelatedMessageSubscriptionsRequest.filter:type_name -> millrace.v1.CorrelationFilter
+	8,  // 62: millrace.v1.SearchCorrelatedMessageSubscriptionsRequest.sort:type_name -> millrace.v1.SortField
+	73, // 63: millrace.v1.SearchCorrelatedMessageSubscriptionsResponse.items:type_name -> millrace.v1.CorrelationInfo
+	78, // 64: millrace.v1.SearchTimersRequest.filter:type_name -> millrace.v1.TimerFilter
+	8,  // 65: millrace.v1.SearchTimersRequest.sort:type_name -> millrace.v1.SortField
+	77, // 66: millrace.v1.SearchTimersResponse.items:type_name -> millrace.v1.TimerInfo
+	7,  // 67: millrace.v1.DecisionInstanceInfo.state:type_name -> millrace.v1.DecisionInstanceState
+	7,  // 68: millrace.v1.DecisionInstanceFilter.state:type_name -> millrace.v1.DecisionInstanceState
+	82, // 69: millrace.v1.SearchDecisionInstancesRequest.filter:type_name -> millrace.v1.DecisionInstanceFilter
+	8,  // 70: millrace.v1.SearchDecisionInstancesRequest.sort:type_name -> millrace.v1.SortField
+	81, // 71: millrace.v1.SearchDecisionInstancesResponse.items:type_name -> millrace.v1.DecisionInstanceInfo
+	11, // 72: millrace.v1.Searches.SearchProcessInstances:input_type -> millrace.v1.SearchProcessInstancesRequest
+	14, // 73: millrace.v1.Searches.GetProcessInstance:input_type -> millrace.v1.GetProcessInstanceRequest
+	18, // 74: millrace.v1.Searches.SearchElementInstances:input_type -> millrace.v1.SearchElementInstancesRequest
+	20, // 75: millrace.v1.Searches.GetVariables:input_type -> millrace.v1.GetVariablesRequest
+	24, // 76: millrace.v1.Searches.SearchIncidents:input_type -> millrace.v1.SearchIncidentsRequest
+	28, // 77: millrace.v1.Searches.SearchJobs:input_type -> millrace.v1.SearchJobsRequest
+	32, // 78: millrace.v1.Searches.SearchJobProgress:input_type -> millrace.v1.SearchJobProgressRequest
+	36, // 79: millrace.v1.Searches.SearchJobLogs:input_type -> millrace.v1.SearchJobLogsRequest
+	40, // 80: millrace.v1.Searches.SearchJournalEntries:input_type -> millrace.v1.SearchJournalEntriesRequest
+	44, // 81: millrace.v1.Searches.SearchUserTasks:input_type -> millrace.v1.SearchUserTasksRequest
+	46, // 82: millrace.v1.Searches.GetUserTask:input_type -> millrace.v1.GetUserTaskRequest
+	50, // 83: millrace.v1.Searches.SearchProcessDefinitions:input_type -> millrace.v1.SearchProcessDefinitionsRequest
+	54, // 84: millrace.v1.Searches.SearchVariables:input_type -> millrace.v1.SearchVariablesRequest
+	56, // 85: millrace.v1.Searches.EvaluateExpression:input_type -> millrace.v1.EvaluateExpressionRequest
+	60, // 86: millrace.v1.Searches.SearchSequenceFlows:input_type -> millrace.v1.SearchSequenceFlowsRequest
+	63, // 87: millrace.v1.Searches.GetProcessInstanceCallHierarchy:input_type -> millrace.v1.GetProcessInstanceCallHierarchyRequest
+	67, // 88: millrace.v1.Searches.SearchMessages:input_type -> millrace.v1.SearchMessagesRequest
+	71, // 89: millrace.v1.Searches.SearchMessageSubscriptions:input_type -> millrace.v1.SearchMessageSubscriptionsRequest
+	75, // 90: millrace.v1.Searches.SearchCorrelatedMessageSubscriptions:input_type -> millrace.v1.SearchCorrelatedMessageSubscriptionsRequest
+	79, // 91: millrace.v1.Searches.SearchTimers:input_type -> millrace.v1.SearchTimersRequest
+	83, // 92: millrace.v1.Searches.SearchDecisionInstances:input_type -> millrace.v1.SearchDecisionInstancesRequest
+	12, // 93: millrace.v1.Searches.SearchProcessInstances:output_type -> millrace.v1.SearchProcessInstancesResponse
+	15, // 94: millrace.v1.Searches.GetProcessInstance:output_type -> millrace.v1.GetProcessInstanceResponse
+	19, // 95: millrace.v1.Searches.SearchElementInstances:output_type -> millrace.v1.SearchElementInstancesResponse
+	21, // 96: millrace.v1.Searches.GetVariables:output_type -> millrace.v1.GetVariablesResponse
+	25, // 97: millrace.v1.Searches.SearchIncidents:output_type -> millrace.v1.SearchIncidentsResponse
+	29, // 98: millrace.v1.Searches.SearchJobs:output_type -> millrace.v1.SearchJobsResponse
+	33, // 99: millrace.v1.Searches.SearchJobProgress:output_type -> millrace.v1.SearchJobProgressResponse
+	37, // 100: millrace.v1.Searches.SearchJobLogs:output_type -> millrace.v1.SearchJobLogsResponse
+	41, // 101: millrace.v1.Searches.SearchJournalEntries:output_type -> millrace.v1.SearchJournalEntriesResponse
+	45, // 102: millrace.v1.Searches.SearchUserTasks:output_type -> millrace.v1.SearchUserTasksResponse
+	47, // 103: millrace.v1.Searches.GetUserTask:output_type -> millrace.v1.GetUserTaskResponse
+	51, // 104: millrace.v1.Searches.SearchProcessDefinitions:output_type -> millrace.v1.SearchProcessDefinitionsResponse
+	55, // 105: millrace.v1.Searches.SearchVariables:output_type -> millrace.v1.SearchVariablesResponse
+	57, // 106: millrace.v1.Searches.EvaluateExpression:output_type -> millrace.v1.EvaluateExpressionResponse
+	61, // 107: millrace.v1.Searches.SearchSequenceFlows:output_type -> millrace.v1.SearchSequenceFlowsResponse
+	64, // 108: millrace.v1.Searches.GetProcessInstanceCallHierarchy:output_type -> millrace.v1.GetProcessInstanceCallHierarchyResponse
+	68, // 109: millrace.v1.Searches.SearchMessages:output_type -> millrace.v1.SearchMessagesResponse
+	72, // 110: millrace.v1.Searches.SearchMessageSubscriptions:output_type -> millrace.v1.SearchMessageSubscriptionsResponse
+	76, // 111: millrace.v1.Searches.SearchCorrelatedMessageSubscriptions:output_type -> millrace.v1.SearchCorrelatedMessageSubscriptionsResponse
+	80, // 112: millrace.v1.Searches.SearchTimers:output_type -> millrace.v1.SearchTimersResponse
+	84, // 113: millrace.v1.Searches.SearchDecisionInstances:output_type -> millrace.v1.SearchDecisionInstancesResponse
+	93, // [93:114] is the sub-list for method output_type
+	72, // [72:93] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_searches_proto_init() }
@@ -4808,6 +8077,19 @@ func file_millrace_v1_searches_proto_init() {
 	file_millrace_v1_searches_proto_msgTypes[35].OneofWrappers = []any{}
 	file_millrace_v1_searches_proto_msgTypes[40].OneofWrappers = []any{}
 	file_millrace_v1_searches_proto_msgTypes[41].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[45].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[48].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[51].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[57].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[58].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[61].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[62].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[65].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[66].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[69].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[70].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[73].OneofWrappers = []any{}
+	file_millrace_v1_searches_proto_msgTypes[74].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: registry.Types,
@@ -4815,8 +8097,8 @@ func file_millrace_v1_searches_proto_init() {
 			FileRegistry:  registry.Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_searches_proto_rawDesc), len(file_millrace_v1_searches_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   44,
+			NumEnums:      8,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,18 +21,27 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Searches_SearchProcessInstances_FullMethodName   = "/millrace.v1.Searches/SearchProcessInstances"
-	Searches_GetProcessInstance_FullMethodName       = "/millrace.v1.Searches/GetProcessInstance"
-	Searches_SearchElementInstances_FullMethodName   = "/millrace.v1.Searches/SearchElementInstances"
-	Searches_GetVariables_FullMethodName             = "/millrace.v1.Searches/GetVariables"
-	Searches_SearchIncidents_FullMethodName          = "/millrace.v1.Searches/SearchIncidents"
-	Searches_SearchJobs_FullMethodName               = "/millrace.v1.Searches/SearchJobs"
-	Searches_SearchJobProgress_FullMethodName        = "/millrace.v1.Searches/SearchJobProgress"
-	Searches_SearchJobLogs_FullMethodName            = "/millrace.v1.Searches/SearchJobLogs"
-	Searches_SearchJournalEntries_FullMethodName     = "/millrace.v1.Searches/SearchJournalEntries"
-	Searches_SearchUserTasks_FullMethodName          = "/millrace.v1.Searches/SearchUserTasks"
-	Searches_GetUserTask_FullMethodName              = "/millrace.v1.Searches/GetUserTask"
-	Searches_SearchProcessDefinitions_FullMethodName = "/millrace.v1.Searches/SearchProcessDefinitions"
+	Searches_SearchProcessInstances_FullMethodName               = "/millrace.v1.Searches/SearchProcessInstances"
+	Searches_GetProcessInstance_FullMethodName                   = "/millrace.v1.Searches/GetProcessInstance"
+	Searches_SearchElementInstances_FullMethodName               = "/millrace.v1.Searches/SearchElementInstances"
+	Searches_GetVariables_FullMethodName                         = "/millrace.v1.Searches/GetVariables"
+	Searches_SearchIncidents_FullMethodName                      = "/millrace.v1.Searches/SearchIncidents"
+	Searches_SearchJobs_FullMethodName                           = "/millrace.v1.Searches/SearchJobs"
+	Searches_SearchJobProgress_FullMethodName                    = "/millrace.v1.Searches/SearchJobProgress"
+	Searches_SearchJobLogs_FullMethodName                        = "/millrace.v1.Searches/SearchJobLogs"
+	Searches_SearchJournalEntries_FullMethodName                 = "/millrace.v1.Searches/SearchJournalEntries"
+	Searches_SearchUserTasks_FullMethodName                      = "/millrace.v1.Searches/SearchUserTasks"
+	Searches_GetUserTask_FullMethodName                          = "/millrace.v1.Searches/GetUserTask"
+	Searches_SearchProcessDefinitions_FullMethodName             = "/millrace.v1.Searches/SearchProcessDefinitions"
+	Searches_SearchVariables_FullMethodName                      = "/millrace.v1.Searches/SearchVariables"
+	Searches_EvaluateExpression_FullMethodName                   = "/millrace.v1.Searches/EvaluateExpression"
+	Searches_SearchSequenceFlows_FullMethodName                  = "/millrace.v1.Searches/SearchSequenceFlows"
+	Searches_GetProcessInstanceCallHierarchy_FullMethodName      = "/millrace.v1.Searches/GetProcessInstanceCallHierarchy"
+	Searches_SearchMessages_FullMethodName                       = "/millrace.v1.Searches/SearchMessages"
+	Searches_SearchMessageSubscriptions_FullMethodName           = "/millrace.v1.Searches/SearchMessageSubscriptions"
+	Searches_SearchCorrelatedMessageSubscriptions_FullMethodName = "/millrace.v1.Searches/SearchCorrelatedMessageSubscriptions"
+	Searches_SearchTimers_FullMethodName                         = "/millrace.v1.Searches/SearchTimers"
+	Searches_SearchDecisionInstances_FullMethodName              = "/millrace.v1.Searches/SearchDecisionInstances"
 )
 
 // SearchesClient is the client API for Searches service.
@@ -76,6 +85,28 @@ type SearchesClient interface {
 	GetUserTask(ctx context.Context, in *GetUserTaskRequest, opts ...grpc.CallOption) (*GetUserTaskResponse, error)
 	// Searches the versions of deployed processes.
 	SearchProcessDefinitions(ctx context.Context, in *SearchProcessDefinitionsRequest, opts ...grpc.CallOption) (*SearchProcessDefinitionsResponse, error)
+	// Searches variables across scopes and instances.
+	SearchVariables(ctx context.Context, in *SearchVariablesRequest, opts ...grpc.CallOption) (*SearchVariablesResponse, error)
+	// Evaluates a FEEL expression as a model would.
+	//
+	// Errors: INVALID_ARGUMENT when it is malformed or fails.
+	EvaluateExpression(ctx context.Context, in *EvaluateExpressionRequest, opts ...grpc.CallOption) (*EvaluateExpressionResponse, error)
+	// Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+	SearchSequenceFlows(ctx context.Context, in *SearchSequenceFlowsRequest, opts ...grpc.CallOption) (*SearchSequenceFlowsResponse, error)
+	// Gets the chain of calls that has led to a process instance.
+	//
+	// Errors: NOT_FOUND.
+	GetProcessInstanceCallHierarchy(ctx context.Context, in *GetProcessInstanceCallHierarchyRequest, opts ...grpc.CallOption) (*GetProcessInstanceCallHierarchyResponse, error)
+	// Searches published messages. They belong to no process, so a caller who is limited to some processes sees none.
+	SearchMessages(ctx context.Context, in *SearchMessagesRequest, opts ...grpc.CallOption) (*SearchMessagesResponse, error)
+	// Searches the elements that wait, or have waited, for a message.
+	SearchMessageSubscriptions(ctx context.Context, in *SearchMessageSubscriptionsRequest, opts ...grpc.CallOption) (*SearchMessageSubscriptionsResponse, error)
+	// Searches which messages have reached which elements.
+	SearchCorrelatedMessageSubscriptions(ctx context.Context, in *SearchCorrelatedMessageSubscriptionsRequest, opts ...grpc.CallOption) (*SearchCorrelatedMessageSubscriptionsResponse, error)
+	// Searches the timers that instances and start events wait for.
+	SearchTimers(ctx context.Context, in *SearchTimersRequest, opts ...grpc.CallOption) (*SearchTimersResponse, error)
+	// Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+	SearchDecisionInstances(ctx context.Context, in *SearchDecisionInstancesRequest, opts ...grpc.CallOption) (*SearchDecisionInstancesResponse, error)
 }
 
 type searchesClient struct {
@@ -206,6 +237,96 @@ func (c *searchesClient) SearchProcessDefinitions(ctx context.Context, in *Searc
 	return out, nil
 }
 
+func (c *searchesClient) SearchVariables(ctx context.Context, in *SearchVariablesRequest, opts ...grpc.CallOption) (*SearchVariablesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchVariablesResponse)
+	err := c.cc.Invoke(ctx, Searches_SearchVariables_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) EvaluateExpression(ctx context.Context, in *EvaluateExpressionRequest, opts ...grpc.CallOption) (*EvaluateExpressionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(EvaluateExpressionResponse)
+	err := c.cc.Invoke(ctx, Searches_EvaluateExpression_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) SearchSequenceFlows(ctx context.Context, in *SearchSequenceFlowsRequest, opts ...grpc.CallOption) (*SearchSequenceFlowsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchSequenceFlowsResponse)
+	err := c.cc.Invoke(ctx, Searches_SearchSequenceFlows_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) GetProcessInstanceCallHierarchy(ctx context.Context, in *GetProcessInstanceCallHierarchyRequest, opts ...grpc.CallOption) (*GetProcessInstanceCallHierarchyResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetProcessInstanceCallHierarchyResponse)
+	err := c.cc.Invoke(ctx, Searches_GetProcessInstanceCallHierarchy_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) SearchMessages(ctx context.Context, in *SearchMessagesRequest, opts ...grpc.CallOption) (*SearchMessagesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchMessagesResponse)
+	err := c.cc.Invoke(ctx, Searches_SearchMessages_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) SearchMessageSubscriptions(ctx context.Context, in *SearchMessageSubscriptionsRequest, opts ...grpc.CallOption) (*SearchMessageSubscriptionsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchMessageSubscriptionsResponse)
+	err := c.cc.Invoke(ctx, Searches_SearchMessageSubscriptions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) SearchCorrelatedMessageSubscriptions(ctx context.Context, in *SearchCorrelatedMessageSubscriptionsRequest, opts ...grpc.CallOption) (*SearchCorrelatedMessageSubscriptionsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchCorrelatedMessageSubscriptionsResponse)
+	err := c.cc.Invoke(ctx, Searches_SearchCorrelatedMessageSubscriptions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) SearchTimers(ctx context.Context, in *SearchTimersRequest, opts ...grpc.CallOption) (*SearchTimersResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchTimersResponse)
+	err := c.cc.Invoke(ctx, Searches_SearchTimers_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *searchesClient) SearchDecisionInstances(ctx context.Context, in *SearchDecisionInstancesRequest, opts ...grpc.CallOption) (*SearchDecisionInstancesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SearchDecisionInstancesResponse)
+	err := c.cc.Invoke(ctx, Searches_SearchDecisionInstances_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // SearchesServer is the server API for Searches service.
 // All implementations must embed UnimplementedSearchesServer
 // for forward compatibility.
@@ -247,6 +368,28 @@ type SearchesServer interface {
 	GetUserTask(context.Context, *GetUserTaskRequest) (*GetUserTaskResponse, error)
 	// Searches the versions of deployed processes.
 	SearchProcessDefinitions(context.Context, *SearchProcessDefinitionsRequest) (*SearchProcessDefinitionsResponse, error)
+	// Searches variables across scopes and instances.
+	SearchVariables(context.Context, *SearchVariablesRequest) (*SearchVariablesResponse, error)
+	// Evaluates a FEEL expression as a model would.
+	//
+	// Errors: INVALID_ARGUMENT when it is malformed or fails.
+	EvaluateExpression(context.Context, *EvaluateExpressionRequest) (*EvaluateExpressionResponse, error)
+	// Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+	SearchSequenceFlows(context.Context, *SearchSequenceFlowsRequest) (*SearchSequenceFlowsResponse, error)
+	// Gets the chain of calls that has led to a process instance.
+	//
+	// Errors: NOT_FOUND.
+	GetProcessInstanceCallHierarchy(context.Context, *GetProcessInstanceCallHierarchyRequest) (*GetProcessInstanceCallHierarchyResponse, error)
+	// Searches published messages. They belong to no process, so a caller who is limited to some processes sees none.
+	SearchMessages(context.Context, *SearchMessagesRequest) (*SearchMessagesResponse, error)
+	// Searches the elements that wait, or have waited, for a message.
+	SearchMessageSubscriptions(context.Context, *SearchMessageSubscriptionsRequest) (*SearchMessageSubscriptionsResponse, error)
+	// Searches which messages have reached which elements.
+	SearchCorrelatedMessageSubscriptions(context.Context, *SearchCorrelatedMessageSubscriptionsRequest) (*SearchCorrelatedMessageSubscriptionsResponse, error)
+	// Searches the timers that instances and start events wait for.
+	SearchTimers(context.Context, *SearchTimersRequest) (*SearchTimersResponse, error)
+	// Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+	SearchDecisionInstances(context.Context, *SearchDecisionInstancesRequest) (*SearchDecisionInstancesResponse, error)
 	mustEmbedUnimplementedSearchesServer()
 }
 
@@ -292,6 +435,33 @@ func (UnimplementedSearchesServer) GetUserTask(context.Context, *GetUserTaskRequ
 }
 func (UnimplementedSearchesServer) SearchProcessDefinitions(context.Context, *SearchProcessDefinitionsRequest) (*SearchProcessDefinitionsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SearchProcessDefinitions not implemented")
+}
+func (UnimplementedSearchesServer) SearchVariables(context.Context, *SearchVariablesRequest) (*SearchVariablesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SearchVariables not implemented")
+}
+func (UnimplementedSearchesServer) EvaluateExpression(context.Context, *EvaluateExpressionRequest) (*EvaluateExpressionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method EvaluateExpression not implemented")
+}
+func (UnimplementedSearchesServer) SearchSequenceFlows(context.Context, *SearchSequenceFlowsRequest) (*SearchSequenceFlowsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SearchSequenceFlows not implemented")
+}
+func (UnimplementedSearchesServer) GetProcessInstanceCallHierarchy(context.Context, *GetProcessInstanceCallHierarchyRequest) (*GetProcessInstanceCallHierarchyResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetProcessInstanceCallHierarchy not implemented")
+}
+func (UnimplementedSearchesServer) SearchMessages(context.Context, *SearchMessagesRequest) (*SearchMessagesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SearchMessages not implemented")
+}
+func (UnimplementedSearchesServer) SearchMessageSubscriptions(context.Context, *SearchMessageSubscriptionsRequest) (*SearchMessageSubscriptionsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SearchMessageSubscriptions not implemented")
+}
+func (UnimplementedSearchesServer) SearchCorrelatedMessageSubscriptions(context.Context, *SearchCorrelatedMessageSubscriptionsRequest) (*SearchCorrelatedMessageSubscriptionsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SearchCorrelatedMessageSubscriptions not implemented")
+}
+func (UnimplementedSearchesServer) SearchTimers(context.Context, *SearchTimersRequest) (*SearchTimersResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SearchTimers not implemented")
+}
+func (UnimplementedSearchesServer) SearchDecisionInstances(context.Context, *SearchDecisionInstancesRequest) (*SearchDecisionInstancesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SearchDecisionInstances not implemented")
 }
 func (UnimplementedSearchesServer) mustEmbedUnimplementedSearchesServer() {}
 func (UnimplementedSearchesServer) testEmbeddedByValue()                  {}
@@ -530,6 +700,168 @@ func _Searches_SearchProcessDefinitions_Handler(srv interface{}, ctx context.Con
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Searches_SearchVariables_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchVariablesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).SearchVariables(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_SearchVariables_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).SearchVariables(ctx, req.(*SearchVariablesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_EvaluateExpression_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EvaluateExpressionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).EvaluateExpression(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_EvaluateExpression_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).EvaluateExpression(ctx, req.(*EvaluateExpressionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_SearchSequenceFlows_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchSequenceFlowsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).SearchSequenceFlows(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_SearchSequenceFlows_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).SearchSequenceFlows(ctx, req.(*SearchSequenceFlowsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_GetProcessInstanceCallHierarchy_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetProcessInstanceCallHierarchyRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).GetProcessInstanceCallHierarchy(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_GetProcessInstanceCallHierarchy_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).GetProcessInstanceCallHierarchy(ctx, req.(*GetProcessInstanceCallHierarchyRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_SearchMessages_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchMessagesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).SearchMessages(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_SearchMessages_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).SearchMessages(ctx, req.(*SearchMessagesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_SearchMessageSubscriptions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchMessageSubscriptionsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).SearchMessageSubscriptions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_SearchMessageSubscriptions_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).SearchMessageSubscriptions(ctx, req.(*SearchMessageSubscriptionsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_SearchCorrelatedMessageSubscriptions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchCorrelatedMessageSubscriptionsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).SearchCorrelatedMessageSubscriptions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_SearchCorrelatedMessageSubscriptions_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).SearchCorrelatedMessageSubscriptions(ctx, req.(*SearchCorrelatedMessageSubscriptionsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_SearchTimers_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchTimersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).SearchTimers(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_SearchTimers_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).SearchTimers(ctx, req.(*SearchTimersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Searches_SearchDecisionInstances_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SearchDecisionInstancesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SearchesServer).SearchDecisionInstances(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Searches_SearchDecisionInstances_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SearchesServer).SearchDecisionInstances(ctx, req.(*SearchDecisionInstancesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Searches_ServiceDesc is the grpc.ServiceDesc for Searches service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -584,6 +916,42 @@ var Searches_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SearchProcessDefinitions",
 			Handler:    _Searches_SearchProcessDefinitions_Handler,
+		},
+		{
+			MethodName: "SearchVariables",
+			Handler:    _Searches_SearchVariables_Handler,
+		},
+		{
+			MethodName: "EvaluateExpression",
+			Handler:    _Searches_EvaluateExpression_Handler,
+		},
+		{
+			MethodName: "SearchSequenceFlows",
+			Handler:    _Searches_SearchSequenceFlows_Handler,
+		},
+		{
+			MethodName: "GetProcessInstanceCallHierarchy",
+			Handler:    _Searches_GetProcessInstanceCallHierarchy_Handler,
+		},
+		{
+			MethodName: "SearchMessages",
+			Handler:    _Searches_SearchMessages_Handler,
+		},
+		{
+			MethodName: "SearchMessageSubscriptions",
+			Handler:    _Searches_SearchMessageSubscriptions_Handler,
+		},
+		{
+			MethodName: "SearchCorrelatedMessageSubscriptions",
+			Handler:    _Searches_SearchCorrelatedMessageSubscriptions_Handler,
+		},
+		{
+			MethodName: "SearchTimers",
+			Handler:    _Searches_SearchTimers_Handler,
+		},
+		{
+			MethodName: "SearchDecisionInstances",
+			Handler:    _Searches_SearchDecisionInstances_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

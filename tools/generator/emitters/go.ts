@@ -1,5 +1,5 @@
 /** Writes Go's package `api`. Its hand-written part is clients/go/api/client.go and convert.go. */
-import type { Call, Emitter, Enum, Message, OutputFile } from '../model.ts';
+import type { Call, Emitter, Enum, Field, Message, OutputFile } from '../model.ts';
 import { camel, GENERATED } from '../text.ts';
 import { enumTable, reader, writer } from './go/conversions.ts';
 import { typeOf } from './go/fields.ts';
@@ -35,20 +35,25 @@ function file(path: string, declarations: readonly (readonly string[])[]): Outpu
   return { path, content: `${spaced([[`// ${GENERATED}`], [`package ${path.split('/')[0]}`], ...imports, ...declarations]).join('\n')}\n` };
 }
 
-function method({ name, doc, path, request, response, requestId, wait }: Call): string[] {
+function method({ name, doc, path, request, response, requestId, batch, wait }: Call): string[] {
   const result = exported(response.name);
-  const id = requestId && wireField(requestId.wireName);
   const waited = wait ? `waitOf(w.Get${wireField(wait.field.wireName)}(), ${wait.defaultMs})` : '0';
   return [
     ...docComment(exported(name), doc, true),
     ...block(`func (client Client) ${exported(name)}(ctx context.Context, request ${exported(request.name)}) (${result}, error) {`, [
       'c := client.converter(ctx)',
       `w, answer := request.toWire(c), &${wireType(response.wire)}{}`,
-      ...(id ? block(`if w.Get${id}() == "" {`, [`w.${id} = ${requestId.hasPresence ? 'Ptr(rand.Text())' : 'rand.Text()'}`]) : []),
+      ...(requestId ? fillId('w', requestId) : []),
+      ...(batch ? block(`for _, item := range w.${wireField(batch.items.wireName)} {`, fillId('item', batch.requestId)) : []),
       ...block(`if err := c.call("${path}", w, answer, ${waited}); err != nil {`, [`return ${result}{}, err`]),
       `return ${camel(response.name)}From(c, answer), nil`,
     ]),
   ];
+}
+
+function fillId(holder: string, { wireName, hasPresence }: Field): string[] {
+  const id = wireField(wireName);
+  return block(`if ${holder}.Get${id}() == "" {`, [`${holder}.${id} = ${hasPresence ? 'Ptr(rand.Text())' : 'rand.Text()'}`]);
 }
 
 function iterator({ name, request, response, pages }: Call): string[][] {

@@ -1,5 +1,5 @@
 /** Writes the package dev.millrace.api. Its code calls the hand-written class ApiCalls. */
-import type { Call, Emitter } from '../model.ts';
+import type { Call, Emitter, Field } from '../model.ts';
 import { accessor, block, javadoc, javaFile, memberName, spaced, wireClass } from './java/source.ts';
 import { enumClass, messageClass } from './java/types.ts';
 import { javaValue } from './java/values.ts';
@@ -33,14 +33,13 @@ function apiClass(calls: readonly Call[]): string[] {
 }
 
 function methods(call: Call): string[][] {
-  const { requestId, wait, pages, response } = call;
+  const { requestId, batch, wait, pages, response } = call;
   const name = memberName(call.name);
   const prepare = [
     `var method = ${wireClass(call.service)}Grpc.get${call.wireName}Method();`,
     'var wire = request.toWire(calls);',
-    ...(requestId
-      ? block(`if (wire.get${accessor(requestId)}().isEmpty())`, [`wire.set${accessor(requestId)}(UUID.randomUUID().toString());`])
-      : []),
+    ...(requestId ? fillId('wire', requestId) : []),
+    ...(batch ? block(`for (var item : wire.get${accessor(batch.items)}BuilderList())`, fillId('item', batch.requestId)) : []),
   ];
   const sent = (wire: string): string =>
     wait
@@ -63,6 +62,10 @@ function methods(call: Call): string[][] {
       `    page -> new ${response.name}(page, calls).${memberName(pages.items.name)}());`,
     ]),
   ];
+}
+
+function fillId(holder: string, id: Field): string[] {
+  return block(`if (${holder}.get${accessor(id)}().isEmpty())`, [`${holder}.set${accessor(id)}(UUID.randomUUID().toString());`]);
 }
 
 /** `head`: the result's type and the method's name. */

@@ -1,5 +1,5 @@
 /** Writes the module `api` of the Rust crate. Its hand-written part is in clients/rust/src/api. */
-import type { Call, Emitter } from '../model.ts';
+import type { Call, Emitter, Field } from '../model.ts';
 import { GENERATED, prefixed, snake } from '../text.ts';
 import { conversions } from './rust/conversions.ts';
 import { block, docOf, identifier, itemType, wireType } from './rust/syntax.ts';
@@ -37,23 +37,30 @@ function file(name: string, lines: readonly string[]) {
 }
 
 function methodOf(call: Call): string[] {
-  const { request, response, requestId, wait } = call;
+  const { request, response, requestId, batch, wait } = call;
   const rpc = [
     `Rpc::new("${call.path}")`,
     call.idempotent ? '.idempotent()' : '',
     CARRIES_TRACE.test(call.name) ? '.carrying_trace()' : '',
-    requestId ? `.with_id(&mut request.${requestId.name}${requestId.hasPresence ? '.get_or_insert_default()' : ''})` : '',
+    requestId ? withId('request', requestId) : '',
     wait ? `.waiting(request.${identifier(wait.field.name)}, ${wait.defaultMs})` : '',
   ];
-  const parameter = `${requestId ? 'mut ' : ''}request: ${request.name}`;
+  const parameter = `${requestId || batch ? 'mut ' : ''}request: ${request.name}`;
   return [
     '',
     ...docOf(call.doc),
     ...block(`pub async fn ${snake(call.name)}(self, ${parameter}) -> Result<${response.name}, Error>`, [
       `let rpc = ${rpc.join('')};`,
+      ...(batch
+        ? [`let rpc = request.${identifier(batch.items.name)}.iter_mut().fold(rpc, |rpc, item| rpc${withId('item', batch.requestId)});`]
+        : []),
       `self.send::<${wireType(request.wire)}, ${wireType(response.wire)}, _>(rpc, request).await`,
     ]),
   ];
+}
+
+function withId(holder: string, { name, hasPresence }: Field): string {
+  return `.with_id(&mut ${holder}.${name}${hasPresence ? '.get_or_insert_default()' : ''})`;
 }
 
 function pagerOf({ name, request, pages }: Call): string[] {

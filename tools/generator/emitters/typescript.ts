@@ -177,12 +177,13 @@ function conversionOf(type: FieldType): string {
 }
 
 function callShapeOf(call: Call): string {
-  const { wait } = call;
+  const { wait, batch } = call;
   const parts = [
     `method: ${call.service.path.join()}Service.${camel(call.wireName)}`,
     `request: ${call.request.name}`,
     `response: ${call.response.name}`,
-    `idempotent: ${call.requestId === undefined ? call.idempotent : "'byRequestId'"}`,
+    `idempotent: ${(call.requestId ?? batch) === undefined ? call.idempotent : "'byRequestId'"}`,
+    ...(batch === undefined ? [] : [`batch: '${camel(batch.items.name)}'`]),
     ...(wait === undefined ? [] : [`wait: { wireName: '${camel(wait.field.wireName)}', defaultMs: ${wait.defaultMs} }`]),
     ...(hasTrailer(call) ? ['hasTrailer: true'] : []),
   ];

@@ -59,6 +59,7 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
     requests: assembly.get('member').requests,
     firstPartitionCount: config.partitions,
     clockControl: controlledClock,
+    timeZone: config.timeZone,
     isMultiTenant: config.multiTenancy === 'on',
     readModel: () => assembly.find('readModel'),
     otherClusters: () => assembly.get('fleetLink').moved.channels(),
@@ -75,18 +76,16 @@ function openGrpcPort(assembly: Assembly): Promise<Gateway> {
  * broker is useful without it.
  */
 export async function openRestPort(assembly: Assembly, context: ServiceContext): Promise<Rest> {
-  const { config, platform, log } = assembly.environment;
+  const { config, log } = assembly.environment;
   const link = assembly.find('fleetLink');
   const open = (port: number): Promise<Rest> =>
     openRest({
       host: config.host,
       port,
-      timeZone: config.timeZone,
       traceUrl: config.traceUrl,
       gateway: context,
       readModel: assembly.find('readModel'),
       otherClusters: link && (() => link.moved.channels()),
-      random: () => platform.random.fraction(),
       log,
       tls: tlsOf(config),
       access: assembly.find('access'),

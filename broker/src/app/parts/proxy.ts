@@ -27,7 +27,18 @@ export function proxyService(assembly: Assembly): void {
     throw new SettingError('a proxy needs --clusters: the address of a gateway of each cluster, such as a:26500,b:26500');
   const { clock, timers, random } = platform;
   const isMultiTenant = config.multiTenancy === 'on';
-  const proxy = openProxyService({ clock, timers, random, log, openChannel, site, silenceMs, isMultiTenant, seeds: clusters.map(seedOf) });
+  const proxy = openProxyService({
+    clock,
+    timers,
+    random,
+    log,
+    openChannel,
+    site,
+    silenceMs,
+    isMultiTenant,
+    timeZone: config.timeZone,
+    seeds: clusters.map(seedOf),
+  });
   assembly.provide('proxy', proxy);
   assembly.provide('readModel', proxy.readModel);
   assembly.reportHealth(() => components(assembly, proxy.context.clusters));

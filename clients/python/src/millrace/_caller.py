@@ -67,6 +67,8 @@ class Call(Generic[R]):
     is_idempotent: bool = False
     request_id: str | None = None
     """The field that gets a random id if it is empty."""
+    batch: str | None = None
+    """The list whose items have that field, if the request itself has none."""
     wait: tuple[str, int] | None = None
     """The field that is added to the deadline, and the milliseconds for which its 0 stands."""
 
@@ -170,8 +172,9 @@ class Caller:
         for holder, one, value, command in request.variables:
             coded = await encoded(value, self._codec, connection, command.tenant(), *command.keys)
             _store(holder, one, dump_variables(coded))
-        if call.request_id is not None and not getattr(wire, call.request_id):
-            setattr(wire, call.request_id, str(uuid.uuid4()))
+        for item in [wire] if call.batch is None else getattr(wire, call.batch):
+            if call.request_id is not None and not getattr(item, call.request_id):
+                setattr(item, call.request_id, str(uuid.uuid4()))
         wait_ms = 0 if call.wait is None else getattr(wire, call.wait[0]) or call.wait[1]
         answer = await connection.call(
             call.method, wire, is_idempotent=call.is_idempotent, wait=max(0, wait_ms) / 1_000

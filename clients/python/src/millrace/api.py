@@ -20,9 +20,11 @@ from millrace._contract.millrace.v1 import commands_pb2
 from millrace._contract.millrace.v1 import jobs_pb2
 from millrace._contract.millrace.v1 import limits_pb2
 from millrace._contract.millrace.v1 import progress_pb2
+from millrace._contract.millrace.v1 import resources_pb2
 from millrace._contract.millrace.v1 import runs_pb2
 from millrace._contract.millrace.v1 import schedules_pb2
 from millrace._contract.millrace.v1 import searches_pb2
+from millrace._contract.millrace.v1 import statistics_pb2
 from millrace._contract.millrace.v1 import suspensions_pb2
 from millrace._contract.millrace.v1 import workers_pb2
 
@@ -45,12 +47,22 @@ __all__ = [
     "BatchType",
     "BroadcastSignalResponse",
     "BrokerInfo",
+    "CallLevel",
     "CancelRunResponse",
     "CancelRunsResponse",
     "ClaimUserTaskResponse",
     "CompleteUserTaskResponse",
     "ConnectedWorker",
     "CorrelateMessageResponse",
+    "CorrelationFilter",
+    "CorrelationInfo",
+    "CountElementInstancesResponse",
+    "CountIncidentsResponse",
+    "CountJobEventsResponse",
+    "CountMessageSubscriptionsResponse",
+    "CountOpenJobsResponse",
+    "CountOverTimeResponse",
+    "CountProcessInstancesResponse",
     "CountRunsResponse",
     "CreateBatchOperationResponse",
     "CreateProcessInstanceOnceRequest",
@@ -60,12 +72,21 @@ __all__ = [
     "CreateProcessInstanceWithResultResponse",
     "CreateProcessInstancesResponse",
     "CreateProcessInstancesResult",
+    "DecisionDefinitionFilter",
+    "DecisionDefinitionInfo",
+    "DecisionInstanceFilter",
+    "DecisionInstanceInfo",
+    "DecisionInstanceState",
     "DecisionMetadata",
+    "DecisionRequirementsFilter",
+    "DecisionRequirementsInfo",
     "DecisionRequirementsMetadata",
     "DeleteResourceResponse",
     "DeployResourceResponse",
     "Deployment",
     "DeploymentWarning",
+    "DurationQuantiles",
+    "ElementCounts",
     "ElementInstanceFilter",
     "ElementInstanceInfo",
     "ElementMapping",
@@ -78,25 +99,34 @@ __all__ = [
     "EvaluateConditionalRequest",
     "EvaluateConditionalResponse",
     "EvaluateDecisionResponse",
+    "EvaluateExpressionResponse",
     "EvaluatedDecision",
     "EvaluatedDecisionInput",
     "EvaluatedDecisionOutput",
+    "FormFilter",
+    "FormInfo",
     "FormMetadata",
     "GetBatchOperationResponse",
     "GetJobBacklogResponse",
+    "GetProcessInstanceCallHierarchyResponse",
     "GetProcessInstanceResponse",
+    "GetResourceContentResponse",
     "GetResultResponse",
     "GetRunResponse",
     "GetScheduleResponse",
+    "GetStartProcessFormResponse",
     "GetUserTaskResponse",
     "GetVariablesResponse",
     "IdleWait",
     "IfExists",
+    "IncidentCounts",
     "IncidentFilter",
     "IncidentInfo",
     "IncidentState",
     "InstanceState",
+    "IntervalCounts",
     "JobDelivery",
+    "JobEventCounts",
     "JobFilter",
     "JobInfo",
     "JobKeyUse",
@@ -125,8 +155,16 @@ __all__ = [
     "LogLine",
     "MappingInstruction",
     "MatchedDecisionRule",
+    "MessageFilter",
+    "MessageInfo",
+    "MessageState",
+    "MessageSubscriptionCounts",
+    "MessageSubscriptionFilter",
+    "MessageSubscriptionInfo",
+    "MessageSubscriptionState",
     "MigrationPlan",
     "MoveInstruction",
+    "OpenJobCounts",
     "OpenJobType",
     "Partition",
     "PartitionBrokerHealth",
@@ -136,6 +174,7 @@ __all__ = [
     "PositionToken",
     "ProcessDefinitionFilter",
     "ProcessDefinitionInfo",
+    "ProcessInstanceCounts",
     "ProcessInstanceCreationRuntimeInstruction",
     "ProcessInstanceCreationStartInstruction",
     "ProcessInstanceFilter",
@@ -149,6 +188,8 @@ __all__ = [
     "RemoveScheduleResponse",
     "ResetClockResponse",
     "Resource",
+    "ResourceFilter",
+    "ResourceInfo",
     "ResultIncident",
     "ResultState",
     "ResumeJobTypeResponse",
@@ -172,16 +213,29 @@ __all__ = [
     "ScheduleSettings",
     "SearchBatchOperationItemsResponse",
     "SearchBatchOperationsResponse",
+    "SearchCorrelatedMessageSubscriptionsResponse",
+    "SearchDecisionDefinitionsResponse",
+    "SearchDecisionInstancesResponse",
+    "SearchDecisionRequirementsResponse",
     "SearchElementInstancesResponse",
+    "SearchFormsResponse",
     "SearchIncidentsResponse",
     "SearchJobLogsResponse",
     "SearchJobProgressResponse",
     "SearchJobsResponse",
     "SearchJournalEntriesResponse",
+    "SearchMessageSubscriptionsResponse",
+    "SearchMessagesResponse",
     "SearchProcessDefinitionsResponse",
     "SearchProcessInstancesResponse",
+    "SearchResourcesResponse",
+    "SearchSequenceFlowsResponse",
+    "SearchTimersResponse",
     "SearchUserTasksResponse",
+    "SearchVariablesResponse",
     "SendToRunResponse",
+    "SequenceFlowFilter",
+    "SequenceFlowInfo",
     "SetScheduleResponse",
     "SetVariablesResponse",
     "SimilarWorker",
@@ -195,12 +249,16 @@ __all__ = [
     "SuspensionKind",
     "TerminateInstruction",
     "TerminateProcessInstanceInstruction",
+    "TimerFilter",
+    "TimerInfo",
     "TopologyResponse",
     "UpdateJobResponse",
     "UpdateUserTaskResponse",
     "UserTaskFilter",
     "UserTaskInfo",
     "UserTaskState",
+    "VariableFilter",
+    "VariableInfo",
     "VariableInstruction",
     "VariableMatch",
     "WorkerSubscription",
@@ -431,6 +489,38 @@ completed: It is done.
 canceling: Listeners of its cancellation run.
 canceled: Its element was terminated.
 failed: It has failed.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+MessageState = Literal["unspecified", "buffered", "expired", "unknown"]
+"""Where a published message stands.
+
+unspecified: None of the others.
+buffered: It waits for subscriptions until its deadline.
+expired: Its time to live is over.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+MessageSubscriptionState = Literal["unspecified", "created", "correlated", "deleted", "migrated", "unknown"]
+"""What has happened last to a subscription.
+
+unspecified: None of the others.
+created: It has begun to wait.
+correlated: A message has reached it. One that does not interrupt goes on waiting.
+deleted: It waits no longer.
+migrated: Its instance was migrated.
+unknown: A value of a newer broker. It cannot be sent.
+"""
+
+
+DecisionInstanceState = Literal["unspecified", "evaluated", "failed", "unknown"]
+"""How the evaluation of a decision has ended.
+
+unspecified: None of the others.
+evaluated: It has a result.
+failed: It has none.
 unknown: A value of a newer broker. It cannot be sent.
 """
 
@@ -1171,7 +1261,7 @@ class CreateProcessInstanceOnceRequest:
     instance: CreateProcessInstanceRequest
     """The instance, as in the gateway contract. Required."""
     request_id: str | None = None
-    """Makes the command safe to repeat. Default: a random id, unless this is a part of another request."""
+    """Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch."""
     await_result: bool | None = None
     """Waits until the instance has completed. Default: False."""
     request_timeout: Duration | None = None
@@ -1438,8 +1528,8 @@ class EnqueueJobRequest:
     tenant_id: str | None = None
     """Default: "<default>". A client that has a tenant sends it by default."""
     request_id: str | None = None
-    """Makes the command safe to repeat: a repeat gets the first response. Default: a random id, unless
-    this is a part of another request.
+    """Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
+    and for each item of a batch.
     """
     id: str | None = None
     """At most 256 characters. While a run of this type and tenant has the id, a call gets that run and
@@ -1641,6 +1731,216 @@ class LogLine:
     """How serious it is."""
     message: str | None = None
     """Text for people. Cut after 1,000 characters."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DecisionDefinitionFilter:
+    """Selects decision definitions. All conditions must hold."""
+
+    decision_definition_id: str | None = None
+    """Of the decision with this id."""
+    decision_requirements_key: int | None = None
+    """In this graph."""
+    is_latest_version: bool | None = None
+    """True: only the latest version of each decision."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DecisionDefinitionInfo:
+    """One version of a decision."""
+
+    decision_definition_key: int
+    """Its key."""
+    decision_definition_id: str
+    """Its id in the model."""
+    name: str
+    """The name in the diagram."""
+    version: int
+    """Its number, from 1."""
+    decision_requirements_id: str
+    """The id of the graph that it belongs to."""
+    decision_requirements_key: int
+    """The key of that graph, which has the DMN file."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchDecisionDefinitionsResponse:
+    """One page of decision definitions."""
+
+    items: tuple[DecisionDefinitionInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DecisionRequirementsFilter:
+    """Selects decision requirements. All conditions must hold."""
+
+    decision_requirements_id: str | None = None
+    """With this id."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DecisionRequirementsInfo:
+    """One version of a DMN file."""
+
+    decision_requirements_key: int
+    """Its key."""
+    decision_requirements_id: str
+    """Its id in the model."""
+    decision_requirements_name: str
+    """The name in the diagram."""
+    version: int
+    """Its number, from 1."""
+    resource_name: str
+    """The name of its file."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchDecisionRequirementsResponse:
+    """One page of decision requirements."""
+
+    items: tuple[DecisionRequirementsInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class FormFilter:
+    """Selects forms. All conditions must hold."""
+
+    form_id: str | None = None
+    """With this id."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class FormInfo:
+    """One version of a form."""
+
+    form_key: int
+    """Its key."""
+    form_id: str
+    """The id in its schema."""
+    version: int
+    """Its number, from 1."""
+    version_tag: str | None = None
+    """Absent if it has none."""
+    resource_name: str
+    """The name of its file."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchFormsResponse:
+    """One page of forms."""
+
+    items: tuple[FormInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ResourceFilter:
+    """Selects files. All conditions must hold."""
+
+    resource_id: str | None = None
+    """With this id."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ResourceInfo:
+    """One version of a file."""
+
+    resource_key: int
+    """Its key."""
+    resource_id: str
+    """The id by which models link to it."""
+    version: int
+    """Its number, from 1."""
+    version_tag: str | None = None
+    """Absent if it has none."""
+    resource_name: str
+    """The name of its file."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchResourcesResponse:
+    """One page of files."""
+
+    items: tuple[ResourceInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class GetResourceContentResponse:
+    """The file."""
+
+    resource_name: str
+    """Its name."""
+    content: bytes
+    """As it was deployed."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class GetStartProcessFormResponse:
+    """The form."""
+
+    form_id: str | None = None
+    """Absent if the process has no form."""
+    schema: str | None = None
+    """The text of the form, as it was deployed."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2562,6 +2862,676 @@ class SearchProcessDefinitionsResponse:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class VariableFilter:
+    """Selects variables. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    scope_key: int | None = None
+    """Directly in this process instance or element instance."""
+    name: str | None = None
+    """With this name."""
+    value: Any = None
+    """The value. A value that the codec has sealed or offloaded does not match."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class VariableInfo:
+    """One variable of one scope."""
+
+    variable_key: int
+    """Its key."""
+    name: str
+    """Its name."""
+    value: Any
+    """The whole value, as it is stored. To decode sealed or offloaded values, get the variables of the
+    scope.
+    """
+    scope_key: int
+    """The process instance or element instance that has it."""
+    process_instance_key: int
+    """Its process instance or run."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchVariablesResponse:
+    """One page of variables."""
+
+    items: tuple[VariableInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class EvaluateExpressionResponse:
+    """The value of the expression."""
+
+    result: Any
+    """JSON text."""
+    warnings: tuple[str, ...]
+    """Why parts of it were null, such as an unknown variable."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SequenceFlowFilter:
+    """Selects sequence flows. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SequenceFlowInfo:
+    """A sequence flow that an instance has taken."""
+
+    element_id: str
+    """The id of its element in the model."""
+    process_instance_key: int
+    """Its process instance or run."""
+    process_definition_id: str
+    """The id of its process."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchSequenceFlowsResponse:
+    """One page of sequence flows."""
+
+    items: tuple[SequenceFlowInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CallLevel:
+    """One instance in a chain of calls."""
+
+    process_instance_key: int
+    """Its key."""
+    process_definition_id: str
+    """The id of its process."""
+    process_definition_key: int
+    """The key of its version of the process."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class GetProcessInstanceCallHierarchyResponse:
+    """The chain of calls."""
+
+    items: tuple[CallLevel, ...]
+    """From the instance that nobody has called down to this one."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class MessageFilter:
+    """Selects messages. All conditions must hold."""
+
+    name: str | None = None
+    """With this name."""
+    correlation_key: str | None = None
+    """With this correlation key."""
+    message_id: str | None = None
+    """With this id."""
+    state: MessageState | None = None
+    """In this state."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class MessageInfo:
+    """A published message."""
+
+    message_key: int
+    """Its key."""
+    name: str
+    """Its name."""
+    correlation_key: str
+    """Empty if it is only for start events."""
+    message_id: str | None = None
+    """Absent if it has none."""
+    state: MessageState
+    """Where it stands."""
+    variables: dict[str, Any]
+    """An object."""
+    publication_time: datetime
+    """When it was published."""
+    deadline: datetime
+    """When its time to live ends."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchMessagesResponse:
+    """One page of messages."""
+
+    items: tuple[MessageInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class MessageSubscriptionFilter:
+    """Selects message subscriptions. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    message_name: str | None = None
+    """For messages with this name."""
+    correlation_key: str | None = None
+    """With this correlation key."""
+    message_subscription_state: MessageSubscriptionState | None = None
+    """In this state."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class MessageSubscriptionInfo:
+    """The wait of an element for a message."""
+
+    message_subscription_key: int
+    """Its key."""
+    message_name: str
+    """The name of the message."""
+    correlation_key: str | None = None
+    """Absent for the start event of a process."""
+    message_subscription_state: MessageSubscriptionState
+    """What has happened last."""
+    last_updated_date: datetime
+    """When that happened."""
+    process_instance_key: int | None = None
+    """Absent for the start event of a process."""
+    element_instance_key: int | None = None
+    """The element instance that waits."""
+    process_definition_id: str
+    """The id of its process."""
+    element_id: str
+    """The id of its element in the model."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchMessageSubscriptionsResponse:
+    """One page of message subscriptions."""
+
+    items: tuple[MessageSubscriptionInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CorrelationFilter:
+    """Selects correlations. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    message_name: str | None = None
+    """For messages with this name."""
+    correlation_key: str | None = None
+    """With this correlation key."""
+    message_key: int | None = None
+    """Of this message."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CorrelationInfo:
+    """A message that has reached a subscription."""
+
+    message_key: int
+    """The message."""
+    subscription_key: int
+    """The subscription."""
+    message_name: str
+    """The name of the message."""
+    correlation_key: str | None = None
+    """Absent if it has none."""
+    correlation_time: datetime
+    """When it arrived."""
+    process_instance_key: int
+    """Its process instance or run."""
+    process_definition_id: str
+    """The id of its process."""
+    element_id: str
+    """The id of its element in the model."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchCorrelatedMessageSubscriptionsResponse:
+    """One page of correlations."""
+
+    items: tuple[CorrelationInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class TimerFilter:
+    """Selects timers. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    process_definition_id: str | None = None
+    """Of the process with this id."""
+    element_id: str | None = None
+    """At the element with this id."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class TimerInfo:
+    """A timer that has yet to fire."""
+
+    timer_key: int
+    """Its key."""
+    due_date: datetime
+    """When it fires."""
+    repetitions: int
+    """How often it repeats from now on; -1: without end."""
+    process_instance_key: int | None = None
+    """Absent for the start event of a process."""
+    element_instance_key: int | None = None
+    """The element instance that waits."""
+    process_definition_id: str
+    """The id of its process."""
+    element_id: str
+    """The id of its element in the model."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchTimersResponse:
+    """One page of timers."""
+
+    items: tuple[TimerInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DecisionInstanceFilter:
+    """Selects evaluated decisions. All conditions must hold."""
+
+    process_instance_key: int | None = None
+    """Of this process instance or run."""
+    decision_definition_id: str | None = None
+    """Of the decision with this id."""
+    decision_evaluation_key: int | None = None
+    """Of this evaluation."""
+    state: DecisionInstanceState | None = None
+    """In this state."""
+    tenant_id: str | None = None
+    """Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    default.
+    """
+    conditions: Any = None
+    """Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DecisionInstanceInfo:
+    """An evaluated decision."""
+
+    decision_evaluation_instance_key: str
+    """The key of the evaluation, a hyphen, and the place of the decision in it, from 1."""
+    decision_evaluation_key: int
+    """The evaluation."""
+    decision_definition_id: str
+    """The id of the decision in the model."""
+    decision_definition_key: int
+    """The key of its version."""
+    decision_definition_version: int
+    """The number of that version."""
+    state: DecisionInstanceState
+    """How it has ended."""
+    evaluation_date: datetime
+    """When it was evaluated."""
+    evaluation_failure: str | None = None
+    """Why it has failed."""
+    result: Any
+    """The output."""
+    evaluated_inputs: Any
+    """JSON text of a list: the inputs with id, name and value."""
+    matched_rules: Any
+    """JSON text of a list: the matched rules with their outputs."""
+    process_instance_key: int | None = None
+    """Absent if a client has asked for the evaluation."""
+    element_instance_key: int | None = None
+    """Its business rule task."""
+    tenant_id: str
+    """Its tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class SearchDecisionInstancesResponse:
+    """One page of evaluated decisions."""
+
+    items: tuple[DecisionInstanceInfo, ...]
+    """Fewer than `page_size` if they are large."""
+    next_page_token: str
+    """Empty after the last page."""
+    total_items: int
+    """The matches of all pages, as far as they were counted."""
+    has_more_total_items: bool
+    """True: there are more than `total_items`."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ProcessInstanceCounts:
+    """The running instances of one version. Each is in one of the counts."""
+
+    process_definition_id: str
+    """The id of the process."""
+    process_definition_key: int
+    """The key of its version."""
+    process_definition_version: int
+    """The number of that version."""
+    active: int
+    """Those without an open incident."""
+    with_incident: int
+    """Those with one."""
+    suspended: int
+    """Those that wait to be resumed."""
+    tenant_id: str
+    """The tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CountProcessInstancesResponse:
+    """One page of counts."""
+
+    items: tuple[ProcessInstanceCounts, ...]
+    """The groups."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class ElementCounts:
+    """The executions of one element."""
+
+    element_id: str
+    """Its id in the model."""
+    active: int
+    """Those that have not ended."""
+    completed: int
+    """Those that have reached their end."""
+    canceled: int
+    """Those that were canceled or interrupted."""
+    incidents: int
+    """Those with an open incident, also inside them or in an instance that they have called."""
+    total_duration: timedelta
+    """The sum of the times of the completed ones."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CountElementInstancesResponse:
+    """One page of counts."""
+
+    items: tuple[ElementCounts, ...]
+    """The groups."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class IncidentCounts:
+    """The open incidents with one error at one element."""
+
+    process_definition_id: str
+    """The id of the process."""
+    process_definition_key: int
+    """The key of its version."""
+    element_id: str
+    """The id of the element in the model."""
+    error_type: str
+    """Such as JOB_NO_RETRIES."""
+    error_message: str
+    """One of the messages, cut after 500 characters."""
+    error_hash_code: int
+    """Selects the error, as "errorHashCode" in the conditions of a filter of incidents."""
+    incidents: int
+    """How many there are."""
+    process_instances: int
+    """How many instances have one."""
+    first_creation_time: datetime
+    """When the oldest was raised."""
+    last_creation_time: datetime
+    """When the newest was raised."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CountIncidentsResponse:
+    """One page of counts."""
+
+    items: tuple[IncidentCounts, ...]
+    """The groups."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class MessageSubscriptionCounts:
+    """The open subscriptions of one version."""
+
+    process_definition_id: str
+    """The id of the process."""
+    process_definition_key: int
+    """The key of its version."""
+    subscriptions: int
+    """How many there are."""
+    process_instances: int
+    """How many instances have one."""
+    tenant_id: str
+    """The tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CountMessageSubscriptionsResponse:
+    """One page of counts."""
+
+    items: tuple[MessageSubscriptionCounts, ...]
+    """The groups."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class OpenJobCounts:
+    """The open jobs of one type in one process. Each is in one of the counts."""
+
+    type: str
+    """The job type."""
+    process_definition_id: str
+    """The id of the process."""
+    waiting: int
+    """Those that wait for a worker."""
+    running: int
+    """Those that a worker has."""
+    sleeping: int
+    """Those that are delayed, or whose handler waits for a time, a message or a call."""
+    backing_off: int
+    """Those whose next attempt is not due yet."""
+    suspended: int
+    """Those whose instance or type is suspended."""
+    stopped: int
+    """Those with an incident."""
+    waiting_since: datetime | None = None
+    """When the longest wait for a worker began. Absent if none waits."""
+    tenant_id: str
+    """The tenant."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CountOpenJobsResponse:
+    """One page of counts."""
+
+    items: tuple[OpenJobCounts, ...]
+    """The groups."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class JobEventCounts:
+    """What has happened in one group. What the request does not group by is empty."""
+
+    type: str
+    """The job type."""
+    worker: str
+    """Empty for jobs that no worker has had."""
+    error_code: str
+    """The code of a thrown error."""
+    error_message: str
+    """Cut after 500 characters."""
+    start_time: datetime | None = None
+    """When the interval begins."""
+    created: int
+    """New jobs."""
+    completed: int
+    """Completed jobs."""
+    failed: int
+    """Failed attempts and thrown errors."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CountJobEventsResponse:
+    """One page of counts."""
+
+    items: tuple[JobEventCounts, ...]
+    """The groups."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DurationQuantiles:
+    """How long some things took, within 19 %."""
+
+    median: timedelta
+    """Half of them took at most so long."""
+    high: timedelta
+    """The 95th percentile."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class IntervalCounts:
+    """What has happened in one interval. A duration counts where it ends, and is absent if none did."""
+
+    start_time: datetime
+    """When it begins."""
+    started_instances: int
+    """Instances that began."""
+    completed_instances: int
+    """Instances that reached their end."""
+    canceled_instances: int
+    """Instances that were canceled."""
+    open_instances: int
+    """Instances that were running at its end."""
+    incidents: int
+    """Incidents that were raised."""
+    created_jobs: int
+    """New jobs."""
+    completed_jobs: int
+    """Completed jobs."""
+    failed_jobs: int
+    """Failed attempts."""
+    open_jobs: int
+    """Jobs that were open at its end."""
+    instance_duration: DurationQuantiles | None = None
+    """From the start of an instance to its end."""
+    job_waiting: DurationQuantiles | None = None
+    """How long jobs waited for a worker."""
+    job_running: DurationQuantiles | None = None
+    """How long workers had them."""
+    is_incomplete: bool
+    """True: events may be missing, and the open ones may be miscounted."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class CountOverTimeResponse:
+    """One page of counts."""
+
+    items: tuple[IntervalCounts, ...]
+    """The groups."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class SuspendProcessInstanceResponse:
     """The instance is suspended."""
 
@@ -3392,7 +4362,7 @@ class Api:
 
         Args:
             instance: The instance, as in the gateway contract. Required.
-            request_id: Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+            request_id: Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
             await_result: Waits until the instance has completed. Default: False.
             request_timeout: How long the gateway waits for the result. 0: its default. Only with `await_result`.
             fetch_variables: Names of the variables in the answer. Default (empty): all of the process instance. Only with
@@ -3427,7 +4397,7 @@ class Api:
         Args:
             message: The message, as in the gateway contract. Required.
             request_id: Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
-                Default: a random id, unless this is a part of another request.
+                Default: a random id for a call, and for each item of a batch.
         """
         return await self._caller.call(_CALL_PUBLISH_MESSAGE_ONCE, message, request_id)
 
@@ -3449,7 +4419,7 @@ class Api:
             correlation_key: The instance with this correlation key gets the message. Empty: only message start events do.
             variables: Variables of the message: an object. Default (empty): `{}`.
             tenant_id: Tenant of the instance. Default: "<default>". A client that has a tenant sends it by default.
-            request_id: Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+            request_id: Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
         """
         return await self._caller.call(_CALL_CORRELATE_MESSAGE, name, correlation_key, variables, tenant_id, request_id)
 
@@ -3544,7 +4514,7 @@ class Api:
 
         Args:
             evaluation: The evaluation, as in the gateway contract. Required.
-            request_id: Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+            request_id: Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
         """
         return await self._caller.call(_CALL_EVALUATE_CONDITIONAL_ONCE, evaluation, request_id)
 
@@ -3668,8 +4638,8 @@ class Api:
             type: The job type: 1 to 128 characters. Required.
             variables: The input: an object. Default (empty): `{}`.
             tenant_id: Default: "<default>". A client that has a tenant sends it by default.
-            request_id: Makes the command safe to repeat: a repeat gets the first response. Default: a random id, unless
-                this is a part of another request.
+            request_id: Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
+                and for each item of a batch.
             id: At most 256 characters. While a run of this type and tenant has the id, a call gets that run and
                 starts nothing. Default (empty): none.
             keep_id: How long the id stays taken after the end of the run. Default (absent): 24 hours.
@@ -3789,6 +4759,144 @@ class Api:
             dropped_lines: How many lines the worker has dropped. Default: 0.
         """
         return await self._caller.call(_CALL_REPORT_PROGRESS, job_key, lease_token, progress, lines, dropped_lines)
+
+    async def search_decision_definitions(
+        self,
+        *,
+        filter: DecisionDefinitionFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchDecisionDefinitionsResponse:
+        """Searches the versions of deployed decisions.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_DECISION_DEFINITIONS, filter, sort, page_size, page_token)
+
+    def iter_search_decision_definitions(
+        self,
+        *,
+        filter: DecisionDefinitionFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[DecisionDefinitionInfo]:
+        """Iterates over the `items` of all pages of `search_decision_definitions`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_decision_definitions, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_decision_requirements(
+        self,
+        *,
+        filter: DecisionRequirementsFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchDecisionRequirementsResponse:
+        """Searches decision requirements: the graphs that decisions belong to.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_DECISION_REQUIREMENTS, filter, sort, page_size, page_token)
+
+    def iter_search_decision_requirements(
+        self,
+        *,
+        filter: DecisionRequirementsFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[DecisionRequirementsInfo]:
+        """Iterates over the `items` of all pages of `search_decision_requirements`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_decision_requirements, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_forms(
+        self,
+        *,
+        filter: FormFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchFormsResponse:
+        """Searches the versions of deployed forms.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_FORMS, filter, sort, page_size, page_token)
+
+    def iter_search_forms(
+        self,
+        *,
+        filter: FormFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[FormInfo]:
+        """Iterates over the `items` of all pages of `search_forms`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_forms, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_resources(
+        self,
+        *,
+        filter: ResourceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchResourcesResponse:
+        """Searches deployed files that are neither processes nor decisions nor forms.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_RESOURCES, filter, sort, page_size, page_token)
+
+    def iter_search_resources(
+        self,
+        *,
+        filter: ResourceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[ResourceInfo]:
+        """Iterates over the `items` of all pages of `search_resources`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_resources, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def get_resource_content(
+        self,
+        resource_key: int,
+    ) -> GetResourceContentResponse:
+        """Gets a deployed file: BPMN, DMN, the schema of a form, or any other.
+
+        Errors: NOT_FOUND.
+
+        Args:
+            resource_key: Key of a process definition, decision requirements, a form or another file.
+        """
+        return await self._caller.call(_CALL_GET_RESOURCE_CONTENT, resource_key)
+
+    async def get_start_process_form(
+        self,
+        process_definition_key: int,
+    ) -> GetStartProcessFormResponse:
+        """Gets the form of the start event of a process, deployed or embedded.
+
+        Errors: NOT_FOUND when the process definition is unknown.
+
+        Args:
+            process_definition_key: The key of its version.
+        """
+        return await self._caller.call(_CALL_GET_START_PROCESS_FORM, process_definition_key)
 
     async def get_run(
         self,
@@ -3925,7 +5033,7 @@ class Api:
             ref: Required.
             name: 1 to 100 characters. Required.
             data: An object. Default (empty): `{}`.
-            request_id: Makes the call safe to repeat. Default: a random id, unless this is a part of another request.
+            request_id: Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
             or_enqueue: Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
                 are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
         """
@@ -4036,8 +5144,8 @@ class Api:
         Args:
             id: Its id.
             tenant_id: Default: "<default>". A client that has a tenant sends it by default.
-            request_id: Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random
-                id, unless this is a part of another request.
+            request_id: Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random id
+                for a call, and for each item of a batch.
         """
         return await self._caller.call(_CALL_RUN_SCHEDULE, id, tenant_id, request_id)
 
@@ -4377,6 +5485,467 @@ class Api:
         """Iterates over the `items` of all pages of `search_process_definitions`. Each page is fetched when it is needed."""
         return items_of(functools.partial(self.search_process_definitions, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
 
+    async def search_variables(
+        self,
+        *,
+        filter: VariableFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchVariablesResponse:
+        """Searches variables across scopes and instances.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_VARIABLES, filter, sort, page_size, page_token)
+
+    def iter_search_variables(
+        self,
+        *,
+        filter: VariableFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[VariableInfo]:
+        """Iterates over the `items` of all pages of `search_variables`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_variables, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def evaluate_expression(
+        self,
+        expression: str,
+        *,
+        variables: Any = None,
+        scope_key: int | None = None,
+    ) -> EvaluateExpressionResponse:
+        """Evaluates a FEEL expression as a model would.
+
+        Errors: INVALID_ARGUMENT when it is malformed or fails.
+
+        Args:
+            expression: It begins with "=". Any other text is its own result.
+            variables: An object, which does not pass the codec. Its members hide the variables of the scope.
+            scope_key: A process instance or element instance whose variables it sees. Default (absent): none.
+        """
+        return await self._caller.call(_CALL_EVALUATE_EXPRESSION, expression, variables, scope_key)
+
+    async def search_sequence_flows(
+        self,
+        *,
+        filter: SequenceFlowFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchSequenceFlowsResponse:
+        """Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_SEQUENCE_FLOWS, filter, sort, page_size, page_token)
+
+    def iter_search_sequence_flows(
+        self,
+        *,
+        filter: SequenceFlowFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[SequenceFlowInfo]:
+        """Iterates over the `items` of all pages of `search_sequence_flows`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_sequence_flows, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def get_process_instance_call_hierarchy(
+        self,
+        process_instance_key: int,
+    ) -> GetProcessInstanceCallHierarchyResponse:
+        """Gets the chain of calls that has led to a process instance.
+
+        Errors: NOT_FOUND.
+
+        Args:
+            process_instance_key: Its key.
+        """
+        return await self._caller.call(_CALL_GET_PROCESS_INSTANCE_CALL_HIERARCHY, process_instance_key)
+
+    async def search_messages(
+        self,
+        *,
+        filter: MessageFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchMessagesResponse:
+        """Searches published messages. They belong to no process, so a caller who is limited to some processes
+        sees none.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_MESSAGES, filter, sort, page_size, page_token)
+
+    def iter_search_messages(
+        self,
+        *,
+        filter: MessageFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[MessageInfo]:
+        """Iterates over the `items` of all pages of `search_messages`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_messages, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_message_subscriptions(
+        self,
+        *,
+        filter: MessageSubscriptionFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchMessageSubscriptionsResponse:
+        """Searches the elements that wait, or have waited, for a message.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_MESSAGE_SUBSCRIPTIONS, filter, sort, page_size, page_token)
+
+    def iter_search_message_subscriptions(
+        self,
+        *,
+        filter: MessageSubscriptionFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[MessageSubscriptionInfo]:
+        """Iterates over the `items` of all pages of `search_message_subscriptions`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_message_subscriptions, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_correlated_message_subscriptions(
+        self,
+        *,
+        filter: CorrelationFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchCorrelatedMessageSubscriptionsResponse:
+        """Searches which messages have reached which elements.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS, filter, sort, page_size, page_token)
+
+    def iter_search_correlated_message_subscriptions(
+        self,
+        *,
+        filter: CorrelationFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[CorrelationInfo]:
+        """Iterates over the `items` of all pages of `search_correlated_message_subscriptions`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_correlated_message_subscriptions, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_timers(
+        self,
+        *,
+        filter: TimerFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchTimersResponse:
+        """Searches the timers that instances and start events wait for.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_TIMERS, filter, sort, page_size, page_token)
+
+    def iter_search_timers(
+        self,
+        *,
+        filter: TimerFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[TimerInfo]:
+        """Iterates over the `items` of all pages of `search_timers`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_timers, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def search_decision_instances(
+        self,
+        *,
+        filter: DecisionInstanceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> SearchDecisionInstancesResponse:
+        """Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+
+        Args:
+            filter: Default (absent): all.
+            sort: Default: by key.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_SEARCH_DECISION_INSTANCES, filter, sort, page_size, page_token)
+
+    def iter_search_decision_instances(
+        self,
+        *,
+        filter: DecisionInstanceFilter | None = None,
+        sort: Sequence[SortField] = (),
+        page_size: int | None = None,
+    ) -> AsyncIterator[DecisionInstanceInfo]:
+        """Iterates over the `items` of all pages of `search_decision_instances`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.search_decision_instances, filter=filter, sort=sort, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def count_process_instances(
+        self,
+        *,
+        process_definition_id: str | None = None,
+        tenant_id: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> CountProcessInstancesResponse:
+        """Counts the running instances of each version of each process.
+
+        Args:
+            process_definition_id: Of the process with this id.
+            tenant_id: Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+                default.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_COUNT_PROCESS_INSTANCES, process_definition_id, tenant_id, page_size, page_token)
+
+    def iter_count_process_instances(
+        self,
+        *,
+        process_definition_id: str | None = None,
+        tenant_id: str | None = None,
+        page_size: int | None = None,
+    ) -> AsyncIterator[ProcessInstanceCounts]:
+        """Iterates over the `items` of all pages of `count_process_instances`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.count_process_instances, process_definition_id=process_definition_id, tenant_id=tenant_id, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def count_element_instances(
+        self,
+        *,
+        process_definition_key: int | None = None,
+        process_instance_key: int | None = None,
+        filter: ProcessInstanceFilter | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> CountElementInstancesResponse:
+        """Counts how often each element of a process definition, or of one instance, was reached.
+
+        Errors: INVALID_ARGUMENT unless exactly one of the two keys is given.
+
+        Args:
+            process_definition_key: Of all instances of this version of a process.
+            process_instance_key: Of this instance.
+            filter: Selects among the instances of the definition that the history has. Default (absent): all since the
+                deployment, also deleted ones.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_COUNT_ELEMENT_INSTANCES, process_definition_key, process_instance_key, filter, page_size, page_token)
+
+    def iter_count_element_instances(
+        self,
+        *,
+        process_definition_key: int | None = None,
+        process_instance_key: int | None = None,
+        filter: ProcessInstanceFilter | None = None,
+        page_size: int | None = None,
+    ) -> AsyncIterator[ElementCounts]:
+        """Iterates over the `items` of all pages of `count_element_instances`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.count_element_instances, process_definition_key=process_definition_key, process_instance_key=process_instance_key, filter=filter, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def count_incidents(
+        self,
+        *,
+        filter: IncidentFilter | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> CountIncidentsResponse:
+        """Counts open incidents by process, element and error, the largest group first. Messages that differ
+        only in their numbers are one error.
+
+        Args:
+            filter: Default (absent): all.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_COUNT_INCIDENTS, filter, page_size, page_token)
+
+    def iter_count_incidents(
+        self,
+        *,
+        filter: IncidentFilter | None = None,
+        page_size: int | None = None,
+    ) -> AsyncIterator[IncidentCounts]:
+        """Iterates over the `items` of all pages of `count_incidents`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.count_incidents, filter=filter, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def count_message_subscriptions(
+        self,
+        *,
+        filter: MessageSubscriptionFilter | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> CountMessageSubscriptionsResponse:
+        """Counts the waits for a message in the instances of each version of each process.
+
+        Args:
+            filter: Default (absent): all.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_COUNT_MESSAGE_SUBSCRIPTIONS, filter, page_size, page_token)
+
+    def iter_count_message_subscriptions(
+        self,
+        *,
+        filter: MessageSubscriptionFilter | None = None,
+        page_size: int | None = None,
+    ) -> AsyncIterator[MessageSubscriptionCounts]:
+        """Iterates over the `items` of all pages of `count_message_subscriptions`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.count_message_subscriptions, filter=filter, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def count_open_jobs(
+        self,
+        *,
+        type: str | None = None,
+        tenant_id: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> CountOpenJobsResponse:
+        """Counts the jobs that have not ended, by type and process.
+
+        Args:
+            type: Of this job type.
+            tenant_id: Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+                default.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_COUNT_OPEN_JOBS, type, tenant_id, page_size, page_token)
+
+    def iter_count_open_jobs(
+        self,
+        *,
+        type: str | None = None,
+        tenant_id: str | None = None,
+        page_size: int | None = None,
+    ) -> AsyncIterator[OpenJobCounts]:
+        """Iterates over the `items` of all pages of `count_open_jobs`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.count_open_jobs, type=type, tenant_id=tenant_id, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def count_job_events(
+        self,
+        start_time: datetime,
+        end_time: datetime,
+        *,
+        type: str | None = None,
+        by_type: bool | None = None,
+        by_worker: bool | None = None,
+        by_error: bool | None = None,
+        resolution: Duration | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> CountJobEventsResponse:
+        """Counts the jobs that were created, completed and failed in a time, as far as the history has them,
+        in all tenants that the caller may see.
+
+        Args:
+            start_time: The first instant that counts.
+            end_time: The last instant that counts.
+            type: Of this job type.
+            by_type: True: one group for each job type.
+            by_worker: True: one group for each worker.
+            by_error: True: one group for each error. Then only failures count.
+            resolution: One group for each interval of this length in which something has happened. Default (absent): no
+                intervals.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_COUNT_JOB_EVENTS, start_time, end_time, type, by_type, by_worker, by_error, resolution, page_size, page_token)
+
+    def iter_count_job_events(
+        self,
+        start_time: datetime,
+        end_time: datetime,
+        *,
+        type: str | None = None,
+        by_type: bool | None = None,
+        by_worker: bool | None = None,
+        by_error: bool | None = None,
+        resolution: Duration | None = None,
+        page_size: int | None = None,
+    ) -> AsyncIterator[JobEventCounts]:
+        """Iterates over the `items` of all pages of `count_job_events`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.count_job_events, start_time=start_time, end_time=end_time, type=type, by_type=by_type, by_worker=by_worker, by_error=by_error, resolution=resolution, page_size=page_size), "items", "page_token", "next_page_token")
+
+    async def count_over_time(
+        self,
+        start_time: datetime,
+        end_time: datetime,
+        resolution: Duration,
+        *,
+        process_definition_id: str | None = None,
+        job_type: str | None = None,
+        tenant_id: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> CountOverTimeResponse:
+        """Gets throughput, backlog and durations for each interval of a time. The figures stay when instances
+        are deleted.
+
+        Errors: INVALID_ARGUMENT for too many intervals, and for a finer resolution than the history keeps
+        at that age.
+
+        Args:
+            start_time: It is in the first interval.
+            end_time: The last interval begins before it.
+            resolution: The length of an interval: whole minutes. Intervals begin at its multiples since 1970.
+            process_definition_id: Of the process with this id.
+            job_type: Of this job type. The figures of instances are then 0.
+            tenant_id: Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+                default.
+            page_size: At most 1,000. Default (0): 100.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+        """
+        return await self._caller.call(_CALL_COUNT_OVER_TIME, start_time, end_time, resolution, process_definition_id, job_type, tenant_id, page_size, page_token)
+
+    def iter_count_over_time(
+        self,
+        start_time: datetime,
+        end_time: datetime,
+        resolution: Duration,
+        *,
+        process_definition_id: str | None = None,
+        job_type: str | None = None,
+        tenant_id: str | None = None,
+        page_size: int | None = None,
+    ) -> AsyncIterator[IntervalCounts]:
+        """Iterates over the `items` of all pages of `count_over_time`. Each page is fetched when it is needed."""
+        return items_of(functools.partial(self.count_over_time, start_time=start_time, end_time=end_time, resolution=resolution, process_definition_id=process_definition_id, job_type=job_type, tenant_id=tenant_id, page_size=page_size), "items", "page_token", "next_page_token")
+
     async def suspend_process_instance(
         self,
         process_instance_key: int,
@@ -4560,6 +6129,9 @@ _JOB_PHASE = {0: "unspecified", 1: "waiting", 2: "running", 3: "sleeping", 4: "b
 _JOURNAL_ENTRY_STATE = {0: "unspecified", 1: "open", 2: "completed", 3: "failed", 4: "timed_out", 5: "withdrawn"}
 _ENTRY_KIND = {0: "unspecified", 1: "step", 2: "sleep", 3: "wait", 4: "call"}
 _USER_TASK_STATE = {0: "unspecified", 1: "creating", 2: "created", 3: "assigning", 4: "updating", 5: "completing", 6: "completed", 7: "canceling", 8: "canceled", 9: "failed"}
+_MESSAGE_STATE = {0: "unspecified", 1: "buffered", 2: "expired"}
+_MESSAGE_SUBSCRIPTION_STATE = {0: "unspecified", 1: "created", 2: "correlated", 3: "deleted", 4: "migrated"}
+_DECISION_INSTANCE_STATE = {0: "unspecified", 1: "evaluated", 2: "failed"}
 _SUSPENSION_KIND = {0: "unspecified", 1: "process_instance", 2: "process", 3: "job_type"}
 _STRING_LIST = Shape(
     StringList,
@@ -5164,6 +6736,107 @@ _LOG_LINE = Shape(
     Field("level", "level", _LOG_LEVEL, "plain"),
     Field("message", "message", "scalar", "plain"),
 )
+_DECISION_DEFINITION_FILTER = Shape(
+    DecisionDefinitionFilter,
+    Field("decision_definition_id", "decision_definition_id", "scalar", "optional"),
+    Field("decision_requirements_key", "decision_requirements_key", "scalar", "optional"),
+    Field("is_latest_version", "is_latest_version", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_DECISION_DEFINITION_INFO = Shape(
+    DecisionDefinitionInfo,
+    Field("decision_definition_key", "decision_definition_key", "scalar", "plain"),
+    Field("decision_definition_id", "decision_definition_id", "scalar", "plain"),
+    Field("name", "name", "scalar", "plain"),
+    Field("version", "version", "scalar", "plain"),
+    Field("decision_requirements_id", "decision_requirements_id", "scalar", "plain"),
+    Field("decision_requirements_key", "decision_requirements_key", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_DECISION_DEFINITIONS_RESPONSE = Shape(
+    SearchDecisionDefinitionsResponse,
+    Field("items", "items", _DECISION_DEFINITION_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_DECISION_REQUIREMENTS_FILTER = Shape(
+    DecisionRequirementsFilter,
+    Field("decision_requirements_id", "decision_requirements_id", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_DECISION_REQUIREMENTS_INFO = Shape(
+    DecisionRequirementsInfo,
+    Field("decision_requirements_key", "decision_requirements_key", "scalar", "plain"),
+    Field("decision_requirements_id", "decision_requirements_id", "scalar", "plain"),
+    Field("decision_requirements_name", "decision_requirements_name", "scalar", "plain"),
+    Field("version", "version", "scalar", "plain"),
+    Field("resource_name", "resource_name", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_DECISION_REQUIREMENTS_RESPONSE = Shape(
+    SearchDecisionRequirementsResponse,
+    Field("items", "items", _DECISION_REQUIREMENTS_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_FORM_FILTER = Shape(
+    FormFilter,
+    Field("form_id", "form_id", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_FORM_INFO = Shape(
+    FormInfo,
+    Field("form_key", "form_key", "scalar", "plain"),
+    Field("form_id", "form_id", "scalar", "plain"),
+    Field("version", "version", "scalar", "plain"),
+    Field("version_tag", "version_tag", "scalar", "optional"),
+    Field("resource_name", "resource_name", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_FORMS_RESPONSE = Shape(
+    SearchFormsResponse,
+    Field("items", "items", _FORM_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_RESOURCE_FILTER = Shape(
+    ResourceFilter,
+    Field("resource_id", "resource_id", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_RESOURCE_INFO = Shape(
+    ResourceInfo,
+    Field("resource_key", "resource_key", "scalar", "plain"),
+    Field("resource_id", "resource_id", "scalar", "plain"),
+    Field("version", "version", "scalar", "plain"),
+    Field("version_tag", "version_tag", "scalar", "optional"),
+    Field("resource_name", "resource_name", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_RESOURCES_RESPONSE = Shape(
+    SearchResourcesResponse,
+    Field("items", "items", _RESOURCE_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_GET_RESOURCE_CONTENT_RESPONSE = Shape(
+    GetResourceContentResponse,
+    Field("resource_name", "resource_name", "scalar", "plain"),
+    Field("content", "content", "scalar", "plain"),
+)
+_GET_START_PROCESS_FORM_RESPONSE = Shape(
+    GetStartProcessFormResponse,
+    Field("form_id", "form_id", "scalar", "optional"),
+    Field("schema", "schema", "scalar", "optional"),
+)
 _RUN_REF = Shape(
     RunRef,
     Field("key", "key", "scalar", "plain"),
@@ -5612,6 +7285,333 @@ _SEARCH_PROCESS_DEFINITIONS_RESPONSE = Shape(
     Field("total_items", "total_items", "scalar", "plain"),
     Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
 )
+_VARIABLE_FILTER = Shape(
+    VariableFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("scope_key", "scope_key", "scalar", "optional"),
+    Field("name", "name", "scalar", "optional"),
+    Field("value", "value", "json", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_VARIABLE_INFO = Shape(
+    VariableInfo,
+    Field("variable_key", "variable_key", "scalar", "plain"),
+    Field("name", "name", "scalar", "plain"),
+    Field("value", "value", "json", "plain"),
+    Field("scope_key", "scope_key", "scalar", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_VARIABLES_RESPONSE = Shape(
+    SearchVariablesResponse,
+    Field("items", "items", _VARIABLE_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_EVALUATE_EXPRESSION_RESPONSE = Shape(
+    EvaluateExpressionResponse,
+    Field("result", "result", "json", "plain"),
+    Field("warnings", "warnings", "scalar", "list"),
+)
+_SEQUENCE_FLOW_FILTER = Shape(
+    SequenceFlowFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_SEQUENCE_FLOW_INFO = Shape(
+    SequenceFlowInfo,
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_SEQUENCE_FLOWS_RESPONSE = Shape(
+    SearchSequenceFlowsResponse,
+    Field("items", "items", _SEQUENCE_FLOW_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_CALL_LEVEL = Shape(
+    CallLevel,
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("process_definition_key", "process_definition_key", "scalar", "plain"),
+)
+_GET_PROCESS_INSTANCE_CALL_HIERARCHY_RESPONSE = Shape(
+    GetProcessInstanceCallHierarchyResponse,
+    Field("items", "items", _CALL_LEVEL, "list"),
+)
+_MESSAGE_FILTER = Shape(
+    MessageFilter,
+    Field("name", "name", "scalar", "optional"),
+    Field("correlation_key", "correlation_key", "scalar", "optional"),
+    Field("message_id", "message_id", "scalar", "optional"),
+    Field("state", "state", _MESSAGE_STATE, "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_MESSAGE_INFO = Shape(
+    MessageInfo,
+    Field("message_key", "message_key", "scalar", "plain"),
+    Field("name", "name", "scalar", "plain"),
+    Field("correlation_key", "correlation_key", "scalar", "plain"),
+    Field("message_id", "message_id", "scalar", "optional"),
+    Field("state", "state", _MESSAGE_STATE, "plain"),
+    Field("variables", "variables", "variables", "plain"),
+    Field("publication_time", "publication_time_ms", "time", "plain"),
+    Field("deadline", "deadline_ms", "time", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_MESSAGES_RESPONSE = Shape(
+    SearchMessagesResponse,
+    Field("items", "items", _MESSAGE_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_MESSAGE_SUBSCRIPTION_FILTER = Shape(
+    MessageSubscriptionFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("message_name", "message_name", "scalar", "optional"),
+    Field("correlation_key", "correlation_key", "scalar", "optional"),
+    Field("message_subscription_state", "message_subscription_state", _MESSAGE_SUBSCRIPTION_STATE, "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_MESSAGE_SUBSCRIPTION_INFO = Shape(
+    MessageSubscriptionInfo,
+    Field("message_subscription_key", "message_subscription_key", "scalar", "plain"),
+    Field("message_name", "message_name", "scalar", "plain"),
+    Field("correlation_key", "correlation_key", "scalar", "optional"),
+    Field("message_subscription_state", "message_subscription_state", _MESSAGE_SUBSCRIPTION_STATE, "plain"),
+    Field("last_updated_date", "last_updated_date_ms", "time", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("element_instance_key", "element_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_MESSAGE_SUBSCRIPTIONS_RESPONSE = Shape(
+    SearchMessageSubscriptionsResponse,
+    Field("items", "items", _MESSAGE_SUBSCRIPTION_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_CORRELATION_FILTER = Shape(
+    CorrelationFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("message_name", "message_name", "scalar", "optional"),
+    Field("correlation_key", "correlation_key", "scalar", "optional"),
+    Field("message_key", "message_key", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_CORRELATION_INFO = Shape(
+    CorrelationInfo,
+    Field("message_key", "message_key", "scalar", "plain"),
+    Field("subscription_key", "subscription_key", "scalar", "plain"),
+    Field("message_name", "message_name", "scalar", "plain"),
+    Field("correlation_key", "correlation_key", "scalar", "optional"),
+    Field("correlation_time", "correlation_time_ms", "time", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS_RESPONSE = Shape(
+    SearchCorrelatedMessageSubscriptionsResponse,
+    Field("items", "items", _CORRELATION_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_TIMER_FILTER = Shape(
+    TimerFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+    Field("element_id", "element_id", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_TIMER_INFO = Shape(
+    TimerInfo,
+    Field("timer_key", "timer_key", "scalar", "plain"),
+    Field("due_date", "due_date_ms", "time", "plain"),
+    Field("repetitions", "repetitions", "scalar", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("element_instance_key", "element_instance_key", "scalar", "optional"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_TIMERS_RESPONSE = Shape(
+    SearchTimersResponse,
+    Field("items", "items", _TIMER_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_DECISION_INSTANCE_FILTER = Shape(
+    DecisionInstanceFilter,
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("decision_definition_id", "decision_definition_id", "scalar", "optional"),
+    Field("decision_evaluation_key", "decision_evaluation_key", "scalar", "optional"),
+    Field("state", "state", _DECISION_INSTANCE_STATE, "optional"),
+    Field("tenant_id", "tenant_id", "tenant", "plain"),
+    Field("conditions", "conditions", "json", "plain"),
+)
+_DECISION_INSTANCE_INFO = Shape(
+    DecisionInstanceInfo,
+    Field("decision_evaluation_instance_key", "decision_evaluation_instance_key", "scalar", "plain"),
+    Field("decision_evaluation_key", "decision_evaluation_key", "scalar", "plain"),
+    Field("decision_definition_id", "decision_definition_id", "scalar", "plain"),
+    Field("decision_definition_key", "decision_definition_key", "scalar", "plain"),
+    Field("decision_definition_version", "decision_definition_version", "scalar", "plain"),
+    Field("state", "state", _DECISION_INSTANCE_STATE, "plain"),
+    Field("evaluation_date", "evaluation_date_ms", "time", "plain"),
+    Field("evaluation_failure", "evaluation_failure", "scalar", "optional"),
+    Field("result", "result", "json", "plain"),
+    Field("evaluated_inputs", "evaluated_inputs", "json", "plain"),
+    Field("matched_rules", "matched_rules", "json", "plain"),
+    Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+    Field("element_instance_key", "element_instance_key", "scalar", "optional"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_SEARCH_DECISION_INSTANCES_RESPONSE = Shape(
+    SearchDecisionInstancesResponse,
+    Field("items", "items", _DECISION_INSTANCE_INFO, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+    Field("total_items", "total_items", "scalar", "plain"),
+    Field("has_more_total_items", "has_more_total_items", "scalar", "plain"),
+)
+_PROCESS_INSTANCE_COUNTS = Shape(
+    ProcessInstanceCounts,
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("process_definition_key", "process_definition_key", "scalar", "plain"),
+    Field("process_definition_version", "process_definition_version", "scalar", "plain"),
+    Field("active", "active", "scalar", "plain"),
+    Field("with_incident", "with_incident", "scalar", "plain"),
+    Field("suspended", "suspended", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_COUNT_PROCESS_INSTANCES_RESPONSE = Shape(
+    CountProcessInstancesResponse,
+    Field("items", "items", _PROCESS_INSTANCE_COUNTS, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
+_ELEMENT_COUNTS = Shape(
+    ElementCounts,
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("active", "active", "scalar", "plain"),
+    Field("completed", "completed", "scalar", "plain"),
+    Field("canceled", "canceled", "scalar", "plain"),
+    Field("incidents", "incidents", "scalar", "plain"),
+    Field("total_duration", "total_duration_ms", "duration", "plain"),
+)
+_COUNT_ELEMENT_INSTANCES_RESPONSE = Shape(
+    CountElementInstancesResponse,
+    Field("items", "items", _ELEMENT_COUNTS, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
+_INCIDENT_COUNTS = Shape(
+    IncidentCounts,
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("process_definition_key", "process_definition_key", "scalar", "plain"),
+    Field("element_id", "element_id", "scalar", "plain"),
+    Field("error_type", "error_type", "scalar", "plain"),
+    Field("error_message", "error_message", "scalar", "plain"),
+    Field("error_hash_code", "error_hash_code", "scalar", "plain"),
+    Field("incidents", "incidents", "scalar", "plain"),
+    Field("process_instances", "process_instances", "scalar", "plain"),
+    Field("first_creation_time", "first_creation_time_ms", "time", "plain"),
+    Field("last_creation_time", "last_creation_time_ms", "time", "plain"),
+)
+_COUNT_INCIDENTS_RESPONSE = Shape(
+    CountIncidentsResponse,
+    Field("items", "items", _INCIDENT_COUNTS, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
+_MESSAGE_SUBSCRIPTION_COUNTS = Shape(
+    MessageSubscriptionCounts,
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("process_definition_key", "process_definition_key", "scalar", "plain"),
+    Field("subscriptions", "subscriptions", "scalar", "plain"),
+    Field("process_instances", "process_instances", "scalar", "plain"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_COUNT_MESSAGE_SUBSCRIPTIONS_RESPONSE = Shape(
+    CountMessageSubscriptionsResponse,
+    Field("items", "items", _MESSAGE_SUBSCRIPTION_COUNTS, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
+_OPEN_JOB_COUNTS = Shape(
+    OpenJobCounts,
+    Field("type", "type", "scalar", "plain"),
+    Field("process_definition_id", "process_definition_id", "scalar", "plain"),
+    Field("waiting", "waiting", "scalar", "plain"),
+    Field("running", "running", "scalar", "plain"),
+    Field("sleeping", "sleeping", "scalar", "plain"),
+    Field("backing_off", "backing_off", "scalar", "plain"),
+    Field("suspended", "suspended", "scalar", "plain"),
+    Field("stopped", "stopped", "scalar", "plain"),
+    Field("waiting_since", "waiting_since_ms", "time", "optional"),
+    Field("tenant_id", "tenant_id", "scalar", "plain"),
+)
+_COUNT_OPEN_JOBS_RESPONSE = Shape(
+    CountOpenJobsResponse,
+    Field("items", "items", _OPEN_JOB_COUNTS, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
+_JOB_EVENT_COUNTS = Shape(
+    JobEventCounts,
+    Field("type", "type", "scalar", "plain"),
+    Field("worker", "worker", "scalar", "plain"),
+    Field("error_code", "error_code", "scalar", "plain"),
+    Field("error_message", "error_message", "scalar", "plain"),
+    Field("start_time", "start_time_ms", "time", "optional"),
+    Field("created", "created", "scalar", "plain"),
+    Field("completed", "completed", "scalar", "plain"),
+    Field("failed", "failed", "scalar", "plain"),
+)
+_COUNT_JOB_EVENTS_RESPONSE = Shape(
+    CountJobEventsResponse,
+    Field("items", "items", _JOB_EVENT_COUNTS, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
+_DURATION_QUANTILES = Shape(
+    DurationQuantiles,
+    Field("median", "median_ms", "duration", "plain"),
+    Field("high", "high_ms", "duration", "plain"),
+)
+_INTERVAL_COUNTS = Shape(
+    IntervalCounts,
+    Field("start_time", "start_time_ms", "time", "plain"),
+    Field("started_instances", "started_instances", "scalar", "plain"),
+    Field("completed_instances", "completed_instances", "scalar", "plain"),
+    Field("canceled_instances", "canceled_instances", "scalar", "plain"),
+    Field("open_instances", "open_instances", "scalar", "plain"),
+    Field("incidents", "incidents", "scalar", "plain"),
+    Field("created_jobs", "created_jobs", "scalar", "plain"),
+    Field("completed_jobs", "completed_jobs", "scalar", "plain"),
+    Field("failed_jobs", "failed_jobs", "scalar", "plain"),
+    Field("open_jobs", "open_jobs", "scalar", "plain"),
+    Field("instance_duration", "instance_duration", _DURATION_QUANTILES, "optional"),
+    Field("job_waiting", "job_waiting", _DURATION_QUANTILES, "optional"),
+    Field("job_running", "job_running", _DURATION_QUANTILES, "optional"),
+    Field("is_incomplete", "is_incomplete", "scalar", "plain"),
+)
+_COUNT_OVER_TIME_RESPONSE = Shape(
+    CountOverTimeResponse,
+    Field("items", "items", _INTERVAL_COUNTS, "list"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
 _SUSPEND_PROCESS_INSTANCE_RESPONSE = Shape(
     SuspendProcessInstanceResponse,
     Field("positions", "positions", _POSITION_TOKEN, "list"),
@@ -6038,6 +8038,9 @@ _CALL_CREATE_PROCESS_INSTANCES: Call[CreateProcessInstancesResponse] = Call(
         Field("items", "items", _CREATE_PROCESS_INSTANCE_ONCE_REQUEST, "list"),
     ),
     _CREATE_PROCESS_INSTANCES_RESPONSE,
+    is_idempotent=True,
+    request_id="request_id",
+    batch="items",
 )
 _CALL_PUBLISH_MESSAGE_ONCE: Call[PublishMessageOnceResponse] = Call(
     Method(commands_pb2, "Commands", "PublishMessage", commands_pb2.PublishMessageRequest, commands_pb2.PublishMessageResponse),
@@ -6189,6 +8192,9 @@ _CALL_ENQUEUE_JOBS: Call[EnqueueJobsResponse] = Call(
         Field("items", "items", _ENQUEUE_JOB_REQUEST, "list"),
     ),
     _ENQUEUE_JOBS_RESPONSE,
+    is_idempotent=True,
+    request_id="request_id",
+    batch="items",
 )
 _CALL_GET_RESULT: Call[GetResultResponse] = Call(
     Method(jobs_pb2, "Jobs", "GetResult", jobs_pb2.GetResultRequest, jobs_pb2.GetResultResponse),
@@ -6235,6 +8241,66 @@ _CALL_REPORT_PROGRESS: Call[None] = Call(
         Field("dropped_lines", "dropped_lines", "scalar", "plain"),
     ),
     None,
+)
+_CALL_SEARCH_DECISION_DEFINITIONS: Call[SearchDecisionDefinitionsResponse] = Call(
+    Method(resources_pb2, "Resources", "SearchDecisionDefinitions", resources_pb2.SearchDecisionDefinitionsRequest, resources_pb2.SearchDecisionDefinitionsResponse),
+    (
+        Field("filter", "filter", _DECISION_DEFINITION_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_DECISION_DEFINITIONS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_DECISION_REQUIREMENTS: Call[SearchDecisionRequirementsResponse] = Call(
+    Method(resources_pb2, "Resources", "SearchDecisionRequirements", resources_pb2.SearchDecisionRequirementsRequest, resources_pb2.SearchDecisionRequirementsResponse),
+    (
+        Field("filter", "filter", _DECISION_REQUIREMENTS_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_DECISION_REQUIREMENTS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_FORMS: Call[SearchFormsResponse] = Call(
+    Method(resources_pb2, "Resources", "SearchForms", resources_pb2.SearchFormsRequest, resources_pb2.SearchFormsResponse),
+    (
+        Field("filter", "filter", _FORM_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_FORMS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_RESOURCES: Call[SearchResourcesResponse] = Call(
+    Method(resources_pb2, "Resources", "SearchResources", resources_pb2.SearchResourcesRequest, resources_pb2.SearchResourcesResponse),
+    (
+        Field("filter", "filter", _RESOURCE_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_RESOURCES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_GET_RESOURCE_CONTENT: Call[GetResourceContentResponse] = Call(
+    Method(resources_pb2, "Resources", "GetResourceContent", resources_pb2.GetResourceContentRequest, resources_pb2.GetResourceContentResponse),
+    (
+        Field("resource_key", "resource_key", "scalar", "required"),
+    ),
+    _GET_RESOURCE_CONTENT_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_GET_START_PROCESS_FORM: Call[GetStartProcessFormResponse] = Call(
+    Method(resources_pb2, "Resources", "GetStartProcessForm", resources_pb2.GetStartProcessFormRequest, resources_pb2.GetStartProcessFormResponse),
+    (
+        Field("process_definition_key", "process_definition_key", "scalar", "required"),
+    ),
+    _GET_START_PROCESS_FORM_RESPONSE,
+    is_idempotent=True,
 )
 _CALL_GET_RUN: Call[GetRunResponse] = Call(
     Method(runs_pb2, "Runs", "GetRun", runs_pb2.GetRunRequest, runs_pb2.GetRunResponse),
@@ -6512,6 +8578,186 @@ _CALL_SEARCH_PROCESS_DEFINITIONS: Call[SearchProcessDefinitionsResponse] = Call(
         Field("page_token", "page_token", "scalar", "plain"),
     ),
     _SEARCH_PROCESS_DEFINITIONS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_VARIABLES: Call[SearchVariablesResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchVariables", searches_pb2.SearchVariablesRequest, searches_pb2.SearchVariablesResponse),
+    (
+        Field("filter", "filter", _VARIABLE_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_VARIABLES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_EVALUATE_EXPRESSION: Call[EvaluateExpressionResponse] = Call(
+    Method(searches_pb2, "Searches", "EvaluateExpression", searches_pb2.EvaluateExpressionRequest, searches_pb2.EvaluateExpressionResponse),
+    (
+        Field("expression", "expression", "scalar", "required"),
+        Field("variables", "variables", "json", "plain"),
+        Field("scope_key", "scope_key", "scalar", "optional"),
+    ),
+    _EVALUATE_EXPRESSION_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_SEQUENCE_FLOWS: Call[SearchSequenceFlowsResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchSequenceFlows", searches_pb2.SearchSequenceFlowsRequest, searches_pb2.SearchSequenceFlowsResponse),
+    (
+        Field("filter", "filter", _SEQUENCE_FLOW_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_SEQUENCE_FLOWS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_GET_PROCESS_INSTANCE_CALL_HIERARCHY: Call[GetProcessInstanceCallHierarchyResponse] = Call(
+    Method(searches_pb2, "Searches", "GetProcessInstanceCallHierarchy", searches_pb2.GetProcessInstanceCallHierarchyRequest, searches_pb2.GetProcessInstanceCallHierarchyResponse),
+    (
+        Field("process_instance_key", "process_instance_key", "scalar", "required"),
+    ),
+    _GET_PROCESS_INSTANCE_CALL_HIERARCHY_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_MESSAGES: Call[SearchMessagesResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchMessages", searches_pb2.SearchMessagesRequest, searches_pb2.SearchMessagesResponse),
+    (
+        Field("filter", "filter", _MESSAGE_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_MESSAGES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_MESSAGE_SUBSCRIPTIONS: Call[SearchMessageSubscriptionsResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchMessageSubscriptions", searches_pb2.SearchMessageSubscriptionsRequest, searches_pb2.SearchMessageSubscriptionsResponse),
+    (
+        Field("filter", "filter", _MESSAGE_SUBSCRIPTION_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_MESSAGE_SUBSCRIPTIONS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS: Call[SearchCorrelatedMessageSubscriptionsResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchCorrelatedMessageSubscriptions", searches_pb2.SearchCorrelatedMessageSubscriptionsRequest, searches_pb2.SearchCorrelatedMessageSubscriptionsResponse),
+    (
+        Field("filter", "filter", _CORRELATION_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_CORRELATED_MESSAGE_SUBSCRIPTIONS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_TIMERS: Call[SearchTimersResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchTimers", searches_pb2.SearchTimersRequest, searches_pb2.SearchTimersResponse),
+    (
+        Field("filter", "filter", _TIMER_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_TIMERS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_SEARCH_DECISION_INSTANCES: Call[SearchDecisionInstancesResponse] = Call(
+    Method(searches_pb2, "Searches", "SearchDecisionInstances", searches_pb2.SearchDecisionInstancesRequest, searches_pb2.SearchDecisionInstancesResponse),
+    (
+        Field("filter", "filter", _DECISION_INSTANCE_FILTER, "filter"),
+        Field("sort", "sort", _SORT_FIELD, "list"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _SEARCH_DECISION_INSTANCES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_COUNT_PROCESS_INSTANCES: Call[CountProcessInstancesResponse] = Call(
+    Method(statistics_pb2, "Statistics", "CountProcessInstances", statistics_pb2.CountProcessInstancesRequest, statistics_pb2.CountProcessInstancesResponse),
+    (
+        Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+        Field("tenant_id", "tenant_id", "tenant", "plain"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _COUNT_PROCESS_INSTANCES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_COUNT_ELEMENT_INSTANCES: Call[CountElementInstancesResponse] = Call(
+    Method(statistics_pb2, "Statistics", "CountElementInstances", statistics_pb2.CountElementInstancesRequest, statistics_pb2.CountElementInstancesResponse),
+    (
+        Field("process_definition_key", "process_definition_key", "scalar", "optional"),
+        Field("process_instance_key", "process_instance_key", "scalar", "optional"),
+        Field("filter", "filter", _PROCESS_INSTANCE_FILTER, "optional"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _COUNT_ELEMENT_INSTANCES_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_COUNT_INCIDENTS: Call[CountIncidentsResponse] = Call(
+    Method(statistics_pb2, "Statistics", "CountIncidents", statistics_pb2.CountIncidentsRequest, statistics_pb2.CountIncidentsResponse),
+    (
+        Field("filter", "filter", _INCIDENT_FILTER, "filter"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _COUNT_INCIDENTS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_COUNT_MESSAGE_SUBSCRIPTIONS: Call[CountMessageSubscriptionsResponse] = Call(
+    Method(statistics_pb2, "Statistics", "CountMessageSubscriptions", statistics_pb2.CountMessageSubscriptionsRequest, statistics_pb2.CountMessageSubscriptionsResponse),
+    (
+        Field("filter", "filter", _MESSAGE_SUBSCRIPTION_FILTER, "filter"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _COUNT_MESSAGE_SUBSCRIPTIONS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_COUNT_OPEN_JOBS: Call[CountOpenJobsResponse] = Call(
+    Method(statistics_pb2, "Statistics", "CountOpenJobs", statistics_pb2.CountOpenJobsRequest, statistics_pb2.CountOpenJobsResponse),
+    (
+        Field("type", "type", "scalar", "optional"),
+        Field("tenant_id", "tenant_id", "tenant", "plain"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _COUNT_OPEN_JOBS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_COUNT_JOB_EVENTS: Call[CountJobEventsResponse] = Call(
+    Method(statistics_pb2, "Statistics", "CountJobEvents", statistics_pb2.CountJobEventsRequest, statistics_pb2.CountJobEventsResponse),
+    (
+        Field("start_time", "start_time_ms", "time", "required"),
+        Field("end_time", "end_time_ms", "time", "required"),
+        Field("type", "type", "scalar", "optional"),
+        Field("by_type", "by_type", "scalar", "plain"),
+        Field("by_worker", "by_worker", "scalar", "plain"),
+        Field("by_error", "by_error", "scalar", "plain"),
+        Field("resolution", "resolution_ms", "duration", "optional"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _COUNT_JOB_EVENTS_RESPONSE,
+    is_idempotent=True,
+)
+_CALL_COUNT_OVER_TIME: Call[CountOverTimeResponse] = Call(
+    Method(statistics_pb2, "Statistics", "CountOverTime", statistics_pb2.CountOverTimeRequest, statistics_pb2.CountOverTimeResponse),
+    (
+        Field("start_time", "start_time_ms", "time", "required"),
+        Field("end_time", "end_time_ms", "time", "required"),
+        Field("resolution", "resolution_ms", "duration", "required"),
+        Field("process_definition_id", "process_definition_id", "scalar", "optional"),
+        Field("job_type", "job_type", "scalar", "optional"),
+        Field("tenant_id", "tenant_id", "tenant", "plain"),
+        Field("page_size", "page_size", "scalar", "plain"),
+        Field("page_token", "page_token", "scalar", "plain"),
+    ),
+    _COUNT_OVER_TIME_RESPONSE,
     is_idempotent=True,
 )
 _CALL_SUSPEND_PROCESS_INSTANCE: Call[SuspendProcessInstanceResponse] = Call(

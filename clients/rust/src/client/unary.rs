@@ -45,7 +45,7 @@ impl Rpc {
         if has_random_id {
             *request_id = random_id();
         }
-        Self { has_random_id, ..self }
+        Self { has_random_id: self.has_random_id || has_random_id, ..self }
     }
 
     pub(crate) fn waiting(self, wait: impl Into<Option<Duration>>, default_ms: u64) -> Self {

@@ -39,6 +39,15 @@ test('the contract decides about retries and waits', async () => {
   expect(sent[0]?.request['requestId']).not.toBe(sent[1]?.request['requestId']);
 });
 
+test('each item of a batch gets a request id, unless it has one or declines it', async () => {
+  const { api, sent } = answering();
+  await api.enqueueJobs({ items: [{ type: 'pay', requestId: 'mine' }, { type: 'pay' }, { type: 'pay' }] });
+  await api.createProcessInstances({ items: [{ instance: {}, requestId: '' }, { instance: {} }] });
+  const ids = sent.flatMap(({ request }) => (request['items'] as Members[]).map((item) => item['requestId']));
+  expect([ids[0], ids[3], new Set(ids).size]).toEqual(['mine', '', 5]);
+  expect(sent.map(({ traits }) => traits.idempotent)).toEqual([true, false]);
+});
+
 test('pages are fetched when needed, past an empty one, and not in a circle', async () => {
   const pages = [
     { runs: [{ key: 2n ** 62n, state: 99 as never, endedAtMs: 5n }], nextPageToken: 'a' },

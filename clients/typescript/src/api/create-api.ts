@@ -31,14 +31,23 @@ export function createUncheckedApi(transport: Transport): Api {
   return apiOver(sendOver(transport));
 }
 
+/** Returns whether the call is safe to repeat. It is not if the caller has asked for an empty id. */
+function fillRequestIds(message: Members, given: Members, batch?: string): boolean {
+  if (batch === undefined) {
+    message['requestId'] = given['requestId'] ?? randomUUID();
+    return message['requestId'] !== '';
+  }
+  const items = given[batch] as readonly Members[];
+  return (message[batch] as Members[]).map((item, index) => fillRequestIds(item, items[index] ?? {})).every(Boolean);
+}
+
 function sendOver(transport: Transport): Send {
   return async (call, request, options) => {
     const { method, wait, idempotent } = call;
     const given = (request ?? {}) as Members;
     const message = messageToWire(call.request, given, transport.tenantId);
-    if (idempotent === 'byRequestId') message['requestId'] = given['requestId'] ?? randomUUID();
     const traits = {
-      idempotent: idempotent === 'byRequestId' ? message['requestId'] !== '' : idempotent,
+      idempotent: idempotent === 'byRequestId' ? fillRequestIds(message, given, call.batch) : idempotent,
       waitMs: wait === undefined ? 0 : Math.max(0, Number(message[wait.wireName])) || wait.defaultMs,
     };
     if (!call.hasTrailer)

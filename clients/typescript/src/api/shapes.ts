@@ -41,6 +41,8 @@ export interface CallShape {
   readonly request: MessageShape;
   readonly response: MessageShape;
   readonly idempotent: boolean | 'byRequestId';
+  /** The list whose items have the request ids, if the request itself has none. */
+  readonly batch?: string;
   /** The field of the request for which the gateway waits on purpose. */
   readonly wait?: { readonly wireName: string; readonly defaultMs: number };
   /** The positions come as metadata. */

@@ -32,13 +32,14 @@ export function messageTable(message: Message): string[] {
 }
 
 export function callTable(call: Call): string[] {
-  const { service, request, response, requestId, wait } = call;
+  const { service, request, response, requestId, batch, wait } = call;
   const lines = [
     `Method(${moduleOf(service)}, "${service.path.join('.')}", "${call.wireName}", ${classOf(request)}, ${classOf(response)}),`,
     ...['(', ...indented(request.fields.map(fieldEntry)), '),'],
     `${resultOf(call) === 'None' ? 'None' : constantOf(response)},`,
     ...(call.idempotent ? ['is_idempotent=True,'] : []),
     ...(requestId ? [`request_id="${requestId.wireName}",`] : []),
+    ...(batch ? [`request_id="${batch.requestId.wireName}",`, `batch="${batch.items.wireName}",`] : []),
     ...(wait ? [`wait=("${wait.field.wireName}", ${wait.defaultMs}),`] : []),
   ];
   return [`${callConstantOf(call)}: Call[${resultOf(call)}] = Call(`, ...indented(lines), ')'];

@@ -4,7 +4,9 @@ import { LogLevel } from '@millrace/proto/v1/progress';
 import * as wire from '@millrace/proto/v1/searches';
 import { documentOf } from '../../../core/protocol/document.ts';
 import { service } from '../grpc/service.ts';
+import { evaluateExpression } from '../rest/operations/evaluation.ts';
 import { type Asker, asker } from '../rest/questions/ask.ts';
+import { counter } from '../rest/questions/statistic-page.ts';
 import { visibleValues } from '../rest/questions/user-tasks.ts';
 import { historyCall } from './history-call.ts';
 import { TypedCollection } from './typed-collection.ts';
@@ -23,6 +25,17 @@ const entries = new TypedCollection<wire.JournalEntryInfo>('journalEntries', wir
 });
 const userTasks = new TypedCollection<wire.UserTaskInfo>('userTasks', wire.UserTaskInfo, { state: wire.UserTaskState });
 const definitions = new TypedCollection<wire.ProcessDefinitionInfo>('processDefinitions', wire.ProcessDefinitionInfo);
+const variables = new TypedCollection<wire.VariableInfo>('variables', wire.VariableInfo);
+const flows = new TypedCollection<wire.SequenceFlowInfo>('sequenceFlows', wire.SequenceFlowInfo);
+const messages = new TypedCollection<wire.MessageInfo>('messages', wire.MessageInfo, { state: wire.MessageState });
+export const subscriptions = new TypedCollection<wire.MessageSubscriptionInfo>('messageSubscriptions', wire.MessageSubscriptionInfo, {
+  messageSubscriptionState: wire.MessageSubscriptionState,
+});
+const correlations = new TypedCollection<wire.CorrelationInfo>('correlatedMessageSubscriptions', wire.CorrelationInfo);
+const timers = new TypedCollection<wire.TimerInfo>('timers', wire.TimerInfo);
+const decisions = new TypedCollection<wire.DecisionInstanceInfo>('decisionInstances', wire.DecisionInstanceInfo, {
+  state: wire.DecisionInstanceState,
+});
 
 async function getVariables({ scopeKey, names }: wire.GetVariablesRequest, ask: Asker): Promise<wire.GetVariablesResponse> {
   const key = String(scopeKey);
@@ -56,4 +69,26 @@ export const searchesService = service(wire.SearchesService, {
     async ({ userTaskKey }, ...call) => ({ userTask: await userTasks.get(userTaskKey, ...call) }),
   ),
   searchProcessDefinitions: definitions.search,
+  searchVariables: variables.search,
+  evaluateExpression: historyCall(({ scopeKey }: wire.EvaluateExpressionRequest) => scopeKey ?? 'none', evaluateExpression),
+  searchSequenceFlows: flows.search,
+  getProcessInstanceCallHierarchy: historyCall(
+    ({ processInstanceKey }: wire.GetProcessInstanceCallHierarchyRequest) => processInstanceKey,
+    async (request, ...call) => {
+      const { processInstanceKey } = await asker(...call).get('processInstances', String(request.processInstanceKey));
+      const levels = await counter(...call)('callHierarchy', { processInstanceKey });
+      return {
+        items: levels.map((level) => ({
+          ...level,
+          processInstanceKey: BigInt(level.processInstanceKey),
+          processDefinitionKey: BigInt(level.processDefinitionKey),
+        })),
+      };
+    },
+  ),
+  searchMessages: messages.search,
+  searchMessageSubscriptions: subscriptions.search,
+  searchCorrelatedMessageSubscriptions: correlations.search,
+  searchTimers: timers.search,
+  searchDecisionInstances: decisions.search,
 });

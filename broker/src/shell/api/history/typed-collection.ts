@@ -41,6 +41,12 @@ interface SearchResponse<Message> {
   hasMoreTotalItems: boolean;
 }
 
+/** Returns the most items of a page. Throws for a size that is out of range. */
+export function limitOf(pageSize: number): number {
+  if (pageSize < 0 || pageSize > PAGE_SIZE_MAX) throw invalidRequest(`'page_size' is ${pageSize}: use 0 to ${PAGE_SIZE_MAX}`);
+  return pageSize || PAGE_SIZE_DEFAULT;
+}
+
 function prefixOf(values: Enum): string {
   return Object.keys(values)[0]?.replace('UNSPECIFIED', '') ?? '';
 }
@@ -83,14 +89,17 @@ export class TypedCollection<Message extends object> {
   readonly search: HistoryMethod<SearchRequest, SearchResponse<Message>> = historyCall(
     ({ pageToken }) => (pageToken === '' ? 'all' : 'none'),
     async ({ filter, sort, pageSize, pageToken }, ...call) => {
-      if (pageSize < 0 || pageSize > PAGE_SIZE_MAX) throw invalidRequest(`'page_size' is ${pageSize}: use 0 to ${PAGE_SIZE_MAX}`);
       const search = searchOf({
         filter: filter && this.filterOf(filter),
         sort: sort.map(({ field, descending }) => ({ field, order: descending ? 'DESC' : 'ASC' })),
       });
       // Only the history can make the cursor of a shorter page.
-      for (let limit = pageSize || PAGE_SIZE_DEFAULT; ; ) {
-        const page = await asker(...call).search(this.#name, { ...search, page: { limit, after: pageToken || undefined } });
+      for (let limit = limitOf(pageSize); ; ) {
+        const page = await asker(...call).search(this.#name, {
+          ...search,
+          fullValues: true,
+          page: { limit, after: pageToken || undefined },
+        });
         const items = page.items.map((item) => this.#messageOf(item));
         const { totalItems, hasMoreTotalItems, isShortened, endCursor } = page;
         const nextPageToken = isShortened || items.length === limit ? (endCursor ?? '') : '';

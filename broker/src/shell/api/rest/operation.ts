@@ -19,12 +19,8 @@ export interface RestContext {
   readonly readModel: ReadModel | undefined;
   /** Only of a broker, whose read model lacks the other clusters of its fleet: the ways to them, by id. */
   readonly otherClusters?: (() => Promise<ReadonlyMap<number, Channel>>) | undefined;
-  /** Time zone of expressions. */
-  readonly timeZone: string;
   /** The value of `--trace-url`. */
   readonly traceUrl?: string | undefined;
-  /** Random numbers of expressions, from 0 to 1, without 1. */
-  random(): number;
 }
 
 /** What searches and batch operations need of it. */

@@ -39,7 +39,9 @@ import { healthHandlers, healthService } from '../grpc/health.ts';
 import { addReflection } from '../grpc/reflection.ts';
 import { type AnyCommandRpc, commandsOf, handlersOf, type ProxyParts, type Service, service, unary } from '../grpc/service.ts';
 import { batchOperationsService } from '../history/batch-operations.ts';
+import { resourcesService } from '../history/resources.ts';
 import { searchesService } from '../history/searches.ts';
+import { statisticsService } from '../history/statistics.ts';
 import { adminService } from '../v1/admin.ts';
 import { commandsService } from '../v1/commands.ts';
 import { fleetService } from '../v1/fleet.ts';
@@ -77,6 +79,8 @@ const services = [
     getRunJournal: unary(getRunJournal),
   }),
   searchesService,
+  resourcesService,
+  statisticsService,
   batchOperationsService,
   service(SchedulesService, {
     setSchedule: { item: schedules.setScheduleOnce, serve: unary(schedules.setSchedule) },

@@ -39,6 +39,7 @@ export interface ProxyContext extends ServiceContext {
 export interface ProxyOptions extends ProxyParts {
   readonly seeds: readonly Seed[];
   readonly isMultiTenant: boolean;
+  readonly timeZone: string;
 }
 
 /** A proxy without its ports. */
@@ -94,6 +95,7 @@ export function openProxyService(options: ProxyOptions): ProxyService {
     shutdownGraceMs: SHUTDOWN_GRACE_MS,
     shuttingDown: shuttingDown.signal,
     isMultiTenant,
+    timeZone: options.timeZone,
     log,
   };
   return {

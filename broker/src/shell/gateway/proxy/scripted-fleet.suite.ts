@@ -113,7 +113,16 @@ export class ScriptedFleet {
     const log = { info: () => undefined, warn: (_fields: object, text: string) => void this.warnings.push(text), error: () => undefined };
     const seeds = clusters.map(({ addresses }) => ({ site: '', addresses }));
     const openChannel = ([address]: readonly string[]): Channel => this.#channel(this.cluster(Number(address)));
-    this.context = openProxyService({ ...this.#platform, log, openChannel, seeds, site, silenceMs: 1000, isMultiTenant: false }).context;
+    this.context = openProxyService({
+      ...this.#platform,
+      log,
+      openChannel,
+      seeds,
+      site,
+      silenceMs: 1000,
+      isMultiTenant: false,
+      timeZone: 'UTC',
+    }).context;
   }
 
   cluster(id: number): ScriptedCluster {

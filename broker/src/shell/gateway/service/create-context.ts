@@ -39,6 +39,8 @@ export interface ContextOptions {
   readonly log?: Logger;
   /** Whether requests can name other tenants than the default one. Default: false. */
   readonly isMultiTenant?: boolean;
+  /** Default: UTC. */
+  readonly timeZone?: string;
   /** Reaches the other members. Undefined in tests of a gateway alone. */
   readonly requests?: PeerRequests;
   readonly archive?: GatewayContext['archive'];
@@ -76,6 +78,7 @@ export function createGatewayContext(options: ContextOptions, shuttingDown: Abor
     shutdownGraceMs: options.shutdownGraceMs ?? SHUTDOWN_GRACE_MS,
     shuttingDown,
     isMultiTenant: options.isMultiTenant ?? false,
+    timeZone: options.timeZone ?? 'UTC',
     clockControl: options.clockControl,
     log: options.log,
     readModel: options.readModel,

@@ -68,6 +68,8 @@ export interface ServiceContext {
   readonly shuttingDown: AbortSignal;
   /** Whether there are other tenants than the default one. */
   readonly isMultiTenant: boolean;
+  /** Time zone of expressions. */
+  readonly timeZone: string;
   /** The history of instances. Rules that limit callers to some processes need it. */
   readonly readModel?: (() => ReadModel | undefined) | undefined;
   /** Stands in for the history in results. Only the broker of the test kit has it, whose logs keep everything. */

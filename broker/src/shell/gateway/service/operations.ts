@@ -363,6 +363,9 @@ const rows = {
   getIncident: QUERY,
   searchProcessInstanceIncidents: QUERY,
   searchElementInstanceIncidents: QUERY,
+  searchSequenceFlows: QUERY,
+  searchTimers: QUERY,
+  searchMessages: QUERY,
   searchMessageSubscriptions: QUERY,
   searchCorrelatedMessageSubscriptions: QUERY,
   searchUserTasks: QUERY,
@@ -378,6 +381,7 @@ const rows = {
   getResource: QUERY,
   getResourceContent: QUERY,
   getResourceContentBinary: QUERY,
+  searchForms: QUERY,
   getFormByKey: QUERY,
   searchDecisionDefinitions: QUERY,
   getDecisionDefinition: QUERY,
@@ -399,6 +403,13 @@ const rows = {
   getJobWorkerStatistics: QUERY,
   getJobTimeSeriesStatistics: QUERY,
   getJobErrorStatistics: QUERY,
+  countProcessInstances: QUERY,
+  countElementInstances: QUERY,
+  countIncidents: QUERY,
+  countMessageSubscriptions: QUERY,
+  countOpenJobs: QUERY,
+  countJobEvents: QUERY,
+  countOverTime: QUERY,
 } as const satisfies Readonly<Record<string, Row>>;
 
 type Rows = typeof rows;

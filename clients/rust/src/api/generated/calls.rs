@@ -280,8 +280,9 @@ impl<'a> Api<'a> {
     /// could be processed.
     ///
     /// Errors: INVALID_ARGUMENT without items and with more than 1,000.
-    pub async fn create_process_instances(self, request: CreateProcessInstancesRequest) -> Result<CreateProcessInstancesResponse, Error> {
-        let rpc = Rpc::new("/millrace.v1.Commands/CreateProcessInstances").carrying_trace();
+    pub async fn create_process_instances(self, mut request: CreateProcessInstancesRequest) -> Result<CreateProcessInstancesResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Commands/CreateProcessInstances").idempotent().carrying_trace();
+        let rpc = request.items.iter_mut().fold(rpc, |rpc, item| rpc.with_id(&mut item.request_id));
         self.send::<contract::millrace::v1::latest::CreateProcessInstancesRequest, contract::millrace::v1::latest::CreateProcessInstancesResponse, _>(rpc, request).await
     }
 
@@ -404,8 +405,9 @@ impl<'a> Api<'a> {
     /// Enqueues many jobs with one call. Each item has its own result.
     ///
     /// Errors: INVALID_ARGUMENT without items and with more than 1,000.
-    pub async fn enqueue_jobs(self, request: EnqueueJobsRequest) -> Result<EnqueueJobsResponse, Error> {
-        let rpc = Rpc::new("/millrace.v1.Jobs/EnqueueJobs").carrying_trace();
+    pub async fn enqueue_jobs(self, mut request: EnqueueJobsRequest) -> Result<EnqueueJobsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Jobs/EnqueueJobs").idempotent().carrying_trace();
+        let rpc = request.items.iter_mut().fold(rpc, |rpc, item| rpc.with_id(&mut item.request_id));
         self.send::<contract::millrace::v1::latest::EnqueueJobsRequest, contract::millrace::v1::latest::EnqueueJobsResponse, _>(rpc, request).await
     }
 
@@ -452,6 +454,78 @@ impl<'a> Api<'a> {
     pub async fn report_progress(self, request: ReportProgressRequest) -> Result<ReportProgressResponse, Error> {
         let rpc = Rpc::new("/millrace.v1.Progress/ReportProgress");
         self.send::<contract::millrace::v1::latest::ReportProgressRequest, contract::millrace::v1::latest::ReportProgressResponse, _>(rpc, request).await
+    }
+
+    /// Searches the versions of deployed decisions.
+    pub async fn search_decision_definitions(self, request: SearchDecisionDefinitionsRequest) -> Result<SearchDecisionDefinitionsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Resources/SearchDecisionDefinitions").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchDecisionDefinitionsRequest, contract::millrace::v1::latest::SearchDecisionDefinitionsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_decision_definitions`](Self::search_decision_definitions). A page is fetched when it is needed.
+    pub fn search_decision_definitions_all(self, request: SearchDecisionDefinitionsRequest) -> Items<'a, DecisionDefinitionInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_decision_definitions(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches decision requirements: the graphs that decisions belong to.
+    pub async fn search_decision_requirements(self, request: SearchDecisionRequirementsRequest) -> Result<SearchDecisionRequirementsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Resources/SearchDecisionRequirements").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchDecisionRequirementsRequest, contract::millrace::v1::latest::SearchDecisionRequirementsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_decision_requirements`](Self::search_decision_requirements). A page is fetched when it is needed.
+    pub fn search_decision_requirements_all(self, request: SearchDecisionRequirementsRequest) -> Items<'a, DecisionRequirementsInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_decision_requirements(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches the versions of deployed forms.
+    pub async fn search_forms(self, request: SearchFormsRequest) -> Result<SearchFormsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Resources/SearchForms").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchFormsRequest, contract::millrace::v1::latest::SearchFormsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_forms`](Self::search_forms). A page is fetched when it is needed.
+    pub fn search_forms_all(self, request: SearchFormsRequest) -> Items<'a, FormInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_forms(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches deployed files that are neither processes nor decisions nor forms.
+    pub async fn search_resources(self, request: SearchResourcesRequest) -> Result<SearchResourcesResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Resources/SearchResources").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchResourcesRequest, contract::millrace::v1::latest::SearchResourcesResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_resources`](Self::search_resources). A page is fetched when it is needed.
+    pub fn search_resources_all(self, request: SearchResourcesRequest) -> Items<'a, ResourceInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_resources(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Gets a deployed file: BPMN, DMN, the schema of a form, or any other.
+    ///
+    /// Errors: NOT_FOUND.
+    pub async fn get_resource_content(self, request: GetResourceContentRequest) -> Result<GetResourceContentResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Resources/GetResourceContent").idempotent();
+        self.send::<contract::millrace::v1::latest::GetResourceContentRequest, contract::millrace::v1::latest::GetResourceContentResponse, _>(rpc, request).await
+    }
+
+    /// Gets the form of the start event of a process, deployed or embedded.
+    ///
+    /// Errors: NOT_FOUND when the process definition is unknown.
+    pub async fn get_start_process_form(self, request: GetStartProcessFormRequest) -> Result<GetStartProcessFormResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Resources/GetStartProcessForm").idempotent();
+        self.send::<contract::millrace::v1::latest::GetStartProcessFormRequest, contract::millrace::v1::latest::GetStartProcessFormResponse, _>(rpc, request).await
     }
 
     /// Gets a run with its input and result. It needs the permission to read.
@@ -735,6 +809,227 @@ impl<'a> Api<'a> {
     pub fn search_process_definitions_all(self, request: SearchProcessDefinitionsRequest) -> Items<'a, ProcessDefinitionInfo> {
         Items::new(request.page_token.clone(), move |token| {
             let page = self.search_process_definitions(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches variables across scopes and instances.
+    pub async fn search_variables(self, request: SearchVariablesRequest) -> Result<SearchVariablesResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/SearchVariables").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchVariablesRequest, contract::millrace::v1::latest::SearchVariablesResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_variables`](Self::search_variables). A page is fetched when it is needed.
+    pub fn search_variables_all(self, request: SearchVariablesRequest) -> Items<'a, VariableInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_variables(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Evaluates a FEEL expression as a model would.
+    ///
+    /// Errors: INVALID_ARGUMENT when it is malformed or fails.
+    pub async fn evaluate_expression(self, request: EvaluateExpressionRequest) -> Result<EvaluateExpressionResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/EvaluateExpression").idempotent();
+        self.send::<contract::millrace::v1::latest::EvaluateExpressionRequest, contract::millrace::v1::latest::EvaluateExpressionResponse, _>(rpc, request).await
+    }
+
+    /// Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+    pub async fn search_sequence_flows(self, request: SearchSequenceFlowsRequest) -> Result<SearchSequenceFlowsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/SearchSequenceFlows").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchSequenceFlowsRequest, contract::millrace::v1::latest::SearchSequenceFlowsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_sequence_flows`](Self::search_sequence_flows). A page is fetched when it is needed.
+    pub fn search_sequence_flows_all(self, request: SearchSequenceFlowsRequest) -> Items<'a, SequenceFlowInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_sequence_flows(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Gets the chain of calls that has led to a process instance.
+    ///
+    /// Errors: NOT_FOUND.
+    pub async fn get_process_instance_call_hierarchy(self, request: GetProcessInstanceCallHierarchyRequest) -> Result<GetProcessInstanceCallHierarchyResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/GetProcessInstanceCallHierarchy").idempotent();
+        self.send::<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest, contract::millrace::v1::latest::GetProcessInstanceCallHierarchyResponse, _>(rpc, request).await
+    }
+
+    /// Searches published messages. They belong to no process, so a caller who is limited to some processes
+    /// sees none.
+    pub async fn search_messages(self, request: SearchMessagesRequest) -> Result<SearchMessagesResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/SearchMessages").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchMessagesRequest, contract::millrace::v1::latest::SearchMessagesResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_messages`](Self::search_messages). A page is fetched when it is needed.
+    pub fn search_messages_all(self, request: SearchMessagesRequest) -> Items<'a, MessageInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_messages(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches the elements that wait, or have waited, for a message.
+    pub async fn search_message_subscriptions(self, request: SearchMessageSubscriptionsRequest) -> Result<SearchMessageSubscriptionsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/SearchMessageSubscriptions").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchMessageSubscriptionsRequest, contract::millrace::v1::latest::SearchMessageSubscriptionsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_message_subscriptions`](Self::search_message_subscriptions). A page is fetched when it is needed.
+    pub fn search_message_subscriptions_all(self, request: SearchMessageSubscriptionsRequest) -> Items<'a, MessageSubscriptionInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_message_subscriptions(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches which messages have reached which elements.
+    pub async fn search_correlated_message_subscriptions(self, request: SearchCorrelatedMessageSubscriptionsRequest) -> Result<SearchCorrelatedMessageSubscriptionsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/SearchCorrelatedMessageSubscriptions").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest, contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_correlated_message_subscriptions`](Self::search_correlated_message_subscriptions). A page is fetched when it is needed.
+    pub fn search_correlated_message_subscriptions_all(self, request: SearchCorrelatedMessageSubscriptionsRequest) -> Items<'a, CorrelationInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_correlated_message_subscriptions(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches the timers that instances and start events wait for.
+    pub async fn search_timers(self, request: SearchTimersRequest) -> Result<SearchTimersResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/SearchTimers").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchTimersRequest, contract::millrace::v1::latest::SearchTimersResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_timers`](Self::search_timers). A page is fetched when it is needed.
+    pub fn search_timers_all(self, request: SearchTimersRequest) -> Items<'a, TimerInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_timers(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+    pub async fn search_decision_instances(self, request: SearchDecisionInstancesRequest) -> Result<SearchDecisionInstancesResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Searches/SearchDecisionInstances").idempotent();
+        self.send::<contract::millrace::v1::latest::SearchDecisionInstancesRequest, contract::millrace::v1::latest::SearchDecisionInstancesResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`search_decision_instances`](Self::search_decision_instances). A page is fetched when it is needed.
+    pub fn search_decision_instances_all(self, request: SearchDecisionInstancesRequest) -> Items<'a, DecisionInstanceInfo> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.search_decision_instances(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Counts the running instances of each version of each process.
+    pub async fn count_process_instances(self, request: CountProcessInstancesRequest) -> Result<CountProcessInstancesResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Statistics/CountProcessInstances").idempotent();
+        self.send::<contract::millrace::v1::latest::CountProcessInstancesRequest, contract::millrace::v1::latest::CountProcessInstancesResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`count_process_instances`](Self::count_process_instances). A page is fetched when it is needed.
+    pub fn count_process_instances_all(self, request: CountProcessInstancesRequest) -> Items<'a, ProcessInstanceCounts> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.count_process_instances(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Counts how often each element of a process definition, or of one instance, was reached.
+    ///
+    /// Errors: INVALID_ARGUMENT unless exactly one of the two keys is given.
+    pub async fn count_element_instances(self, request: CountElementInstancesRequest) -> Result<CountElementInstancesResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Statistics/CountElementInstances").idempotent();
+        self.send::<contract::millrace::v1::latest::CountElementInstancesRequest, contract::millrace::v1::latest::CountElementInstancesResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`count_element_instances`](Self::count_element_instances). A page is fetched when it is needed.
+    pub fn count_element_instances_all(self, request: CountElementInstancesRequest) -> Items<'a, ElementCounts> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.count_element_instances(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Counts open incidents by process, element and error, the largest group first. Messages that differ
+    /// only in their numbers are one error.
+    pub async fn count_incidents(self, request: CountIncidentsRequest) -> Result<CountIncidentsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Statistics/CountIncidents").idempotent();
+        self.send::<contract::millrace::v1::latest::CountIncidentsRequest, contract::millrace::v1::latest::CountIncidentsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`count_incidents`](Self::count_incidents). A page is fetched when it is needed.
+    pub fn count_incidents_all(self, request: CountIncidentsRequest) -> Items<'a, IncidentCounts> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.count_incidents(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Counts the waits for a message in the instances of each version of each process.
+    pub async fn count_message_subscriptions(self, request: CountMessageSubscriptionsRequest) -> Result<CountMessageSubscriptionsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Statistics/CountMessageSubscriptions").idempotent();
+        self.send::<contract::millrace::v1::latest::CountMessageSubscriptionsRequest, contract::millrace::v1::latest::CountMessageSubscriptionsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`count_message_subscriptions`](Self::count_message_subscriptions). A page is fetched when it is needed.
+    pub fn count_message_subscriptions_all(self, request: CountMessageSubscriptionsRequest) -> Items<'a, MessageSubscriptionCounts> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.count_message_subscriptions(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Counts the jobs that have not ended, by type and process.
+    pub async fn count_open_jobs(self, request: CountOpenJobsRequest) -> Result<CountOpenJobsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Statistics/CountOpenJobs").idempotent();
+        self.send::<contract::millrace::v1::latest::CountOpenJobsRequest, contract::millrace::v1::latest::CountOpenJobsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`count_open_jobs`](Self::count_open_jobs). A page is fetched when it is needed.
+    pub fn count_open_jobs_all(self, request: CountOpenJobsRequest) -> Items<'a, OpenJobCounts> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.count_open_jobs(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Counts the jobs that were created, completed and failed in a time, as far as the history has them,
+    /// in all tenants that the caller may see.
+    pub async fn count_job_events(self, request: CountJobEventsRequest) -> Result<CountJobEventsResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Statistics/CountJobEvents").idempotent();
+        self.send::<contract::millrace::v1::latest::CountJobEventsRequest, contract::millrace::v1::latest::CountJobEventsResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`count_job_events`](Self::count_job_events). A page is fetched when it is needed.
+    pub fn count_job_events_all(self, request: CountJobEventsRequest) -> Items<'a, JobEventCounts> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.count_job_events(request.clone().page_token(token));
+            async { page.await.map(|page| (page.items, page.next_page_token)) }
+        })
+    }
+
+    /// Gets throughput, backlog and durations for each interval of a time. The figures stay when instances
+    /// are deleted.
+    ///
+    /// Errors: INVALID_ARGUMENT for too many intervals, and for a finer resolution than the history keeps
+    /// at that age.
+    pub async fn count_over_time(self, request: CountOverTimeRequest) -> Result<CountOverTimeResponse, Error> {
+        let rpc = Rpc::new("/millrace.v1.Statistics/CountOverTime").idempotent();
+        self.send::<contract::millrace::v1::latest::CountOverTimeRequest, contract::millrace::v1::latest::CountOverTimeResponse, _>(rpc, request).await
+    }
+
+    /// The `items` of all pages of [`count_over_time`](Self::count_over_time). A page is fetched when it is needed.
+    pub fn count_over_time_all(self, request: CountOverTimeRequest) -> Items<'a, IntervalCounts> {
+        Items::new(request.page_token.clone(), move |token| {
+            let page = self.count_over_time(request.clone().page_token(token));
             async { page.await.map(|page| (page.items, page.next_page_token)) }
         })
     }

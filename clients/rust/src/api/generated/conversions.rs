@@ -530,6 +530,76 @@ impl FromWire<i32> for UserTaskState {
     }
 }
 
+impl IntoWire<i32> for MessageState {
+    fn into_wire(self) -> Result<i32, Error> {
+        Ok(match self {
+            Self::Unspecified => 0,
+            Self::Buffered => 1,
+            Self::Expired => 2,
+            Self::Unrecognized(number) => number,
+        })
+    }
+}
+
+impl FromWire<i32> for MessageState {
+    fn from_wire(wire: i32) -> Self {
+        match wire {
+            0 => Self::Unspecified,
+            1 => Self::Buffered,
+            2 => Self::Expired,
+            _ => Self::Unrecognized(wire),
+        }
+    }
+}
+
+impl IntoWire<i32> for MessageSubscriptionState {
+    fn into_wire(self) -> Result<i32, Error> {
+        Ok(match self {
+            Self::Unspecified => 0,
+            Self::Created => 1,
+            Self::Correlated => 2,
+            Self::Deleted => 3,
+            Self::Migrated => 4,
+            Self::Unrecognized(number) => number,
+        })
+    }
+}
+
+impl FromWire<i32> for MessageSubscriptionState {
+    fn from_wire(wire: i32) -> Self {
+        match wire {
+            0 => Self::Unspecified,
+            1 => Self::Created,
+            2 => Self::Correlated,
+            3 => Self::Deleted,
+            4 => Self::Migrated,
+            _ => Self::Unrecognized(wire),
+        }
+    }
+}
+
+impl IntoWire<i32> for DecisionInstanceState {
+    fn into_wire(self) -> Result<i32, Error> {
+        Ok(match self {
+            Self::Unspecified => 0,
+            Self::Evaluated => 1,
+            Self::Failed => 2,
+            Self::Unrecognized(number) => number,
+        })
+    }
+}
+
+impl FromWire<i32> for DecisionInstanceState {
+    fn from_wire(wire: i32) -> Self {
+        match wire {
+            0 => Self::Unspecified,
+            1 => Self::Evaluated,
+            2 => Self::Failed,
+            _ => Self::Unrecognized(wire),
+        }
+    }
+}
+
 impl IntoWire<i32> for SuspensionKind {
     fn into_wire(self) -> Result<i32, Error> {
         Ok(match self {
@@ -2768,6 +2838,305 @@ impl FromWire<contract::millrace::v1::latest::ReportProgressResponse> for Report
 
 impl Visit for ReportProgressResponse {}
 
+impl IntoWire<contract::millrace::v1::latest::DecisionDefinitionFilter> for DecisionDefinitionFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::DecisionDefinitionFilter, Error> {
+        Ok(contract::millrace::v1::latest::DecisionDefinitionFilter {
+            decision_definition_id: self.decision_definition_id,
+            decision_requirements_key: self.decision_requirements_key,
+            is_latest_version: self.is_latest_version,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for DecisionDefinitionFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchDecisionDefinitionsRequest> for SearchDecisionDefinitionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchDecisionDefinitionsRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchDecisionDefinitionsRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchDecisionDefinitionsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DecisionDefinitionInfo> for DecisionDefinitionInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::DecisionDefinitionInfo) -> Self {
+        Self {
+            decision_definition_key: wire.decision_definition_key,
+            decision_definition_id: wire.decision_definition_id,
+            name: wire.name,
+            version: wire.version,
+            decision_requirements_id: wire.decision_requirements_id,
+            decision_requirements_key: wire.decision_requirements_key,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for DecisionDefinitionInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchDecisionDefinitionsResponse> for SearchDecisionDefinitionsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchDecisionDefinitionsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchDecisionDefinitionsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::DecisionRequirementsFilter> for DecisionRequirementsFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::DecisionRequirementsFilter, Error> {
+        Ok(contract::millrace::v1::latest::DecisionRequirementsFilter {
+            decision_requirements_id: self.decision_requirements_id,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for DecisionRequirementsFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchDecisionRequirementsRequest> for SearchDecisionRequirementsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchDecisionRequirementsRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchDecisionRequirementsRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchDecisionRequirementsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DecisionRequirementsInfo> for DecisionRequirementsInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::DecisionRequirementsInfo) -> Self {
+        Self {
+            decision_requirements_key: wire.decision_requirements_key,
+            decision_requirements_id: wire.decision_requirements_id,
+            decision_requirements_name: wire.decision_requirements_name,
+            version: wire.version,
+            resource_name: wire.resource_name,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for DecisionRequirementsInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchDecisionRequirementsResponse> for SearchDecisionRequirementsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchDecisionRequirementsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchDecisionRequirementsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::FormFilter> for FormFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::FormFilter, Error> {
+        Ok(contract::millrace::v1::latest::FormFilter {
+            form_id: self.form_id,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for FormFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchFormsRequest> for SearchFormsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchFormsRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchFormsRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchFormsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::FormInfo> for FormInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::FormInfo) -> Self {
+        Self {
+            form_key: wire.form_key,
+            form_id: wire.form_id,
+            version: wire.version,
+            version_tag: wire.version_tag,
+            resource_name: wire.resource_name,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for FormInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchFormsResponse> for SearchFormsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchFormsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchFormsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::ResourceFilter> for ResourceFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::ResourceFilter, Error> {
+        Ok(contract::millrace::v1::latest::ResourceFilter {
+            resource_id: self.resource_id,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for ResourceFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchResourcesRequest> for SearchResourcesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchResourcesRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchResourcesRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchResourcesRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::ResourceInfo> for ResourceInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::ResourceInfo) -> Self {
+        Self {
+            resource_key: wire.resource_key,
+            resource_id: wire.resource_id,
+            version: wire.version,
+            version_tag: wire.version_tag,
+            resource_name: wire.resource_name,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for ResourceInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchResourcesResponse> for SearchResourcesResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchResourcesResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchResourcesResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::GetResourceContentRequest> for GetResourceContentRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetResourceContentRequest, Error> {
+        Ok(contract::millrace::v1::latest::GetResourceContentRequest {
+            resource_key: self.resource_key,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for GetResourceContentRequest {}
+
+impl FromWire<contract::millrace::v1::latest::GetResourceContentResponse> for GetResourceContentResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::GetResourceContentResponse) -> Self {
+        Self {
+            resource_name: wire.resource_name,
+            content: wire.content,
+        }
+    }
+}
+
+impl Visit for GetResourceContentResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::GetStartProcessFormRequest> for GetStartProcessFormRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetStartProcessFormRequest, Error> {
+        Ok(contract::millrace::v1::latest::GetStartProcessFormRequest {
+            process_definition_key: self.process_definition_key,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for GetStartProcessFormRequest {}
+
+impl FromWire<contract::millrace::v1::latest::GetStartProcessFormResponse> for GetStartProcessFormResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::GetStartProcessFormResponse) -> Self {
+        Self {
+            form_id: wire.form_id,
+            schema: wire.schema,
+        }
+    }
+}
+
+impl Visit for GetStartProcessFormResponse {}
+
 impl IntoWire<contract::millrace::v1::latest::RunRef> for RunRef {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::RunRef, Error> {
         Ok(contract::millrace::v1::latest::RunRef {
@@ -4128,6 +4497,896 @@ impl FromWire<contract::millrace::v1::latest::SearchProcessDefinitionsResponse> 
 }
 
 impl Visit for SearchProcessDefinitionsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::VariableFilter> for VariableFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::VariableFilter, Error> {
+        Ok(contract::millrace::v1::latest::VariableFilter {
+            process_instance_key: self.process_instance_key,
+            scope_key: self.scope_key,
+            name: self.name,
+            value: self.value.into_wire()?,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for VariableFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+        self.name.visit(parts);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchVariablesRequest> for SearchVariablesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchVariablesRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchVariablesRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchVariablesRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::VariableInfo> for VariableInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::VariableInfo) -> Self {
+        Self {
+            variable_key: wire.variable_key,
+            name: wire.name,
+            value: FromWire::from_wire(wire.value),
+            scope_key: wire.scope_key,
+            process_instance_key: wire.process_instance_key,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for VariableInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchVariablesResponse> for SearchVariablesResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchVariablesResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchVariablesResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::EvaluateExpressionRequest> for EvaluateExpressionRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::EvaluateExpressionRequest, Error> {
+        Ok(contract::millrace::v1::latest::EvaluateExpressionRequest {
+            expression: self.expression,
+            variables: self.variables.into_wire()?,
+            scope_key: self.scope_key,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for EvaluateExpressionRequest {}
+
+impl FromWire<contract::millrace::v1::latest::EvaluateExpressionResponse> for EvaluateExpressionResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::EvaluateExpressionResponse) -> Self {
+        Self {
+            result: FromWire::from_wire(wire.result),
+            warnings: wire.warnings,
+        }
+    }
+}
+
+impl Visit for EvaluateExpressionResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::SequenceFlowFilter> for SequenceFlowFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SequenceFlowFilter, Error> {
+        Ok(contract::millrace::v1::latest::SequenceFlowFilter {
+            process_instance_key: self.process_instance_key,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SequenceFlowFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchSequenceFlowsRequest> for SearchSequenceFlowsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchSequenceFlowsRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchSequenceFlowsRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchSequenceFlowsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::SequenceFlowInfo> for SequenceFlowInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::SequenceFlowInfo) -> Self {
+        Self {
+            element_id: wire.element_id,
+            process_instance_key: wire.process_instance_key,
+            process_definition_id: wire.process_definition_id,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for SequenceFlowInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchSequenceFlowsResponse> for SearchSequenceFlowsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchSequenceFlowsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchSequenceFlowsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest> for GetProcessInstanceCallHierarchyRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest, Error> {
+        Ok(contract::millrace::v1::latest::GetProcessInstanceCallHierarchyRequest {
+            process_instance_key: self.process_instance_key,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for GetProcessInstanceCallHierarchyRequest {}
+
+impl FromWire<contract::millrace::v1::latest::CallLevel> for CallLevel {
+    fn from_wire(wire: contract::millrace::v1::latest::CallLevel) -> Self {
+        Self {
+            process_instance_key: wire.process_instance_key,
+            process_definition_id: wire.process_definition_id,
+            process_definition_key: wire.process_definition_key,
+        }
+    }
+}
+
+impl Visit for CallLevel {}
+
+impl FromWire<contract::millrace::v1::latest::GetProcessInstanceCallHierarchyResponse> for GetProcessInstanceCallHierarchyResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::GetProcessInstanceCallHierarchyResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+        }
+    }
+}
+
+impl Visit for GetProcessInstanceCallHierarchyResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::MessageFilter> for MessageFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::MessageFilter, Error> {
+        Ok(contract::millrace::v1::latest::MessageFilter {
+            name: self.name,
+            correlation_key: self.correlation_key,
+            message_id: self.message_id,
+            state: self.state.into_wire()?,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for MessageFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+        self.name.visit(parts);
+        self.correlation_key.visit(parts);
+        self.message_id.visit(parts);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchMessagesRequest> for SearchMessagesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchMessagesRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchMessagesRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchMessagesRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::MessageInfo> for MessageInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::MessageInfo) -> Self {
+        Self {
+            message_key: wire.message_key,
+            name: wire.name,
+            correlation_key: wire.correlation_key,
+            message_id: wire.message_id,
+            state: FromWire::from_wire(wire.state),
+            variables: FromWire::from_wire(wire.variables),
+            publication_time: FromWire::from_wire(wire.publication_time_ms),
+            deadline: FromWire::from_wire(wire.deadline_ms),
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for MessageInfo {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.variables.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::SearchMessagesResponse> for SearchMessagesResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchMessagesResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchMessagesResponse {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.items(&mut self.items);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::MessageSubscriptionFilter> for MessageSubscriptionFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::MessageSubscriptionFilter, Error> {
+        Ok(contract::millrace::v1::latest::MessageSubscriptionFilter {
+            process_instance_key: self.process_instance_key,
+            process_definition_id: self.process_definition_id,
+            message_name: self.message_name,
+            correlation_key: self.correlation_key,
+            message_subscription_state: self.message_subscription_state.into_wire()?,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for MessageSubscriptionFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+        self.correlation_key.visit(parts);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchMessageSubscriptionsRequest> for SearchMessageSubscriptionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchMessageSubscriptionsRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchMessageSubscriptionsRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchMessageSubscriptionsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::MessageSubscriptionInfo> for MessageSubscriptionInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::MessageSubscriptionInfo) -> Self {
+        Self {
+            message_subscription_key: wire.message_subscription_key,
+            message_name: wire.message_name,
+            correlation_key: wire.correlation_key,
+            message_subscription_state: FromWire::from_wire(wire.message_subscription_state),
+            last_updated_date: FromWire::from_wire(wire.last_updated_date_ms),
+            process_instance_key: wire.process_instance_key,
+            element_instance_key: wire.element_instance_key,
+            process_definition_id: wire.process_definition_id,
+            element_id: wire.element_id,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for MessageSubscriptionInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchMessageSubscriptionsResponse> for SearchMessageSubscriptionsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchMessageSubscriptionsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchMessageSubscriptionsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CorrelationFilter> for CorrelationFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CorrelationFilter, Error> {
+        Ok(contract::millrace::v1::latest::CorrelationFilter {
+            process_instance_key: self.process_instance_key,
+            process_definition_id: self.process_definition_id,
+            message_name: self.message_name,
+            correlation_key: self.correlation_key,
+            message_key: self.message_key,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CorrelationFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+        self.correlation_key.visit(parts);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest> for SearchCorrelatedMessageSubscriptionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchCorrelatedMessageSubscriptionsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::CorrelationInfo> for CorrelationInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::CorrelationInfo) -> Self {
+        Self {
+            message_key: wire.message_key,
+            subscription_key: wire.subscription_key,
+            message_name: wire.message_name,
+            correlation_key: wire.correlation_key,
+            correlation_time: FromWire::from_wire(wire.correlation_time_ms),
+            process_instance_key: wire.process_instance_key,
+            process_definition_id: wire.process_definition_id,
+            element_id: wire.element_id,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for CorrelationInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsResponse> for SearchCorrelatedMessageSubscriptionsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchCorrelatedMessageSubscriptionsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchCorrelatedMessageSubscriptionsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::TimerFilter> for TimerFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::TimerFilter, Error> {
+        Ok(contract::millrace::v1::latest::TimerFilter {
+            process_instance_key: self.process_instance_key,
+            process_definition_id: self.process_definition_id,
+            element_id: self.element_id,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for TimerFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchTimersRequest> for SearchTimersRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchTimersRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchTimersRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchTimersRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::TimerInfo> for TimerInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::TimerInfo) -> Self {
+        Self {
+            timer_key: wire.timer_key,
+            due_date: FromWire::from_wire(wire.due_date_ms),
+            repetitions: wire.repetitions,
+            process_instance_key: wire.process_instance_key,
+            element_instance_key: wire.element_instance_key,
+            process_definition_id: wire.process_definition_id,
+            element_id: wire.element_id,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for TimerInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchTimersResponse> for SearchTimersResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchTimersResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchTimersResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::DecisionInstanceFilter> for DecisionInstanceFilter {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::DecisionInstanceFilter, Error> {
+        Ok(contract::millrace::v1::latest::DecisionInstanceFilter {
+            process_instance_key: self.process_instance_key,
+            decision_definition_id: self.decision_definition_id,
+            decision_evaluation_key: self.decision_evaluation_key,
+            state: self.state.into_wire()?,
+            tenant_id: self.tenant_id,
+            conditions: self.conditions.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for DecisionInstanceFilter {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::SearchDecisionInstancesRequest> for SearchDecisionInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::SearchDecisionInstancesRequest, Error> {
+        Ok(contract::millrace::v1::latest::SearchDecisionInstancesRequest {
+            filter: self.filter.into_wire()?,
+            sort: self.sort.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for SearchDecisionInstancesRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DecisionInstanceInfo> for DecisionInstanceInfo {
+    fn from_wire(wire: contract::millrace::v1::latest::DecisionInstanceInfo) -> Self {
+        Self {
+            decision_evaluation_instance_key: wire.decision_evaluation_instance_key,
+            decision_evaluation_key: wire.decision_evaluation_key,
+            decision_definition_id: wire.decision_definition_id,
+            decision_definition_key: wire.decision_definition_key,
+            decision_definition_version: wire.decision_definition_version,
+            state: FromWire::from_wire(wire.state),
+            evaluation_date: FromWire::from_wire(wire.evaluation_date_ms),
+            evaluation_failure: wire.evaluation_failure,
+            result: FromWire::from_wire(wire.result),
+            evaluated_inputs: FromWire::from_wire(wire.evaluated_inputs),
+            matched_rules: FromWire::from_wire(wire.matched_rules),
+            process_instance_key: wire.process_instance_key,
+            element_instance_key: wire.element_instance_key,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for DecisionInstanceInfo {}
+
+impl FromWire<contract::millrace::v1::latest::SearchDecisionInstancesResponse> for SearchDecisionInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::SearchDecisionInstancesResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+            total_items: wire.total_items,
+            has_more_total_items: wire.has_more_total_items,
+        }
+    }
+}
+
+impl Visit for SearchDecisionInstancesResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CountProcessInstancesRequest> for CountProcessInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountProcessInstancesRequest, Error> {
+        Ok(contract::millrace::v1::latest::CountProcessInstancesRequest {
+            process_definition_id: self.process_definition_id,
+            tenant_id: self.tenant_id,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CountProcessInstancesRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::ProcessInstanceCounts> for ProcessInstanceCounts {
+    fn from_wire(wire: contract::millrace::v1::latest::ProcessInstanceCounts) -> Self {
+        Self {
+            process_definition_id: wire.process_definition_id,
+            process_definition_key: wire.process_definition_key,
+            process_definition_version: wire.process_definition_version,
+            active: wire.active,
+            with_incident: wire.with_incident,
+            suspended: wire.suspended,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for ProcessInstanceCounts {}
+
+impl FromWire<contract::millrace::v1::latest::CountProcessInstancesResponse> for CountProcessInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::CountProcessInstancesResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for CountProcessInstancesResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CountElementInstancesRequest> for CountElementInstancesRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountElementInstancesRequest, Error> {
+        Ok(contract::millrace::v1::latest::CountElementInstancesRequest {
+            process_definition_key: self.process_definition_key,
+            process_instance_key: self.process_instance_key,
+            filter: self.filter.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CountElementInstancesRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.filter.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::ElementCounts> for ElementCounts {
+    fn from_wire(wire: contract::millrace::v1::latest::ElementCounts) -> Self {
+        Self {
+            element_id: wire.element_id,
+            active: wire.active,
+            completed: wire.completed,
+            canceled: wire.canceled,
+            incidents: wire.incidents,
+            total_duration: FromWire::from_wire(wire.total_duration_ms),
+        }
+    }
+}
+
+impl Visit for ElementCounts {}
+
+impl FromWire<contract::millrace::v1::latest::CountElementInstancesResponse> for CountElementInstancesResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::CountElementInstancesResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for CountElementInstancesResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CountIncidentsRequest> for CountIncidentsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountIncidentsRequest, Error> {
+        Ok(contract::millrace::v1::latest::CountIncidentsRequest {
+            filter: self.filter.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CountIncidentsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::IncidentCounts> for IncidentCounts {
+    fn from_wire(wire: contract::millrace::v1::latest::IncidentCounts) -> Self {
+        Self {
+            process_definition_id: wire.process_definition_id,
+            process_definition_key: wire.process_definition_key,
+            element_id: wire.element_id,
+            error_type: wire.error_type,
+            error_message: wire.error_message,
+            error_hash_code: wire.error_hash_code,
+            incidents: wire.incidents,
+            process_instances: wire.process_instances,
+            first_creation_time: FromWire::from_wire(wire.first_creation_time_ms),
+            last_creation_time: FromWire::from_wire(wire.last_creation_time_ms),
+        }
+    }
+}
+
+impl Visit for IncidentCounts {}
+
+impl FromWire<contract::millrace::v1::latest::CountIncidentsResponse> for CountIncidentsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::CountIncidentsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for CountIncidentsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CountMessageSubscriptionsRequest> for CountMessageSubscriptionsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountMessageSubscriptionsRequest, Error> {
+        Ok(contract::millrace::v1::latest::CountMessageSubscriptionsRequest {
+            filter: self.filter.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CountMessageSubscriptionsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.filter(&mut self.filter);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::MessageSubscriptionCounts> for MessageSubscriptionCounts {
+    fn from_wire(wire: contract::millrace::v1::latest::MessageSubscriptionCounts) -> Self {
+        Self {
+            process_definition_id: wire.process_definition_id,
+            process_definition_key: wire.process_definition_key,
+            subscriptions: wire.subscriptions,
+            process_instances: wire.process_instances,
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for MessageSubscriptionCounts {}
+
+impl FromWire<contract::millrace::v1::latest::CountMessageSubscriptionsResponse> for CountMessageSubscriptionsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::CountMessageSubscriptionsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for CountMessageSubscriptionsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CountOpenJobsRequest> for CountOpenJobsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountOpenJobsRequest, Error> {
+        Ok(contract::millrace::v1::latest::CountOpenJobsRequest {
+            r#type: self.r#type,
+            tenant_id: self.tenant_id,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CountOpenJobsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::OpenJobCounts> for OpenJobCounts {
+    fn from_wire(wire: contract::millrace::v1::latest::OpenJobCounts) -> Self {
+        Self {
+            r#type: wire.r#type,
+            process_definition_id: wire.process_definition_id,
+            waiting: wire.waiting,
+            running: wire.running,
+            sleeping: wire.sleeping,
+            backing_off: wire.backing_off,
+            suspended: wire.suspended,
+            stopped: wire.stopped,
+            waiting_since: FromWire::from_wire(wire.waiting_since_ms),
+            tenant_id: wire.tenant_id,
+        }
+    }
+}
+
+impl Visit for OpenJobCounts {}
+
+impl FromWire<contract::millrace::v1::latest::CountOpenJobsResponse> for CountOpenJobsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::CountOpenJobsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for CountOpenJobsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CountJobEventsRequest> for CountJobEventsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountJobEventsRequest, Error> {
+        Ok(contract::millrace::v1::latest::CountJobEventsRequest {
+            start_time_ms: self.start_time.into_wire()?,
+            end_time_ms: self.end_time.into_wire()?,
+            r#type: self.r#type,
+            by_type: self.by_type,
+            by_worker: self.by_worker,
+            by_error: self.by_error,
+            resolution_ms: self.resolution.into_wire()?,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CountJobEventsRequest {}
+
+impl FromWire<contract::millrace::v1::latest::JobEventCounts> for JobEventCounts {
+    fn from_wire(wire: contract::millrace::v1::latest::JobEventCounts) -> Self {
+        Self {
+            r#type: wire.r#type,
+            worker: wire.worker,
+            error_code: wire.error_code,
+            error_message: wire.error_message,
+            start_time: FromWire::from_wire(wire.start_time_ms),
+            created: wire.created,
+            completed: wire.completed,
+            failed: wire.failed,
+        }
+    }
+}
+
+impl Visit for JobEventCounts {}
+
+impl FromWire<contract::millrace::v1::latest::CountJobEventsResponse> for CountJobEventsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::CountJobEventsResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for CountJobEventsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::CountOverTimeRequest> for CountOverTimeRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::CountOverTimeRequest, Error> {
+        Ok(contract::millrace::v1::latest::CountOverTimeRequest {
+            start_time_ms: self.start_time.into_wire()?,
+            end_time_ms: self.end_time.into_wire()?,
+            resolution_ms: self.resolution.into_wire()?,
+            process_definition_id: self.process_definition_id,
+            job_type: self.job_type,
+            tenant_id: self.tenant_id,
+            page_size: self.page_size,
+            page_token: self.page_token,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for CountOverTimeRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        parts.tenant(&mut self.tenant_id);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DurationQuantiles> for DurationQuantiles {
+    fn from_wire(wire: contract::millrace::v1::latest::DurationQuantiles) -> Self {
+        Self {
+            median: FromWire::from_wire(wire.median_ms),
+            high: FromWire::from_wire(wire.high_ms),
+        }
+    }
+}
+
+impl Visit for DurationQuantiles {}
+
+impl FromWire<contract::millrace::v1::latest::IntervalCounts> for IntervalCounts {
+    fn from_wire(wire: contract::millrace::v1::latest::IntervalCounts) -> Self {
+        Self {
+            start_time: FromWire::from_wire(wire.start_time_ms),
+            started_instances: wire.started_instances,
+            completed_instances: wire.completed_instances,
+            canceled_instances: wire.canceled_instances,
+            open_instances: wire.open_instances,
+            incidents: wire.incidents,
+            created_jobs: wire.created_jobs,
+            completed_jobs: wire.completed_jobs,
+            failed_jobs: wire.failed_jobs,
+            open_jobs: wire.open_jobs,
+            instance_duration: FromWire::from_wire(wire.instance_duration),
+            job_waiting: FromWire::from_wire(wire.job_waiting),
+            job_running: FromWire::from_wire(wire.job_running),
+            is_incomplete: wire.is_incomplete,
+        }
+    }
+}
+
+impl Visit for IntervalCounts {}
+
+impl FromWire<contract::millrace::v1::latest::CountOverTimeResponse> for CountOverTimeResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::CountOverTimeResponse) -> Self {
+        Self {
+            items: FromWire::from_wire(wire.items),
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for CountOverTimeResponse {}
 
 impl IntoWire<contract::millrace::v1::latest::SuspendProcessInstanceRequest> for SuspendProcessInstanceRequest {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::SuspendProcessInstanceRequest, Error> {

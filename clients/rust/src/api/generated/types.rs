@@ -380,6 +380,55 @@ pub enum UserTaskState {
     Unrecognized(i32),
 }
 
+/// Where a published message stands.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum MessageState {
+    /// None of the others.
+    #[default]
+    Unspecified,
+    /// It waits for subscriptions until its deadline.
+    Buffered,
+    /// Its time to live is over.
+    Expired,
+    /// A value of a newer broker.
+    Unrecognized(i32),
+}
+
+/// What has happened last to a subscription.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum MessageSubscriptionState {
+    /// None of the others.
+    #[default]
+    Unspecified,
+    /// It has begun to wait.
+    Created,
+    /// A message has reached it. One that does not interrupt goes on waiting.
+    Correlated,
+    /// It waits no longer.
+    Deleted,
+    /// Its instance was migrated.
+    Migrated,
+    /// A value of a newer broker.
+    Unrecognized(i32),
+}
+
+/// How the evaluation of a decision has ended.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum DecisionInstanceState {
+    /// None of the others.
+    #[default]
+    Unspecified,
+    /// It has a result.
+    Evaluated,
+    /// It has none.
+    Failed,
+    /// A value of a newer broker.
+    Unrecognized(i32),
+}
+
 /// What a suspension is about.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -2881,7 +2930,7 @@ pub struct SearchBatchOperationItemsResponse {
 pub struct CreateProcessInstanceOnceRequest {
     /// The instance, as in the gateway contract. Required.
     pub instance: CreateProcessInstanceRequest,
-    /// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
     pub request_id: String,
     /// Waits until the instance has completed. Default: false.
     pub await_result: bool,
@@ -2904,7 +2953,7 @@ impl CreateProcessInstanceOnceRequest {
         }
     }
 
-    /// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -3038,7 +3087,7 @@ pub struct PublishMessageOnceRequest {
     /// The message, as in the gateway contract. Required.
     pub message: PublishMessageRequest,
     /// Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
-    /// Default: a random id, unless this is a part of another request.
+    /// Default: a random id for a call, and for each item of a batch.
     pub request_id: String,
 }
 
@@ -3052,7 +3101,7 @@ impl PublishMessageOnceRequest {
     }
 
     /// Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
-    /// Default: a random id, unless this is a part of another request.
+    /// Default: a random id for a call, and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -3086,7 +3135,7 @@ pub struct CorrelateMessageRequest {
     pub variables: Json,
     /// Tenant of the instance. Default: `"<default>"`. A client that has a tenant sends it by default.
     pub tenant_id: String,
-    /// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
     pub request_id: String,
 }
 
@@ -3123,7 +3172,7 @@ impl CorrelateMessageRequest {
         self
     }
 
-    /// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -3331,7 +3380,7 @@ pub struct UpdateUserTaskResponse {
 pub struct EvaluateConditionalOnceRequest {
     /// The evaluation, as in the gateway contract. Required.
     pub evaluation: EvaluateConditionalRequest,
-    /// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
     pub request_id: String,
 }
 
@@ -3344,7 +3393,7 @@ impl EvaluateConditionalOnceRequest {
         }
     }
 
-    /// Makes the command safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -3767,8 +3816,8 @@ pub struct EnqueueJobRequest {
     pub variables: Json,
     /// Default: `"<default>"`. A client that has a tenant sends it by default.
     pub tenant_id: String,
-    /// Makes the command safe to repeat: a repeat gets the first response. Default: a random id, unless
-    /// this is a part of another request.
+    /// Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
+    /// and for each item of a batch.
     pub request_id: String,
     /// At most 256 characters. While a run of this type and tenant has the id, a call gets that run and
     /// starts nothing. Default (empty): none.
@@ -3840,8 +3889,8 @@ impl EnqueueJobRequest {
         self
     }
 
-    /// Makes the command safe to repeat: a repeat gets the first response. Default: a random id, unless
-    /// this is a part of another request.
+    /// Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
+    /// and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -4364,6 +4413,572 @@ impl ReportProgressRequest {
 pub struct ReportProgressResponse {
 }
 
+/// Selects decision definitions. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DecisionDefinitionFilter {
+    /// Of the decision with this id.
+    pub decision_definition_id: Option<String>,
+    /// In this graph.
+    pub decision_requirements_key: Option<i64>,
+    /// true: only the latest version of each decision.
+    pub is_latest_version: Option<bool>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl DecisionDefinitionFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of the decision with this id.
+    #[must_use]
+    pub fn decision_definition_id(mut self, decision_definition_id: impl Into<String>) -> Self {
+        self.decision_definition_id = Some(decision_definition_id.into());
+        self
+    }
+
+    /// In this graph.
+    #[must_use]
+    pub fn decision_requirements_key(mut self, decision_requirements_key: i64) -> Self {
+        self.decision_requirements_key = Some(decision_requirements_key);
+        self
+    }
+
+    /// true: only the latest version of each decision.
+    #[must_use]
+    pub fn is_latest_version(mut self, is_latest_version: bool) -> Self {
+        self.is_latest_version = Some(is_latest_version);
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The decision definitions to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchDecisionDefinitionsRequest {
+    /// Default (absent): all.
+    pub filter: Option<DecisionDefinitionFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchDecisionDefinitionsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: DecisionDefinitionFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// One version of a decision.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DecisionDefinitionInfo {
+    /// Its key.
+    pub decision_definition_key: i64,
+    /// Its id in the model.
+    pub decision_definition_id: String,
+    /// The name in the diagram.
+    pub name: String,
+    /// Its number, from 1.
+    pub version: i32,
+    /// The id of the graph that it belongs to.
+    pub decision_requirements_id: String,
+    /// The key of that graph, which has the DMN file.
+    pub decision_requirements_key: i64,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of decision definitions.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchDecisionDefinitionsResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<DecisionDefinitionInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// Selects decision requirements. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DecisionRequirementsFilter {
+    /// With this id.
+    pub decision_requirements_id: Option<String>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl DecisionRequirementsFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// With this id.
+    #[must_use]
+    pub fn decision_requirements_id(mut self, decision_requirements_id: impl Into<String>) -> Self {
+        self.decision_requirements_id = Some(decision_requirements_id.into());
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The decision requirements to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchDecisionRequirementsRequest {
+    /// Default (absent): all.
+    pub filter: Option<DecisionRequirementsFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchDecisionRequirementsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: DecisionRequirementsFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// One version of a DMN file.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DecisionRequirementsInfo {
+    /// Its key.
+    pub decision_requirements_key: i64,
+    /// Its id in the model.
+    pub decision_requirements_id: String,
+    /// The name in the diagram.
+    pub decision_requirements_name: String,
+    /// Its number, from 1.
+    pub version: i32,
+    /// The name of its file.
+    pub resource_name: String,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of decision requirements.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchDecisionRequirementsResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<DecisionRequirementsInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// Selects forms. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct FormFilter {
+    /// With this id.
+    pub form_id: Option<String>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl FormFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// With this id.
+    #[must_use]
+    pub fn form_id(mut self, form_id: impl Into<String>) -> Self {
+        self.form_id = Some(form_id.into());
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The forms to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchFormsRequest {
+    /// Default (absent): all.
+    pub filter: Option<FormFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchFormsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: FormFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// One version of a form.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct FormInfo {
+    /// Its key.
+    pub form_key: i64,
+    /// The id in its schema.
+    pub form_id: String,
+    /// Its number, from 1.
+    pub version: i32,
+    /// Absent if it has none.
+    pub version_tag: Option<String>,
+    /// The name of its file.
+    pub resource_name: String,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of forms.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchFormsResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<FormInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// Selects files. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct ResourceFilter {
+    /// With this id.
+    pub resource_id: Option<String>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl ResourceFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// With this id.
+    #[must_use]
+    pub fn resource_id(mut self, resource_id: impl Into<String>) -> Self {
+        self.resource_id = Some(resource_id.into());
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The files to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchResourcesRequest {
+    /// Default (absent): all.
+    pub filter: Option<ResourceFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchResourcesRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: ResourceFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// One version of a file.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct ResourceInfo {
+    /// Its key.
+    pub resource_key: i64,
+    /// The id by which models link to it.
+    pub resource_id: String,
+    /// Its number, from 1.
+    pub version: i32,
+    /// Absent if it has none.
+    pub version_tag: Option<String>,
+    /// The name of its file.
+    pub resource_name: String,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of files.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchResourcesResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<ResourceInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// The file to get.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct GetResourceContentRequest {
+    /// Key of a process definition, decision requirements, a form or another file.
+    pub resource_key: i64,
+}
+
+impl GetResourceContentRequest {
+    /// Takes the fields that are required.
+    pub fn new(resource_key: i64) -> Self {
+        Self {
+            resource_key: resource_key,
+        }
+    }
+}
+
+/// The file.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct GetResourceContentResponse {
+    /// Its name.
+    pub resource_name: String,
+    /// As it was deployed.
+    pub content: Vec<u8>,
+}
+
+/// The process whose form is wanted.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct GetStartProcessFormRequest {
+    /// The key of its version.
+    pub process_definition_key: i64,
+}
+
+impl GetStartProcessFormRequest {
+    /// Takes the fields that are required.
+    pub fn new(process_definition_key: i64) -> Self {
+        Self {
+            process_definition_key: process_definition_key,
+        }
+    }
+}
+
+/// The form.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct GetStartProcessFormResponse {
+    /// Absent if the process has no form.
+    pub form_id: Option<String>,
+    /// The text of the form, as it was deployed.
+    pub schema: Option<String>,
+}
+
 /// Names a run: by `key`, or by `type` and `id`.
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
@@ -4839,7 +5454,7 @@ pub struct SendToRunRequest {
     pub name: String,
     /// An object. Default (empty): `{}`.
     pub data: Json,
-    /// Makes the call safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
     pub request_id: String,
     /// Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
     /// are those of `ref`; its `request_id`, `request_part`, `if_exists` and debounce are ignored.
@@ -4865,7 +5480,7 @@ impl SendToRunRequest {
         self
     }
 
-    /// Makes the call safe to repeat. Default: a random id, unless this is a part of another request.
+    /// Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -5341,8 +5956,8 @@ pub struct RunScheduleRequest {
     pub id: String,
     /// Default: `"<default>"`. A client that has a tenant sends it by default.
     pub tenant_id: String,
-    /// Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random
-    /// id, unless this is a part of another request.
+    /// Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random id
+    /// for a call, and for each item of a batch.
     pub request_id: String,
 }
 
@@ -5363,8 +5978,8 @@ impl RunScheduleRequest {
         self
     }
 
-    /// Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random
-    /// id, unless this is a part of another request.
+    /// Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random id
+    /// for a call, and for each item of a batch.
     #[must_use]
     pub fn request_id(mut self, request_id: impl Into<String>) -> Self {
         self.request_id = request_id.into();
@@ -6843,6 +7458,1810 @@ pub struct SearchProcessDefinitionsResponse {
     pub total_items: i32,
     /// true: there are more than `total_items`.
     pub has_more_total_items: bool,
+}
+
+/// Selects variables. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct VariableFilter {
+    /// Of this process instance or run.
+    pub process_instance_key: Option<i64>,
+    /// Directly in this process instance or element instance.
+    pub scope_key: Option<i64>,
+    /// With this name.
+    pub name: Option<String>,
+    /// The value. A value that the codec has sealed or offloaded does not match.
+    pub value: Option<Json>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl VariableFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of this process instance or run.
+    #[must_use]
+    pub fn process_instance_key(mut self, process_instance_key: i64) -> Self {
+        self.process_instance_key = Some(process_instance_key);
+        self
+    }
+
+    /// Directly in this process instance or element instance.
+    #[must_use]
+    pub fn scope_key(mut self, scope_key: i64) -> Self {
+        self.scope_key = Some(scope_key);
+        self
+    }
+
+    /// With this name.
+    #[must_use]
+    pub fn name(mut self, name: impl Into<String>) -> Self {
+        self.name = Some(name.into());
+        self
+    }
+
+    /// The value. A value that the codec has sealed or offloaded does not match.
+    #[must_use]
+    pub fn value(mut self, value: &impl serde::Serialize) -> Self {
+        self.value = Some(Json::of(value));
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The variables to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchVariablesRequest {
+    /// Default (absent): all.
+    pub filter: Option<VariableFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchVariablesRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: VariableFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// One variable of one scope.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct VariableInfo {
+    /// Its key.
+    pub variable_key: i64,
+    /// Its name.
+    pub name: String,
+    /// The whole value, as it is stored. To decode sealed or offloaded values, get the variables of the
+    /// scope.
+    pub value: Json,
+    /// The process instance or element instance that has it.
+    pub scope_key: i64,
+    /// Its process instance or run.
+    pub process_instance_key: i64,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of variables.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchVariablesResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<VariableInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// The expression and what it sees.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct EvaluateExpressionRequest {
+    /// It begins with "=". Any other text is its own result.
+    pub expression: String,
+    /// An object, which does not pass the codec. Its members hide the variables of the scope.
+    pub variables: Json,
+    /// A process instance or element instance whose variables it sees. Default (absent): none.
+    pub scope_key: Option<i64>,
+}
+
+impl EvaluateExpressionRequest {
+    /// Takes the fields that are required.
+    pub fn new(expression: impl Into<String>) -> Self {
+        Self {
+            expression: expression.into(),
+            variables: Default::default(),
+            scope_key: Default::default(),
+        }
+    }
+
+    /// An object, which does not pass the codec. Its members hide the variables of the scope.
+    #[must_use]
+    pub fn variables(mut self, variables: &impl serde::Serialize) -> Self {
+        self.variables = Json::of(variables);
+        self
+    }
+
+    /// A process instance or element instance whose variables it sees. Default (absent): none.
+    #[must_use]
+    pub fn scope_key(mut self, scope_key: i64) -> Self {
+        self.scope_key = Some(scope_key);
+        self
+    }
+}
+
+/// The value of the expression.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct EvaluateExpressionResponse {
+    /// JSON text.
+    pub result: Json,
+    /// Why parts of it were null, such as an unknown variable.
+    pub warnings: Vec<String>,
+}
+
+/// Selects sequence flows. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SequenceFlowFilter {
+    /// Of this process instance or run.
+    pub process_instance_key: Option<i64>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl SequenceFlowFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of this process instance or run.
+    #[must_use]
+    pub fn process_instance_key(mut self, process_instance_key: i64) -> Self {
+        self.process_instance_key = Some(process_instance_key);
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The sequence flows to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchSequenceFlowsRequest {
+    /// Default (absent): all.
+    pub filter: Option<SequenceFlowFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchSequenceFlowsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: SequenceFlowFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// A sequence flow that an instance has taken.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SequenceFlowInfo {
+    /// The id of its element in the model.
+    pub element_id: String,
+    /// Its process instance or run.
+    pub process_instance_key: i64,
+    /// The id of its process.
+    pub process_definition_id: String,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of sequence flows.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchSequenceFlowsResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<SequenceFlowInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// The instance whose callers are wanted.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct GetProcessInstanceCallHierarchyRequest {
+    /// Its key.
+    pub process_instance_key: i64,
+}
+
+impl GetProcessInstanceCallHierarchyRequest {
+    /// Takes the fields that are required.
+    pub fn new(process_instance_key: i64) -> Self {
+        Self {
+            process_instance_key: process_instance_key,
+        }
+    }
+}
+
+/// One instance in a chain of calls.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CallLevel {
+    /// Its key.
+    pub process_instance_key: i64,
+    /// The id of its process.
+    pub process_definition_id: String,
+    /// The key of its version of the process.
+    pub process_definition_key: i64,
+}
+
+/// The chain of calls.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct GetProcessInstanceCallHierarchyResponse {
+    /// From the instance that nobody has called down to this one.
+    pub items: Vec<CallLevel>,
+}
+
+/// Selects messages. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct MessageFilter {
+    /// With this name.
+    pub name: Option<String>,
+    /// With this correlation key.
+    pub correlation_key: Option<String>,
+    /// With this id.
+    pub message_id: Option<String>,
+    /// In this state.
+    pub state: Option<MessageState>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl MessageFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// With this name.
+    #[must_use]
+    pub fn name(mut self, name: impl Into<String>) -> Self {
+        self.name = Some(name.into());
+        self
+    }
+
+    /// With this correlation key.
+    #[must_use]
+    pub fn correlation_key(mut self, correlation_key: impl Into<String>) -> Self {
+        self.correlation_key = Some(correlation_key.into());
+        self
+    }
+
+    /// With this id.
+    #[must_use]
+    pub fn message_id(mut self, message_id: impl Into<String>) -> Self {
+        self.message_id = Some(message_id.into());
+        self
+    }
+
+    /// In this state.
+    #[must_use]
+    pub fn state(mut self, state: MessageState) -> Self {
+        self.state = Some(state);
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The messages to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchMessagesRequest {
+    /// Default (absent): all.
+    pub filter: Option<MessageFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchMessagesRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: MessageFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// A published message.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct MessageInfo {
+    /// Its key.
+    pub message_key: i64,
+    /// Its name.
+    pub name: String,
+    /// Empty if it is only for start events.
+    pub correlation_key: String,
+    /// Absent if it has none.
+    pub message_id: Option<String>,
+    /// Where it stands.
+    pub state: MessageState,
+    /// An object.
+    pub variables: Json,
+    /// When it was published.
+    pub publication_time: SystemTime,
+    /// When its time to live ends.
+    pub deadline: SystemTime,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of messages.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchMessagesResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<MessageInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// Selects message subscriptions. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct MessageSubscriptionFilter {
+    /// Of this process instance or run.
+    pub process_instance_key: Option<i64>,
+    /// Of the process with this id.
+    pub process_definition_id: Option<String>,
+    /// For messages with this name.
+    pub message_name: Option<String>,
+    /// With this correlation key.
+    pub correlation_key: Option<String>,
+    /// In this state.
+    pub message_subscription_state: Option<MessageSubscriptionState>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl MessageSubscriptionFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of this process instance or run.
+    #[must_use]
+    pub fn process_instance_key(mut self, process_instance_key: i64) -> Self {
+        self.process_instance_key = Some(process_instance_key);
+        self
+    }
+
+    /// Of the process with this id.
+    #[must_use]
+    pub fn process_definition_id(mut self, process_definition_id: impl Into<String>) -> Self {
+        self.process_definition_id = Some(process_definition_id.into());
+        self
+    }
+
+    /// For messages with this name.
+    #[must_use]
+    pub fn message_name(mut self, message_name: impl Into<String>) -> Self {
+        self.message_name = Some(message_name.into());
+        self
+    }
+
+    /// With this correlation key.
+    #[must_use]
+    pub fn correlation_key(mut self, correlation_key: impl Into<String>) -> Self {
+        self.correlation_key = Some(correlation_key.into());
+        self
+    }
+
+    /// In this state.
+    #[must_use]
+    pub fn message_subscription_state(mut self, message_subscription_state: MessageSubscriptionState) -> Self {
+        self.message_subscription_state = Some(message_subscription_state);
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The message subscriptions to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchMessageSubscriptionsRequest {
+    /// Default (absent): all.
+    pub filter: Option<MessageSubscriptionFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchMessageSubscriptionsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: MessageSubscriptionFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// The wait of an element for a message.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct MessageSubscriptionInfo {
+    /// Its key.
+    pub message_subscription_key: i64,
+    /// The name of the message.
+    pub message_name: String,
+    /// Absent for the start event of a process.
+    pub correlation_key: Option<String>,
+    /// What has happened last.
+    pub message_subscription_state: MessageSubscriptionState,
+    /// When that happened.
+    pub last_updated_date: SystemTime,
+    /// Absent for the start event of a process.
+    pub process_instance_key: Option<i64>,
+    /// The element instance that waits.
+    pub element_instance_key: Option<i64>,
+    /// The id of its process.
+    pub process_definition_id: String,
+    /// The id of its element in the model.
+    pub element_id: String,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of message subscriptions.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchMessageSubscriptionsResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<MessageSubscriptionInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// Selects correlations. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CorrelationFilter {
+    /// Of this process instance or run.
+    pub process_instance_key: Option<i64>,
+    /// Of the process with this id.
+    pub process_definition_id: Option<String>,
+    /// For messages with this name.
+    pub message_name: Option<String>,
+    /// With this correlation key.
+    pub correlation_key: Option<String>,
+    /// Of this message.
+    pub message_key: Option<i64>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl CorrelationFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of this process instance or run.
+    #[must_use]
+    pub fn process_instance_key(mut self, process_instance_key: i64) -> Self {
+        self.process_instance_key = Some(process_instance_key);
+        self
+    }
+
+    /// Of the process with this id.
+    #[must_use]
+    pub fn process_definition_id(mut self, process_definition_id: impl Into<String>) -> Self {
+        self.process_definition_id = Some(process_definition_id.into());
+        self
+    }
+
+    /// For messages with this name.
+    #[must_use]
+    pub fn message_name(mut self, message_name: impl Into<String>) -> Self {
+        self.message_name = Some(message_name.into());
+        self
+    }
+
+    /// With this correlation key.
+    #[must_use]
+    pub fn correlation_key(mut self, correlation_key: impl Into<String>) -> Self {
+        self.correlation_key = Some(correlation_key.into());
+        self
+    }
+
+    /// Of this message.
+    #[must_use]
+    pub fn message_key(mut self, message_key: i64) -> Self {
+        self.message_key = Some(message_key);
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The correlations to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchCorrelatedMessageSubscriptionsRequest {
+    /// Default (absent): all.
+    pub filter: Option<CorrelationFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchCorrelatedMessageSubscriptionsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: CorrelationFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// A message that has reached a subscription.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CorrelationInfo {
+    /// The message.
+    pub message_key: i64,
+    /// The subscription.
+    pub subscription_key: i64,
+    /// The name of the message.
+    pub message_name: String,
+    /// Absent if it has none.
+    pub correlation_key: Option<String>,
+    /// When it arrived.
+    pub correlation_time: SystemTime,
+    /// Its process instance or run.
+    pub process_instance_key: i64,
+    /// The id of its process.
+    pub process_definition_id: String,
+    /// The id of its element in the model.
+    pub element_id: String,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of correlations.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchCorrelatedMessageSubscriptionsResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<CorrelationInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// Selects timers. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct TimerFilter {
+    /// Of this process instance or run.
+    pub process_instance_key: Option<i64>,
+    /// Of the process with this id.
+    pub process_definition_id: Option<String>,
+    /// At the element with this id.
+    pub element_id: Option<String>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl TimerFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of this process instance or run.
+    #[must_use]
+    pub fn process_instance_key(mut self, process_instance_key: i64) -> Self {
+        self.process_instance_key = Some(process_instance_key);
+        self
+    }
+
+    /// Of the process with this id.
+    #[must_use]
+    pub fn process_definition_id(mut self, process_definition_id: impl Into<String>) -> Self {
+        self.process_definition_id = Some(process_definition_id.into());
+        self
+    }
+
+    /// At the element with this id.
+    #[must_use]
+    pub fn element_id(mut self, element_id: impl Into<String>) -> Self {
+        self.element_id = Some(element_id.into());
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The timers to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchTimersRequest {
+    /// Default (absent): all.
+    pub filter: Option<TimerFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchTimersRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: TimerFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// A timer that has yet to fire.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct TimerInfo {
+    /// Its key.
+    pub timer_key: i64,
+    /// When it fires.
+    pub due_date: SystemTime,
+    /// How often it repeats from now on; -1: without end.
+    pub repetitions: i32,
+    /// Absent for the start event of a process.
+    pub process_instance_key: Option<i64>,
+    /// The element instance that waits.
+    pub element_instance_key: Option<i64>,
+    /// The id of its process.
+    pub process_definition_id: String,
+    /// The id of its element in the model.
+    pub element_id: String,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of timers.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchTimersResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<TimerInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// Selects evaluated decisions. All conditions must hold.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DecisionInstanceFilter {
+    /// Of this process instance or run.
+    pub process_instance_key: Option<i64>,
+    /// Of the decision with this id.
+    pub decision_definition_id: Option<String>,
+    /// Of this evaluation.
+    pub decision_evaluation_key: Option<i64>,
+    /// In this state.
+    pub state: Option<DecisionInstanceState>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    pub conditions: Json,
+}
+
+impl DecisionInstanceFilter {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of this process instance or run.
+    #[must_use]
+    pub fn process_instance_key(mut self, process_instance_key: i64) -> Self {
+        self.process_instance_key = Some(process_instance_key);
+        self
+    }
+
+    /// Of the decision with this id.
+    #[must_use]
+    pub fn decision_definition_id(mut self, decision_definition_id: impl Into<String>) -> Self {
+        self.decision_definition_id = Some(decision_definition_id.into());
+        self
+    }
+
+    /// Of this evaluation.
+    #[must_use]
+    pub fn decision_evaluation_key(mut self, decision_evaluation_key: i64) -> Self {
+        self.decision_evaluation_key = Some(decision_evaluation_key);
+        self
+    }
+
+    /// In this state.
+    #[must_use]
+    pub fn state(mut self, state: DecisionInstanceState) -> Self {
+        self.state = Some(state);
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[must_use]
+    pub fn conditions(mut self, conditions: &impl serde::Serialize) -> Self {
+        self.conditions = Json::of(conditions);
+        self
+    }
+}
+
+/// The evaluated decisions to find.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchDecisionInstancesRequest {
+    /// Default (absent): all.
+    pub filter: Option<DecisionInstanceFilter>,
+    /// Default: by key.
+    pub sort: Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl SearchDecisionInstancesRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: DecisionInstanceFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// Default: by key.
+    #[must_use]
+    pub fn sort(mut self, sort: impl IntoIterator<Item = SortField>) -> Self {
+        self.sort = sort.into_iter().collect();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// An evaluated decision.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DecisionInstanceInfo {
+    /// The key of the evaluation, a hyphen, and the place of the decision in it, from 1.
+    pub decision_evaluation_instance_key: String,
+    /// The evaluation.
+    pub decision_evaluation_key: i64,
+    /// The id of the decision in the model.
+    pub decision_definition_id: String,
+    /// The key of its version.
+    pub decision_definition_key: i64,
+    /// The number of that version.
+    pub decision_definition_version: i32,
+    /// How it has ended.
+    pub state: DecisionInstanceState,
+    /// When it was evaluated.
+    pub evaluation_date: SystemTime,
+    /// Why it has failed.
+    pub evaluation_failure: Option<String>,
+    /// The output.
+    pub result: Json,
+    /// JSON text of a list: the inputs with id, name and value.
+    pub evaluated_inputs: Json,
+    /// JSON text of a list: the matched rules with their outputs.
+    pub matched_rules: Json,
+    /// Absent if a client has asked for the evaluation.
+    pub process_instance_key: Option<i64>,
+    /// Its business rule task.
+    pub element_instance_key: Option<i64>,
+    /// Its tenant.
+    pub tenant_id: String,
+}
+
+/// One page of evaluated decisions.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct SearchDecisionInstancesResponse {
+    /// Fewer than `page_size` if they are large.
+    pub items: Vec<DecisionInstanceInfo>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+    /// The matches of all pages, as far as they were counted.
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    pub has_more_total_items: bool,
+}
+
+/// What to count.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountProcessInstancesRequest {
+    /// Of the process with this id.
+    pub process_definition_id: Option<String>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl CountProcessInstancesRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of the process with this id.
+    #[must_use]
+    pub fn process_definition_id(mut self, process_definition_id: impl Into<String>) -> Self {
+        self.process_definition_id = Some(process_definition_id.into());
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// The running instances of one version. Each is in one of the counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct ProcessInstanceCounts {
+    /// The id of the process.
+    pub process_definition_id: String,
+    /// The key of its version.
+    pub process_definition_key: i64,
+    /// The number of that version.
+    pub process_definition_version: i32,
+    /// Those without an open incident.
+    pub active: i64,
+    /// Those with one.
+    pub with_incident: i64,
+    /// Those that wait to be resumed.
+    pub suspended: i64,
+    /// The tenant.
+    pub tenant_id: String,
+}
+
+/// One page of counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountProcessInstancesResponse {
+    /// The groups.
+    pub items: Vec<ProcessInstanceCounts>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
+/// What to count.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountElementInstancesRequest {
+    /// Of all instances of this version of a process.
+    pub process_definition_key: Option<i64>,
+    /// Of this instance.
+    pub process_instance_key: Option<i64>,
+    /// Selects among the instances of the definition that the history has. Default (absent): all since the
+    /// deployment, also deleted ones.
+    pub filter: Option<ProcessInstanceFilter>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl CountElementInstancesRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of all instances of this version of a process.
+    #[must_use]
+    pub fn process_definition_key(mut self, process_definition_key: i64) -> Self {
+        self.process_definition_key = Some(process_definition_key);
+        self
+    }
+
+    /// Of this instance.
+    #[must_use]
+    pub fn process_instance_key(mut self, process_instance_key: i64) -> Self {
+        self.process_instance_key = Some(process_instance_key);
+        self
+    }
+
+    /// Selects among the instances of the definition that the history has. Default (absent): all since the
+    /// deployment, also deleted ones.
+    #[must_use]
+    pub fn filter(mut self, filter: ProcessInstanceFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// The executions of one element.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct ElementCounts {
+    /// Its id in the model.
+    pub element_id: String,
+    /// Those that have not ended.
+    pub active: i64,
+    /// Those that have reached their end.
+    pub completed: i64,
+    /// Those that were canceled or interrupted.
+    pub canceled: i64,
+    /// Those with an open incident, also inside them or in an instance that they have called.
+    pub incidents: i64,
+    /// The sum of the times of the completed ones.
+    pub total_duration: Duration,
+}
+
+/// One page of counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountElementInstancesResponse {
+    /// The groups.
+    pub items: Vec<ElementCounts>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
+/// What to count.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountIncidentsRequest {
+    /// Default (absent): all.
+    pub filter: Option<IncidentFilter>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl CountIncidentsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: IncidentFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// The open incidents with one error at one element.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct IncidentCounts {
+    /// The id of the process.
+    pub process_definition_id: String,
+    /// The key of its version.
+    pub process_definition_key: i64,
+    /// The id of the element in the model.
+    pub element_id: String,
+    /// Such as JOB_NO_RETRIES.
+    pub error_type: String,
+    /// One of the messages, cut after 500 characters.
+    pub error_message: String,
+    /// Selects the error, as "errorHashCode" in the conditions of a filter of incidents.
+    pub error_hash_code: i64,
+    /// How many there are.
+    pub incidents: i64,
+    /// How many instances have one.
+    pub process_instances: i64,
+    /// When the oldest was raised.
+    pub first_creation_time: SystemTime,
+    /// When the newest was raised.
+    pub last_creation_time: SystemTime,
+}
+
+/// One page of counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountIncidentsResponse {
+    /// The groups.
+    pub items: Vec<IncidentCounts>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
+/// What to count.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountMessageSubscriptionsRequest {
+    /// Default (absent): all.
+    pub filter: Option<MessageSubscriptionFilter>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl CountMessageSubscriptionsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Default (absent): all.
+    #[must_use]
+    pub fn filter(mut self, filter: MessageSubscriptionFilter) -> Self {
+        self.filter = Some(filter);
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// The open subscriptions of one version.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct MessageSubscriptionCounts {
+    /// The id of the process.
+    pub process_definition_id: String,
+    /// The key of its version.
+    pub process_definition_key: i64,
+    /// How many there are.
+    pub subscriptions: i64,
+    /// How many instances have one.
+    pub process_instances: i64,
+    /// The tenant.
+    pub tenant_id: String,
+}
+
+/// One page of counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountMessageSubscriptionsResponse {
+    /// The groups.
+    pub items: Vec<MessageSubscriptionCounts>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
+/// What to count.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountOpenJobsRequest {
+    /// Of this job type.
+    pub r#type: Option<String>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl CountOpenJobsRequest {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of this job type.
+    #[must_use]
+    pub fn r#type(mut self, r#type: impl Into<String>) -> Self {
+        self.r#type = Some(r#type.into());
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// The open jobs of one type in one process. Each is in one of the counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct OpenJobCounts {
+    /// The job type.
+    pub r#type: String,
+    /// The id of the process.
+    pub process_definition_id: String,
+    /// Those that wait for a worker.
+    pub waiting: i64,
+    /// Those that a worker has.
+    pub running: i64,
+    /// Those that are delayed, or whose handler waits for a time, a message or a call.
+    pub sleeping: i64,
+    /// Those whose next attempt is not due yet.
+    pub backing_off: i64,
+    /// Those whose instance or type is suspended.
+    pub suspended: i64,
+    /// Those with an incident.
+    pub stopped: i64,
+    /// When the longest wait for a worker began. Absent if none waits.
+    pub waiting_since: Option<SystemTime>,
+    /// The tenant.
+    pub tenant_id: String,
+}
+
+/// One page of counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountOpenJobsResponse {
+    /// The groups.
+    pub items: Vec<OpenJobCounts>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
+/// What to count.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountJobEventsRequest {
+    /// The first instant that counts.
+    pub start_time: SystemTime,
+    /// The last instant that counts.
+    pub end_time: SystemTime,
+    /// Of this job type.
+    pub r#type: Option<String>,
+    /// true: one group for each job type.
+    pub by_type: bool,
+    /// true: one group for each worker.
+    pub by_worker: bool,
+    /// true: one group for each error. Then only failures count.
+    pub by_error: bool,
+    /// One group for each interval of this length in which something has happened. Default (absent): no
+    /// intervals.
+    pub resolution: Option<Duration>,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl CountJobEventsRequest {
+    /// Takes the fields that are required.
+    pub fn new(start_time: SystemTime, end_time: SystemTime) -> Self {
+        Self {
+            start_time: start_time,
+            end_time: end_time,
+            r#type: Default::default(),
+            by_type: Default::default(),
+            by_worker: Default::default(),
+            by_error: Default::default(),
+            resolution: Default::default(),
+            page_size: Default::default(),
+            page_token: Default::default(),
+        }
+    }
+
+    /// Of this job type.
+    #[must_use]
+    pub fn r#type(mut self, r#type: impl Into<String>) -> Self {
+        self.r#type = Some(r#type.into());
+        self
+    }
+
+    /// true: one group for each job type.
+    #[must_use]
+    pub fn by_type(mut self, by_type: bool) -> Self {
+        self.by_type = by_type;
+        self
+    }
+
+    /// true: one group for each worker.
+    #[must_use]
+    pub fn by_worker(mut self, by_worker: bool) -> Self {
+        self.by_worker = by_worker;
+        self
+    }
+
+    /// true: one group for each error. Then only failures count.
+    #[must_use]
+    pub fn by_error(mut self, by_error: bool) -> Self {
+        self.by_error = by_error;
+        self
+    }
+
+    /// One group for each interval of this length in which something has happened. Default (absent): no
+    /// intervals.
+    #[must_use]
+    pub fn resolution(mut self, resolution: Duration) -> Self {
+        self.resolution = Some(resolution);
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// What has happened in one group. What the request does not group by is empty.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct JobEventCounts {
+    /// The job type.
+    pub r#type: String,
+    /// Empty for jobs that no worker has had.
+    pub worker: String,
+    /// The code of a thrown error.
+    pub error_code: String,
+    /// Cut after 500 characters.
+    pub error_message: String,
+    /// When the interval begins.
+    pub start_time: Option<SystemTime>,
+    /// New jobs.
+    pub created: i64,
+    /// Completed jobs.
+    pub completed: i64,
+    /// Failed attempts and thrown errors.
+    pub failed: i64,
+}
+
+/// One page of counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountJobEventsResponse {
+    /// The groups.
+    pub items: Vec<JobEventCounts>,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
+/// What to count.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountOverTimeRequest {
+    /// It is in the first interval.
+    pub start_time: SystemTime,
+    /// The last interval begins before it.
+    pub end_time: SystemTime,
+    /// The length of an interval: whole minutes. Intervals begin at its multiples since 1970.
+    pub resolution: Duration,
+    /// Of the process with this id.
+    pub process_definition_id: Option<String>,
+    /// Of this job type. The figures of instances are then 0.
+    pub job_type: Option<String>,
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    pub tenant_id: String,
+    /// At most 1,000. Default (0): 100.
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+}
+
+impl CountOverTimeRequest {
+    /// Takes the fields that are required.
+    pub fn new(start_time: SystemTime, end_time: SystemTime, resolution: Duration) -> Self {
+        Self {
+            start_time: start_time,
+            end_time: end_time,
+            resolution: resolution,
+            process_definition_id: Default::default(),
+            job_type: Default::default(),
+            tenant_id: Default::default(),
+            page_size: Default::default(),
+            page_token: Default::default(),
+        }
+    }
+
+    /// Of the process with this id.
+    #[must_use]
+    pub fn process_definition_id(mut self, process_definition_id: impl Into<String>) -> Self {
+        self.process_definition_id = Some(process_definition_id.into());
+        self
+    }
+
+    /// Of this job type. The figures of instances are then 0.
+    #[must_use]
+    pub fn job_type(mut self, job_type: impl Into<String>) -> Self {
+        self.job_type = Some(job_type.into());
+        self
+    }
+
+    /// Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+    /// default.
+    #[must_use]
+    pub fn tenant_id(mut self, tenant_id: impl Into<String>) -> Self {
+        self.tenant_id = tenant_id.into();
+        self
+    }
+
+    /// At most 1,000. Default (0): 100.
+    #[must_use]
+    pub fn page_size(mut self, page_size: i32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+}
+
+/// How long some things took, within 19 %.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DurationQuantiles {
+    /// Half of them took at most so long.
+    pub median: Duration,
+    /// The 95th percentile.
+    pub high: Duration,
+}
+
+/// What has happened in one interval. A duration counts where it ends, and is absent if none did.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct IntervalCounts {
+    /// When it begins.
+    pub start_time: SystemTime,
+    /// Instances that began.
+    pub started_instances: i64,
+    /// Instances that reached their end.
+    pub completed_instances: i64,
+    /// Instances that were canceled.
+    pub canceled_instances: i64,
+    /// Instances that were running at its end.
+    pub open_instances: i64,
+    /// Incidents that were raised.
+    pub incidents: i64,
+    /// New jobs.
+    pub created_jobs: i64,
+    /// Completed jobs.
+    pub completed_jobs: i64,
+    /// Failed attempts.
+    pub failed_jobs: i64,
+    /// Jobs that were open at its end.
+    pub open_jobs: i64,
+    /// From the start of an instance to its end.
+    pub instance_duration: Option<DurationQuantiles>,
+    /// How long jobs waited for a worker.
+    pub job_waiting: Option<DurationQuantiles>,
+    /// How long workers had them.
+    pub job_running: Option<DurationQuantiles>,
+    /// true: events may be missing, and the open ones may be miscounted.
+    pub is_incomplete: bool,
+}
+
+/// One page of counts.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct CountOverTimeResponse {
+    /// The groups.
+    pub items: Vec<IntervalCounts>,
+    /// Empty after the last page.
+    pub next_page_token: String,
 }
 
 /// The instance to suspend.

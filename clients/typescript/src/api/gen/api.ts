@@ -270,7 +270,7 @@ export interface Api {
    *
    * Errors: INVALID_ARGUMENT without items and with more than 1,000.
    *
-   * It is retried only if it certainly had no effect.
+   * It is retried after an unknown outcome.
    */
   readonly createProcessInstances: (request: Api.CreateProcessInstancesRequest, options?: CallOptions) => Promise<Api.CreateProcessInstancesResponse>;
   /**
@@ -394,7 +394,7 @@ export interface Api {
    *
    * Errors: INVALID_ARGUMENT without items and with more than 1,000.
    *
-   * It is retried only if it certainly had no effect.
+   * It is retried after an unknown outcome.
    */
   readonly enqueueJobs: (request: Api.EnqueueJobsRequest, options?: CallOptions) => Promise<Api.EnqueueJobsResponse>;
   /**
@@ -442,6 +442,54 @@ export interface Api {
    * It is retried only if it certainly had no effect.
    */
   readonly reportProgress: (request: Api.ReportProgressRequest, options?: CallOptions) => Promise<Api.ReportProgressResponse>;
+  /**
+   * Searches the versions of deployed decisions.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchDecisionDefinitions: (request?: Api.SearchDecisionDefinitionsRequest, options?: CallOptions) => Promise<Api.SearchDecisionDefinitionsResponse>;
+  /** Iterates over the `items` of all pages of `searchDecisionDefinitions`. A page is fetched when it is needed. */
+  readonly searchDecisionDefinitionsAll: (request?: Api.SearchDecisionDefinitionsRequest, options?: CallOptions) => AsyncIterableIterator<Api.DecisionDefinitionInfo>;
+  /**
+   * Searches decision requirements: the graphs that decisions belong to.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchDecisionRequirements: (request?: Api.SearchDecisionRequirementsRequest, options?: CallOptions) => Promise<Api.SearchDecisionRequirementsResponse>;
+  /** Iterates over the `items` of all pages of `searchDecisionRequirements`. A page is fetched when it is needed. */
+  readonly searchDecisionRequirementsAll: (request?: Api.SearchDecisionRequirementsRequest, options?: CallOptions) => AsyncIterableIterator<Api.DecisionRequirementsInfo>;
+  /**
+   * Searches the versions of deployed forms.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchForms: (request?: Api.SearchFormsRequest, options?: CallOptions) => Promise<Api.SearchFormsResponse>;
+  /** Iterates over the `items` of all pages of `searchForms`. A page is fetched when it is needed. */
+  readonly searchFormsAll: (request?: Api.SearchFormsRequest, options?: CallOptions) => AsyncIterableIterator<Api.FormInfo>;
+  /**
+   * Searches deployed files that are neither processes nor decisions nor forms.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchResources: (request?: Api.SearchResourcesRequest, options?: CallOptions) => Promise<Api.SearchResourcesResponse>;
+  /** Iterates over the `items` of all pages of `searchResources`. A page is fetched when it is needed. */
+  readonly searchResourcesAll: (request?: Api.SearchResourcesRequest, options?: CallOptions) => AsyncIterableIterator<Api.ResourceInfo>;
+  /**
+   * Gets a deployed file: BPMN, DMN, the schema of a form, or any other.
+   *
+   * Errors: NOT_FOUND.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly getResourceContent: (request: Api.GetResourceContentRequest, options?: CallOptions) => Promise<Api.GetResourceContentResponse>;
+  /**
+   * Gets the form of the start event of a process, deployed or embedded.
+   *
+   * Errors: NOT_FOUND when the process definition is unknown.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly getStartProcessForm: (request: Api.GetStartProcessFormRequest, options?: CallOptions) => Promise<Api.GetStartProcessFormResponse>;
   /**
    * Gets a run with its input and result. It needs the permission to read.
    *
@@ -661,6 +709,143 @@ export interface Api {
   readonly searchProcessDefinitions: (request?: Api.SearchProcessDefinitionsRequest, options?: CallOptions) => Promise<Api.SearchProcessDefinitionsResponse>;
   /** Iterates over the `items` of all pages of `searchProcessDefinitions`. A page is fetched when it is needed. */
   readonly searchProcessDefinitionsAll: (request?: Api.SearchProcessDefinitionsRequest, options?: CallOptions) => AsyncIterableIterator<Api.ProcessDefinitionInfo>;
+  /**
+   * Searches variables across scopes and instances.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchVariables: (request?: Api.SearchVariablesRequest, options?: CallOptions) => Promise<Api.SearchVariablesResponse>;
+  /** Iterates over the `items` of all pages of `searchVariables`. A page is fetched when it is needed. */
+  readonly searchVariablesAll: (request?: Api.SearchVariablesRequest, options?: CallOptions) => AsyncIterableIterator<Api.VariableInfo>;
+  /**
+   * Evaluates a FEEL expression as a model would.
+   *
+   * Errors: INVALID_ARGUMENT when it is malformed or fails.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly evaluateExpression: (request: Api.EvaluateExpressionRequest, options?: CallOptions) => Promise<Api.EvaluateExpressionResponse>;
+  /**
+   * Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchSequenceFlows: (request?: Api.SearchSequenceFlowsRequest, options?: CallOptions) => Promise<Api.SearchSequenceFlowsResponse>;
+  /** Iterates over the `items` of all pages of `searchSequenceFlows`. A page is fetched when it is needed. */
+  readonly searchSequenceFlowsAll: (request?: Api.SearchSequenceFlowsRequest, options?: CallOptions) => AsyncIterableIterator<Api.SequenceFlowInfo>;
+  /**
+   * Gets the chain of calls that has led to a process instance.
+   *
+   * Errors: NOT_FOUND.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly getProcessInstanceCallHierarchy: (request: Api.GetProcessInstanceCallHierarchyRequest, options?: CallOptions) => Promise<Api.GetProcessInstanceCallHierarchyResponse>;
+  /**
+   * Searches published messages. They belong to no process, so a caller who is limited to some processes
+   * sees none.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchMessages: (request?: Api.SearchMessagesRequest, options?: CallOptions) => Promise<Api.SearchMessagesResponse>;
+  /** Iterates over the `items` of all pages of `searchMessages`. A page is fetched when it is needed. */
+  readonly searchMessagesAll: (request?: Api.SearchMessagesRequest, options?: CallOptions) => AsyncIterableIterator<Api.MessageInfo>;
+  /**
+   * Searches the elements that wait, or have waited, for a message.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchMessageSubscriptions: (request?: Api.SearchMessageSubscriptionsRequest, options?: CallOptions) => Promise<Api.SearchMessageSubscriptionsResponse>;
+  /** Iterates over the `items` of all pages of `searchMessageSubscriptions`. A page is fetched when it is needed. */
+  readonly searchMessageSubscriptionsAll: (request?: Api.SearchMessageSubscriptionsRequest, options?: CallOptions) => AsyncIterableIterator<Api.MessageSubscriptionInfo>;
+  /**
+   * Searches which messages have reached which elements.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchCorrelatedMessageSubscriptions: (request?: Api.SearchCorrelatedMessageSubscriptionsRequest, options?: CallOptions) => Promise<Api.SearchCorrelatedMessageSubscriptionsResponse>;
+  /** Iterates over the `items` of all pages of `searchCorrelatedMessageSubscriptions`. A page is fetched when it is needed. */
+  readonly searchCorrelatedMessageSubscriptionsAll: (request?: Api.SearchCorrelatedMessageSubscriptionsRequest, options?: CallOptions) => AsyncIterableIterator<Api.CorrelationInfo>;
+  /**
+   * Searches the timers that instances and start events wait for.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchTimers: (request?: Api.SearchTimersRequest, options?: CallOptions) => Promise<Api.SearchTimersResponse>;
+  /** Iterates over the `items` of all pages of `searchTimers`. A page is fetched when it is needed. */
+  readonly searchTimersAll: (request?: Api.SearchTimersRequest, options?: CallOptions) => AsyncIterableIterator<Api.TimerInfo>;
+  /**
+   * Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly searchDecisionInstances: (request?: Api.SearchDecisionInstancesRequest, options?: CallOptions) => Promise<Api.SearchDecisionInstancesResponse>;
+  /** Iterates over the `items` of all pages of `searchDecisionInstances`. A page is fetched when it is needed. */
+  readonly searchDecisionInstancesAll: (request?: Api.SearchDecisionInstancesRequest, options?: CallOptions) => AsyncIterableIterator<Api.DecisionInstanceInfo>;
+  /**
+   * Counts the running instances of each version of each process.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly countProcessInstances: (request?: Api.CountProcessInstancesRequest, options?: CallOptions) => Promise<Api.CountProcessInstancesResponse>;
+  /** Iterates over the `items` of all pages of `countProcessInstances`. A page is fetched when it is needed. */
+  readonly countProcessInstancesAll: (request?: Api.CountProcessInstancesRequest, options?: CallOptions) => AsyncIterableIterator<Api.ProcessInstanceCounts>;
+  /**
+   * Counts how often each element of a process definition, or of one instance, was reached.
+   *
+   * Errors: INVALID_ARGUMENT unless exactly one of the two keys is given.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly countElementInstances: (request?: Api.CountElementInstancesRequest, options?: CallOptions) => Promise<Api.CountElementInstancesResponse>;
+  /** Iterates over the `items` of all pages of `countElementInstances`. A page is fetched when it is needed. */
+  readonly countElementInstancesAll: (request?: Api.CountElementInstancesRequest, options?: CallOptions) => AsyncIterableIterator<Api.ElementCounts>;
+  /**
+   * Counts open incidents by process, element and error, the largest group first. Messages that differ
+   * only in their numbers are one error.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly countIncidents: (request?: Api.CountIncidentsRequest, options?: CallOptions) => Promise<Api.CountIncidentsResponse>;
+  /** Iterates over the `items` of all pages of `countIncidents`. A page is fetched when it is needed. */
+  readonly countIncidentsAll: (request?: Api.CountIncidentsRequest, options?: CallOptions) => AsyncIterableIterator<Api.IncidentCounts>;
+  /**
+   * Counts the waits for a message in the instances of each version of each process.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly countMessageSubscriptions: (request?: Api.CountMessageSubscriptionsRequest, options?: CallOptions) => Promise<Api.CountMessageSubscriptionsResponse>;
+  /** Iterates over the `items` of all pages of `countMessageSubscriptions`. A page is fetched when it is needed. */
+  readonly countMessageSubscriptionsAll: (request?: Api.CountMessageSubscriptionsRequest, options?: CallOptions) => AsyncIterableIterator<Api.MessageSubscriptionCounts>;
+  /**
+   * Counts the jobs that have not ended, by type and process.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly countOpenJobs: (request?: Api.CountOpenJobsRequest, options?: CallOptions) => Promise<Api.CountOpenJobsResponse>;
+  /** Iterates over the `items` of all pages of `countOpenJobs`. A page is fetched when it is needed. */
+  readonly countOpenJobsAll: (request?: Api.CountOpenJobsRequest, options?: CallOptions) => AsyncIterableIterator<Api.OpenJobCounts>;
+  /**
+   * Counts the jobs that were created, completed and failed in a time, as far as the history has them,
+   * in all tenants that the caller may see.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly countJobEvents: (request: Api.CountJobEventsRequest, options?: CallOptions) => Promise<Api.CountJobEventsResponse>;
+  /** Iterates over the `items` of all pages of `countJobEvents`. A page is fetched when it is needed. */
+  readonly countJobEventsAll: (request: Api.CountJobEventsRequest, options?: CallOptions) => AsyncIterableIterator<Api.JobEventCounts>;
+  /**
+   * Gets throughput, backlog and durations for each interval of a time. The figures stay when instances
+   * are deleted.
+   *
+   * Errors: INVALID_ARGUMENT for too many intervals, and for a finer resolution than the history keeps
+   * at that age.
+   *
+   * It is retried after an unknown outcome.
+   */
+  readonly countOverTime: (request: Api.CountOverTimeRequest, options?: CallOptions) => Promise<Api.CountOverTimeResponse>;
+  /** Iterates over the `items` of all pages of `countOverTime`. A page is fetched when it is needed. */
+  readonly countOverTimeAll: (request: Api.CountOverTimeRequest, options?: CallOptions) => AsyncIterableIterator<Api.IntervalCounts>;
   /**
    * Suspends an instance and all that it has called.
    *
@@ -969,6 +1154,38 @@ export declare namespace Api {
    * - 'unrecognized': A value of a newer broker. It cannot be sent.
    */
   export type UserTaskState = 'unspecified' | 'creating' | 'created' | 'assigning' | 'updating' | 'completing' | 'completed' | 'canceling' | 'canceled' | 'failed' | 'unrecognized';
+
+  /**
+   * Where a published message stands.
+   *
+   * - 'unspecified': None of the others.
+   * - 'buffered': It waits for subscriptions until its deadline.
+   * - 'expired': Its time to live is over.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type MessageState = 'unspecified' | 'buffered' | 'expired' | 'unrecognized';
+
+  /**
+   * What has happened last to a subscription.
+   *
+   * - 'unspecified': None of the others.
+   * - 'created': It has begun to wait.
+   * - 'correlated': A message has reached it. One that does not interrupt goes on waiting.
+   * - 'deleted': It waits no longer.
+   * - 'migrated': Its instance was migrated.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type MessageSubscriptionState = 'unspecified' | 'created' | 'correlated' | 'deleted' | 'migrated' | 'unrecognized';
+
+  /**
+   * How the evaluation of a decision has ended.
+   *
+   * - 'unspecified': None of the others.
+   * - 'evaluated': It has a result.
+   * - 'failed': It has none.
+   * - 'unrecognized': A value of a newer broker. It cannot be sent.
+   */
+  export type DecisionInstanceState = 'unspecified' | 'evaluated' | 'failed' | 'unrecognized';
 
   /**
    * What a suspension is about.
@@ -1931,7 +2148,7 @@ export declare namespace Api {
   export interface CreateProcessInstanceOnceRequest {
     /** The instance, as in the gateway contract. Required. */
     readonly instance: CreateProcessInstanceRequest;
-    /** Makes the command safe to repeat. Default: a random id, unless this is a part of another request. */
+    /** Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch. */
     readonly requestId?: string | undefined;
     /** Waits until the instance has completed. Default: false. */
     readonly awaitResult?: boolean | undefined;
@@ -1999,7 +2216,7 @@ export declare namespace Api {
     readonly message: PublishMessageRequest;
     /**
      * Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
-     * Default: a random id, unless this is a part of another request.
+     * Default: a random id for a call, and for each item of a batch.
      */
     readonly requestId?: string | undefined;
   }
@@ -2026,7 +2243,7 @@ export declare namespace Api {
     readonly variables?: object | undefined;
     /** Tenant of the instance. Default: "<default>". A client that has a tenant sends it by default. */
     readonly tenantId?: string | undefined;
-    /** Makes the command safe to repeat. Default: a random id, unless this is a part of another request. */
+    /** Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch. */
     readonly requestId?: string | undefined;
   }
 
@@ -2117,7 +2334,7 @@ export declare namespace Api {
   export interface EvaluateConditionalOnceRequest {
     /** The evaluation, as in the gateway contract. Required. */
     readonly evaluation: EvaluateConditionalRequest;
-    /** Makes the command safe to repeat. Default: a random id, unless this is a part of another request. */
+    /** Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch. */
     readonly requestId?: string | undefined;
   }
 
@@ -2323,8 +2540,8 @@ export declare namespace Api {
     /** Default: "<default>". A client that has a tenant sends it by default. */
     readonly tenantId?: string | undefined;
     /**
-     * Makes the command safe to repeat: a repeat gets the first response. Default: a random id, unless
-     * this is a part of another request.
+     * Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
+     * and for each item of a batch.
      */
     readonly requestId?: string | undefined;
     /**
@@ -2589,6 +2806,252 @@ export declare namespace Api {
   export interface ReportProgressResponse {
   }
 
+  /** Selects decision definitions. All conditions must hold. */
+  export interface DecisionDefinitionFilter {
+    /** Of the decision with this id. */
+    readonly decisionDefinitionId?: string | undefined;
+    /** In this graph. */
+    readonly decisionRequirementsKey?: KeyInput<'decisionRequirements'> | undefined;
+    /** true: only the latest version of each decision. */
+    readonly isLatestVersion?: boolean | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The decision definitions to find. */
+  export interface SearchDecisionDefinitionsRequest {
+    /** Default (absent): all. */
+    readonly filter?: DecisionDefinitionFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One version of a decision. */
+  export interface DecisionDefinitionInfo {
+    /** Its key. */
+    readonly decisionDefinitionKey: Key<'decision'>;
+    /** Its id in the model. */
+    readonly decisionDefinitionId: string;
+    /** The name in the diagram. */
+    readonly name: string;
+    /** Its number, from 1. */
+    readonly version: number;
+    /** The id of the graph that it belongs to. */
+    readonly decisionRequirementsId: string;
+    /** The key of that graph, which has the DMN file. */
+    readonly decisionRequirementsKey: Key<'decisionRequirements'>;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of decision definitions. */
+  export interface SearchDecisionDefinitionsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly DecisionDefinitionInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects decision requirements. All conditions must hold. */
+  export interface DecisionRequirementsFilter {
+    /** With this id. */
+    readonly decisionRequirementsId?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The decision requirements to find. */
+  export interface SearchDecisionRequirementsRequest {
+    /** Default (absent): all. */
+    readonly filter?: DecisionRequirementsFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One version of a DMN file. */
+  export interface DecisionRequirementsInfo {
+    /** Its key. */
+    readonly decisionRequirementsKey: Key<'decisionRequirements'>;
+    /** Its id in the model. */
+    readonly decisionRequirementsId: string;
+    /** The name in the diagram. */
+    readonly decisionRequirementsName: string;
+    /** Its number, from 1. */
+    readonly version: number;
+    /** The name of its file. */
+    readonly resourceName: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of decision requirements. */
+  export interface SearchDecisionRequirementsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly DecisionRequirementsInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects forms. All conditions must hold. */
+  export interface FormFilter {
+    /** With this id. */
+    readonly formId?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The forms to find. */
+  export interface SearchFormsRequest {
+    /** Default (absent): all. */
+    readonly filter?: FormFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One version of a form. */
+  export interface FormInfo {
+    /** Its key. */
+    readonly formKey: Key<'form'>;
+    /** The id in its schema. */
+    readonly formId: string;
+    /** Its number, from 1. */
+    readonly version: number;
+    /** Absent if it has none. */
+    readonly versionTag?: string | undefined;
+    /** The name of its file. */
+    readonly resourceName: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of forms. */
+  export interface SearchFormsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly FormInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects files. All conditions must hold. */
+  export interface ResourceFilter {
+    /** With this id. */
+    readonly resourceId?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The files to find. */
+  export interface SearchResourcesRequest {
+    /** Default (absent): all. */
+    readonly filter?: ResourceFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One version of a file. */
+  export interface ResourceInfo {
+    /** Its key. */
+    readonly resourceKey: Key;
+    /** The id by which models link to it. */
+    readonly resourceId: string;
+    /** Its number, from 1. */
+    readonly version: number;
+    /** Absent if it has none. */
+    readonly versionTag?: string | undefined;
+    /** The name of its file. */
+    readonly resourceName: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of files. */
+  export interface SearchResourcesResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly ResourceInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** The file to get. */
+  export interface GetResourceContentRequest {
+    /** Key of a process definition, decision requirements, a form or another file. */
+    readonly resourceKey: KeyInput;
+  }
+
+  /** The file. */
+  export interface GetResourceContentResponse {
+    /** Its name. */
+    readonly resourceName: string;
+    /** As it was deployed. */
+    readonly content: Uint8Array;
+  }
+
+  /** The process whose form is wanted. */
+  export interface GetStartProcessFormRequest {
+    /** The key of its version. */
+    readonly processDefinitionKey: KeyInput<'processDefinition'>;
+  }
+
+  /** The form. */
+  export interface GetStartProcessFormResponse {
+    /** Absent if the process has no form. */
+    readonly formId?: string | undefined;
+    /** The text of the form, as it was deployed. */
+    readonly schema?: string | undefined;
+  }
+
   /** Names a run: by `key`, or by `type` and `id`. */
   export interface RunRef {
     /** A key that the run has or had. */
@@ -2805,7 +3268,7 @@ export declare namespace Api {
     readonly name: string;
     /** An object. Default (empty): `{}`. */
     readonly data?: object | undefined;
-    /** Makes the call safe to repeat. Default: a random id, unless this is a part of another request. */
+    /** Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch. */
     readonly requestId?: string | undefined;
     /**
      * Unless a run with the id of `ref` is open, the same command starts this one. Its type, id and tenant
@@ -3080,8 +3543,8 @@ export declare namespace Api {
     /** Default: "<default>". A client that has a tenant sends it by default. */
     readonly tenantId?: string | undefined;
     /**
-     * Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random
-     * id, unless this is a part of another request.
+     * Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random id
+     * for a call, and for each item of a batch.
      */
     readonly requestId?: string | undefined;
   }
@@ -3758,6 +4221,830 @@ export declare namespace Api {
     readonly totalItems: number;
     /** true: there are more than `totalItems`. */
     readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects variables. All conditions must hold. */
+  export interface VariableFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Directly in this process instance or element instance. */
+    readonly scopeKey?: KeyInput | undefined;
+    /** With this name. */
+    readonly name?: string | undefined;
+    /** The value. A value that the codec has sealed or offloaded does not match. */
+    readonly value?: unknown;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The variables to find. */
+  export interface SearchVariablesRequest {
+    /** Default (absent): all. */
+    readonly filter?: VariableFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** One variable of one scope. */
+  export interface VariableInfo {
+    /** Its key. */
+    readonly variableKey: Key<'variable'>;
+    /** Its name. */
+    readonly name: string;
+    /**
+     * The whole value, as it is stored. To decode sealed or offloaded values, get the variables of the
+     * scope.
+     */
+    readonly value: unknown;
+    /** The process instance or element instance that has it. */
+    readonly scopeKey: Key;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of variables. */
+  export interface SearchVariablesResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly VariableInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** The expression and what it sees. */
+  export interface EvaluateExpressionRequest {
+    /** It begins with "=". Any other text is its own result. */
+    readonly expression: string;
+    /** An object, which does not pass the codec. Its members hide the variables of the scope. */
+    readonly variables?: unknown;
+    /** A process instance or element instance whose variables it sees. Default (absent): none. */
+    readonly scopeKey?: KeyInput | undefined;
+  }
+
+  /** The value of the expression. */
+  export interface EvaluateExpressionResponse {
+    /** JSON text. */
+    readonly result: unknown;
+    /** Why parts of it were null, such as an unknown variable. */
+    readonly warnings: readonly string[];
+  }
+
+  /** Selects sequence flows. All conditions must hold. */
+  export interface SequenceFlowFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The sequence flows to find. */
+  export interface SearchSequenceFlowsRequest {
+    /** Default (absent): all. */
+    readonly filter?: SequenceFlowFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** A sequence flow that an instance has taken. */
+  export interface SequenceFlowInfo {
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of sequence flows. */
+  export interface SearchSequenceFlowsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly SequenceFlowInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** The instance whose callers are wanted. */
+  export interface GetProcessInstanceCallHierarchyRequest {
+    /** Its key. */
+    readonly processInstanceKey: KeyInput<'processInstance'>;
+  }
+
+  /** One instance in a chain of calls. */
+  export interface CallLevel {
+    /** Its key. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The key of its version of the process. */
+    readonly processDefinitionKey: Key<'processDefinition'>;
+  }
+
+  /** The chain of calls. */
+  export interface GetProcessInstanceCallHierarchyResponse {
+    /** From the instance that nobody has called down to this one. */
+    readonly items: readonly CallLevel[];
+  }
+
+  /** Selects messages. All conditions must hold. */
+  export interface MessageFilter {
+    /** With this name. */
+    readonly name?: string | undefined;
+    /** With this correlation key. */
+    readonly correlationKey?: string | undefined;
+    /** With this id. */
+    readonly messageId?: string | undefined;
+    /** In this state. */
+    readonly state?: MessageState | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The messages to find. */
+  export interface SearchMessagesRequest {
+    /** Default (absent): all. */
+    readonly filter?: MessageFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** A published message. */
+  export interface MessageInfo {
+    /** Its key. */
+    readonly messageKey: Key<'message'>;
+    /** Its name. */
+    readonly name: string;
+    /** Empty if it is only for start events. */
+    readonly correlationKey: string;
+    /** Absent if it has none. */
+    readonly messageId?: string | undefined;
+    /** Where it stands. */
+    readonly state: MessageState;
+    /** An object. */
+    readonly variables: Variables;
+    /** When it was published. */
+    readonly publicationTime: Date;
+    /** When its time to live ends. */
+    readonly deadline: Date;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of messages. */
+  export interface SearchMessagesResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly MessageInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects message subscriptions. All conditions must hold. */
+  export interface MessageSubscriptionFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** For messages with this name. */
+    readonly messageName?: string | undefined;
+    /** With this correlation key. */
+    readonly correlationKey?: string | undefined;
+    /** In this state. */
+    readonly messageSubscriptionState?: MessageSubscriptionState | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The message subscriptions to find. */
+  export interface SearchMessageSubscriptionsRequest {
+    /** Default (absent): all. */
+    readonly filter?: MessageSubscriptionFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** The wait of an element for a message. */
+  export interface MessageSubscriptionInfo {
+    /** Its key. */
+    readonly messageSubscriptionKey: Key<'messageSubscription'>;
+    /** The name of the message. */
+    readonly messageName: string;
+    /** Absent for the start event of a process. */
+    readonly correlationKey?: string | undefined;
+    /** What has happened last. */
+    readonly messageSubscriptionState: MessageSubscriptionState;
+    /** When that happened. */
+    readonly lastUpdatedDate: Date;
+    /** Absent for the start event of a process. */
+    readonly processInstanceKey?: Key<'processInstance'> | undefined;
+    /** The element instance that waits. */
+    readonly elementInstanceKey?: Key<'elementInstance'> | undefined;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of message subscriptions. */
+  export interface SearchMessageSubscriptionsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly MessageSubscriptionInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects correlations. All conditions must hold. */
+  export interface CorrelationFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** For messages with this name. */
+    readonly messageName?: string | undefined;
+    /** With this correlation key. */
+    readonly correlationKey?: string | undefined;
+    /** Of this message. */
+    readonly messageKey?: KeyInput<'message'> | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The correlations to find. */
+  export interface SearchCorrelatedMessageSubscriptionsRequest {
+    /** Default (absent): all. */
+    readonly filter?: CorrelationFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** A message that has reached a subscription. */
+  export interface CorrelationInfo {
+    /** The message. */
+    readonly messageKey: Key<'message'>;
+    /** The subscription. */
+    readonly subscriptionKey: Key<'messageSubscription'>;
+    /** The name of the message. */
+    readonly messageName: string;
+    /** Absent if it has none. */
+    readonly correlationKey?: string | undefined;
+    /** When it arrived. */
+    readonly correlationTime: Date;
+    /** Its process instance or run. */
+    readonly processInstanceKey: Key<'processInstance'>;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of correlations. */
+  export interface SearchCorrelatedMessageSubscriptionsResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly CorrelationInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects timers. All conditions must hold. */
+  export interface TimerFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** At the element with this id. */
+    readonly elementId?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The timers to find. */
+  export interface SearchTimersRequest {
+    /** Default (absent): all. */
+    readonly filter?: TimerFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** A timer that has yet to fire. */
+  export interface TimerInfo {
+    /** Its key. */
+    readonly timerKey: Key<'timer'>;
+    /** When it fires. */
+    readonly dueDate: Date;
+    /** How often it repeats from now on; -1: without end. */
+    readonly repetitions: number;
+    /** Absent for the start event of a process. */
+    readonly processInstanceKey?: Key<'processInstance'> | undefined;
+    /** The element instance that waits. */
+    readonly elementInstanceKey?: Key<'elementInstance'> | undefined;
+    /** The id of its process. */
+    readonly processDefinitionId: string;
+    /** The id of its element in the model. */
+    readonly elementId: string;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of timers. */
+  export interface SearchTimersResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly TimerInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** Selects evaluated decisions. All conditions must hold. */
+  export interface DecisionInstanceFilter {
+    /** Of this process instance or run. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /** Of the decision with this id. */
+    readonly decisionDefinitionId?: string | undefined;
+    /** Of this evaluation. */
+    readonly decisionEvaluationKey?: KeyInput<'decisionEvaluation'> | undefined;
+    /** In this state. */
+    readonly state?: DecisionInstanceState | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** Further conditions: a filter of the REST API, with operators such as `$gt`, `$in` and `$or`. */
+    readonly conditions?: unknown;
+  }
+
+  /** The evaluated decisions to find. */
+  export interface SearchDecisionInstancesRequest {
+    /** Default (absent): all. */
+    readonly filter?: DecisionInstanceFilter | undefined;
+    /** Default: by key. */
+    readonly sort?: readonly SortField[] | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** An evaluated decision. */
+  export interface DecisionInstanceInfo {
+    /** The key of the evaluation, a hyphen, and the place of the decision in it, from 1. */
+    readonly decisionEvaluationInstanceKey: string;
+    /** The evaluation. */
+    readonly decisionEvaluationKey: Key<'decisionEvaluation'>;
+    /** The id of the decision in the model. */
+    readonly decisionDefinitionId: string;
+    /** The key of its version. */
+    readonly decisionDefinitionKey: Key<'decision'>;
+    /** The number of that version. */
+    readonly decisionDefinitionVersion: number;
+    /** How it has ended. */
+    readonly state: DecisionInstanceState;
+    /** When it was evaluated. */
+    readonly evaluationDate: Date;
+    /** Why it has failed. */
+    readonly evaluationFailure?: string | undefined;
+    /** The output. */
+    readonly result: unknown;
+    /** JSON text of a list: the inputs with id, name and value. */
+    readonly evaluatedInputs: unknown;
+    /** JSON text of a list: the matched rules with their outputs. */
+    readonly matchedRules: unknown;
+    /** Absent if a client has asked for the evaluation. */
+    readonly processInstanceKey?: Key<'processInstance'> | undefined;
+    /** Its business rule task. */
+    readonly elementInstanceKey?: Key<'elementInstance'> | undefined;
+    /** Its tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of evaluated decisions. */
+  export interface SearchDecisionInstancesResponse {
+    /** Fewer than `pageSize` if they are large. */
+    readonly items: readonly DecisionInstanceInfo[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+    /** The matches of all pages, as far as they were counted. */
+    readonly totalItems: number;
+    /** true: there are more than `totalItems`. */
+    readonly hasMoreTotalItems: boolean;
+  }
+
+  /** What to count. */
+  export interface CountProcessInstancesRequest {
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** The running instances of one version. Each is in one of the counts. */
+  export interface ProcessInstanceCounts {
+    /** The id of the process. */
+    readonly processDefinitionId: string;
+    /** The key of its version. */
+    readonly processDefinitionKey: Key<'processDefinition'>;
+    /** The number of that version. */
+    readonly processDefinitionVersion: number;
+    /** Those without an open incident. */
+    readonly active: number;
+    /** Those with one. */
+    readonly withIncident: number;
+    /** Those that wait to be resumed. */
+    readonly suspended: number;
+    /** The tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of counts. */
+  export interface CountProcessInstancesResponse {
+    /** The groups. */
+    readonly items: readonly ProcessInstanceCounts[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
+  /** What to count. */
+  export interface CountElementInstancesRequest {
+    /** Of all instances of this version of a process. */
+    readonly processDefinitionKey?: KeyInput<'processDefinition'> | undefined;
+    /** Of this instance. */
+    readonly processInstanceKey?: KeyInput<'processInstance'> | undefined;
+    /**
+     * Selects among the instances of the definition that the history has. Default (absent): all since the
+     * deployment, also deleted ones.
+     */
+    readonly filter?: ProcessInstanceFilter | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** The executions of one element. */
+  export interface ElementCounts {
+    /** Its id in the model. */
+    readonly elementId: string;
+    /** Those that have not ended. */
+    readonly active: number;
+    /** Those that have reached their end. */
+    readonly completed: number;
+    /** Those that were canceled or interrupted. */
+    readonly canceled: number;
+    /** Those with an open incident, also inside them or in an instance that they have called. */
+    readonly incidents: number;
+    /**
+     * The sum of the times of the completed ones.
+     * In milliseconds.
+     */
+    readonly totalDuration: number;
+  }
+
+  /** One page of counts. */
+  export interface CountElementInstancesResponse {
+    /** The groups. */
+    readonly items: readonly ElementCounts[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
+  /** What to count. */
+  export interface CountIncidentsRequest {
+    /** Default (absent): all. */
+    readonly filter?: IncidentFilter | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** The open incidents with one error at one element. */
+  export interface IncidentCounts {
+    /** The id of the process. */
+    readonly processDefinitionId: string;
+    /** The key of its version. */
+    readonly processDefinitionKey: Key<'processDefinition'>;
+    /** The id of the element in the model. */
+    readonly elementId: string;
+    /** Such as JOB_NO_RETRIES. */
+    readonly errorType: string;
+    /** One of the messages, cut after 500 characters. */
+    readonly errorMessage: string;
+    /** Selects the error, as "errorHashCode" in the conditions of a filter of incidents. */
+    readonly errorHashCode: number;
+    /** How many there are. */
+    readonly incidents: number;
+    /** How many instances have one. */
+    readonly processInstances: number;
+    /** When the oldest was raised. */
+    readonly firstCreationTime: Date;
+    /** When the newest was raised. */
+    readonly lastCreationTime: Date;
+  }
+
+  /** One page of counts. */
+  export interface CountIncidentsResponse {
+    /** The groups. */
+    readonly items: readonly IncidentCounts[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
+  /** What to count. */
+  export interface CountMessageSubscriptionsRequest {
+    /** Default (absent): all. */
+    readonly filter?: MessageSubscriptionFilter | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** The open subscriptions of one version. */
+  export interface MessageSubscriptionCounts {
+    /** The id of the process. */
+    readonly processDefinitionId: string;
+    /** The key of its version. */
+    readonly processDefinitionKey: Key<'processDefinition'>;
+    /** How many there are. */
+    readonly subscriptions: number;
+    /** How many instances have one. */
+    readonly processInstances: number;
+    /** The tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of counts. */
+  export interface CountMessageSubscriptionsResponse {
+    /** The groups. */
+    readonly items: readonly MessageSubscriptionCounts[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
+  /** What to count. */
+  export interface CountOpenJobsRequest {
+    /** Of this job type. */
+    readonly type?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** The open jobs of one type in one process. Each is in one of the counts. */
+  export interface OpenJobCounts {
+    /** The job type. */
+    readonly type: string;
+    /** The id of the process. */
+    readonly processDefinitionId: string;
+    /** Those that wait for a worker. */
+    readonly waiting: number;
+    /** Those that a worker has. */
+    readonly running: number;
+    /** Those that are delayed, or whose handler waits for a time, a message or a call. */
+    readonly sleeping: number;
+    /** Those whose next attempt is not due yet. */
+    readonly backingOff: number;
+    /** Those whose instance or type is suspended. */
+    readonly suspended: number;
+    /** Those with an incident. */
+    readonly stopped: number;
+    /** When the longest wait for a worker began. Absent if none waits. */
+    readonly waitingSince?: Date | undefined;
+    /** The tenant. */
+    readonly tenantId: string;
+  }
+
+  /** One page of counts. */
+  export interface CountOpenJobsResponse {
+    /** The groups. */
+    readonly items: readonly OpenJobCounts[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
+  /** What to count. */
+  export interface CountJobEventsRequest {
+    /** The first instant that counts. */
+    readonly startTime: Date | number | string;
+    /** The last instant that counts. */
+    readonly endTime: Date | number | string;
+    /** Of this job type. */
+    readonly type?: string | undefined;
+    /** true: one group for each job type. */
+    readonly byType?: boolean | undefined;
+    /** true: one group for each worker. */
+    readonly byWorker?: boolean | undefined;
+    /** true: one group for each error. Then only failures count. */
+    readonly byError?: boolean | undefined;
+    /**
+     * One group for each interval of this length in which something has happened. Default (absent): no
+     * intervals.
+     */
+    readonly resolution?: Duration | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** What has happened in one group. What the request does not group by is empty. */
+  export interface JobEventCounts {
+    /** The job type. */
+    readonly type: string;
+    /** Empty for jobs that no worker has had. */
+    readonly worker: string;
+    /** The code of a thrown error. */
+    readonly errorCode: string;
+    /** Cut after 500 characters. */
+    readonly errorMessage: string;
+    /** When the interval begins. */
+    readonly startTime?: Date | undefined;
+    /** New jobs. */
+    readonly created: number;
+    /** Completed jobs. */
+    readonly completed: number;
+    /** Failed attempts and thrown errors. */
+    readonly failed: number;
+  }
+
+  /** One page of counts. */
+  export interface CountJobEventsResponse {
+    /** The groups. */
+    readonly items: readonly JobEventCounts[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
+  /** What to count. */
+  export interface CountOverTimeRequest {
+    /** It is in the first interval. */
+    readonly startTime: Date | number | string;
+    /** The last interval begins before it. */
+    readonly endTime: Date | number | string;
+    /** The length of an interval: whole minutes. Intervals begin at its multiples since 1970. */
+    readonly resolution: Duration;
+    /** Of the process with this id. */
+    readonly processDefinitionId?: string | undefined;
+    /** Of this job type. The figures of instances are then 0. */
+    readonly jobType?: string | undefined;
+    /**
+     * Default (empty): all tenants that the caller may see. A client that has a tenant sends it by
+     * default.
+     */
+    readonly tenantId?: string | undefined;
+    /** At most 1,000. Default (0): 100. */
+    readonly pageSize?: number | undefined;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+  }
+
+  /** How long some things took, within 19 %. */
+  export interface DurationQuantiles {
+    /**
+     * Half of them took at most so long.
+     * In milliseconds.
+     */
+    readonly median: number;
+    /**
+     * The 95th percentile.
+     * In milliseconds.
+     */
+    readonly high: number;
+  }
+
+  /** What has happened in one interval. A duration counts where it ends, and is absent if none did. */
+  export interface IntervalCounts {
+    /** When it begins. */
+    readonly startTime: Date;
+    /** Instances that began. */
+    readonly startedInstances: number;
+    /** Instances that reached their end. */
+    readonly completedInstances: number;
+    /** Instances that were canceled. */
+    readonly canceledInstances: number;
+    /** Instances that were running at its end. */
+    readonly openInstances: number;
+    /** Incidents that were raised. */
+    readonly incidents: number;
+    /** New jobs. */
+    readonly createdJobs: number;
+    /** Completed jobs. */
+    readonly completedJobs: number;
+    /** Failed attempts. */
+    readonly failedJobs: number;
+    /** Jobs that were open at its end. */
+    readonly openJobs: number;
+    /** From the start of an instance to its end. */
+    readonly instanceDuration?: DurationQuantiles | undefined;
+    /** How long jobs waited for a worker. */
+    readonly jobWaiting?: DurationQuantiles | undefined;
+    /** How long workers had them. */
+    readonly jobRunning?: DurationQuantiles | undefined;
+    /** true: events may be missing, and the open ones may be miscounted. */
+    readonly isIncomplete: boolean;
+  }
+
+  /** One page of counts. */
+  export interface CountOverTimeResponse {
+    /** The groups. */
+    readonly items: readonly IntervalCounts[];
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
   }
 
   /** The instance to suspend. */

@@ -6,9 +6,11 @@ import { CommandsService } from '@millrace/proto/v1/commands';
 import { JobsService } from '@millrace/proto/v1/jobs';
 import { LimitsService } from '@millrace/proto/v1/limits';
 import { ProgressService } from '@millrace/proto/v1/progress';
+import { ResourcesService } from '@millrace/proto/v1/resources';
 import { RunsService } from '@millrace/proto/v1/runs';
 import { SchedulesService } from '@millrace/proto/v1/schedules';
 import { SearchesService } from '@millrace/proto/v1/searches';
+import { StatisticsService } from '@millrace/proto/v1/statistics';
 import { SuspensionsService } from '@millrace/proto/v1/suspensions';
 import { WorkersService } from '@millrace/proto/v1/workers';
 import { itemsOf } from '../pages.ts';
@@ -35,6 +37,9 @@ const JobPhase = enumOf({ unspecified: 0, waiting: 1, running: 2, sleeping: 3, b
 const JournalEntryState = enumOf({ unspecified: 0, open: 1, completed: 2, failed: 3, timedOut: 4, withdrawn: 5 });
 const EntryKind = enumOf({ unspecified: 0, step: 1, sleep: 2, wait: 3, call: 4 });
 const UserTaskState = enumOf({ unspecified: 0, creating: 1, created: 2, assigning: 3, updating: 4, completing: 5, completed: 6, canceling: 7, canceled: 8, failed: 9 });
+const MessageState = enumOf({ unspecified: 0, buffered: 1, expired: 2 });
+const MessageSubscriptionState = enumOf({ unspecified: 0, created: 1, correlated: 2, deleted: 3, migrated: 4 });
+const DecisionInstanceState = enumOf({ unspecified: 0, evaluated: 1, failed: 2 });
 const SuspensionKind = enumOf({ unspecified: 0, processInstance: 1, process: 2, jobType: 3 });
 
 const CancelProcessInstanceRequest: MessageShape = {
@@ -799,6 +804,123 @@ const ReportProgressRequest: MessageShape = {
 };
 const ReportProgressResponse: MessageShape = {
 };
+const DecisionDefinitionFilter: MessageShape = {
+  decisionDefinitionId: { value: VALUES.string, hasPresence: true },
+  decisionRequirementsKey: { value: VALUES.key, hasPresence: true },
+  isLatestVersion: { value: VALUES.bool, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchDecisionDefinitionsRequest: MessageShape = {
+  filter: { message: DecisionDefinitionFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const DecisionDefinitionInfo: MessageShape = {
+  decisionDefinitionKey: { value: VALUES.key },
+  decisionDefinitionId: { value: VALUES.string },
+  name: { value: VALUES.string },
+  version: { value: VALUES.int32 },
+  decisionRequirementsId: { value: VALUES.string },
+  decisionRequirementsKey: { value: VALUES.key },
+  tenantId: { value: VALUES.string },
+};
+const SearchDecisionDefinitionsResponse: MessageShape = {
+  items: { message: DecisionDefinitionInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const DecisionRequirementsFilter: MessageShape = {
+  decisionRequirementsId: { value: VALUES.string, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchDecisionRequirementsRequest: MessageShape = {
+  filter: { message: DecisionRequirementsFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const DecisionRequirementsInfo: MessageShape = {
+  decisionRequirementsKey: { value: VALUES.key },
+  decisionRequirementsId: { value: VALUES.string },
+  decisionRequirementsName: { value: VALUES.string },
+  version: { value: VALUES.int32 },
+  resourceName: { value: VALUES.string },
+  tenantId: { value: VALUES.string },
+};
+const SearchDecisionRequirementsResponse: MessageShape = {
+  items: { message: DecisionRequirementsInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const FormFilter: MessageShape = {
+  formId: { value: VALUES.string, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchFormsRequest: MessageShape = {
+  filter: { message: FormFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const FormInfo: MessageShape = {
+  formKey: { value: VALUES.key },
+  formId: { value: VALUES.string },
+  version: { value: VALUES.int32 },
+  versionTag: { value: VALUES.string, hasPresence: true },
+  resourceName: { value: VALUES.string },
+  tenantId: { value: VALUES.string },
+};
+const SearchFormsResponse: MessageShape = {
+  items: { message: FormInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const ResourceFilter: MessageShape = {
+  resourceId: { value: VALUES.string, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchResourcesRequest: MessageShape = {
+  filter: { message: ResourceFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const ResourceInfo: MessageShape = {
+  resourceKey: { value: VALUES.key },
+  resourceId: { value: VALUES.string },
+  version: { value: VALUES.int32 },
+  versionTag: { value: VALUES.string, hasPresence: true },
+  resourceName: { value: VALUES.string },
+  tenantId: { value: VALUES.string },
+};
+const SearchResourcesResponse: MessageShape = {
+  items: { message: ResourceInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const GetResourceContentRequest: MessageShape = {
+  resourceKey: { value: VALUES.key, isRequired: true },
+};
+const GetResourceContentResponse: MessageShape = {
+  resourceName: { value: VALUES.string },
+  content: { value: VALUES.bytes },
+};
+const GetStartProcessFormRequest: MessageShape = {
+  processDefinitionKey: { value: VALUES.key, isRequired: true },
+};
+const GetStartProcessFormResponse: MessageShape = {
+  formId: { value: VALUES.string, hasPresence: true },
+  schema: { value: VALUES.string, hasPresence: true },
+};
 const RunRef: MessageShape = {
   key: { value: VALUES.key },
   type: { value: VALUES.string },
@@ -1335,6 +1457,394 @@ const SearchProcessDefinitionsResponse: MessageShape = {
   totalItems: { value: VALUES.int32 },
   hasMoreTotalItems: { value: VALUES.bool },
 };
+const VariableFilter: MessageShape = {
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  scopeKey: { value: VALUES.key, hasPresence: true },
+  name: { value: VALUES.string, hasPresence: true },
+  value: { value: VALUES.json, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchVariablesRequest: MessageShape = {
+  filter: { message: VariableFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const VariableInfo: MessageShape = {
+  variableKey: { value: VALUES.key },
+  name: { value: VALUES.string },
+  value: { value: VALUES.json },
+  scopeKey: { value: VALUES.key },
+  processInstanceKey: { value: VALUES.key },
+  tenantId: { value: VALUES.string },
+};
+const SearchVariablesResponse: MessageShape = {
+  items: { message: VariableInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const EvaluateExpressionRequest: MessageShape = {
+  expression: { value: VALUES.string, isRequired: true },
+  variables: { value: VALUES.json },
+  scopeKey: { value: VALUES.key, hasPresence: true },
+};
+const EvaluateExpressionResponse: MessageShape = {
+  result: { value: VALUES.json },
+  warnings: { value: VALUES.string, isList: true },
+};
+const SequenceFlowFilter: MessageShape = {
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchSequenceFlowsRequest: MessageShape = {
+  filter: { message: SequenceFlowFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const SequenceFlowInfo: MessageShape = {
+  elementId: { value: VALUES.string },
+  processInstanceKey: { value: VALUES.key },
+  processDefinitionId: { value: VALUES.string },
+  tenantId: { value: VALUES.string },
+};
+const SearchSequenceFlowsResponse: MessageShape = {
+  items: { message: SequenceFlowInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const GetProcessInstanceCallHierarchyRequest: MessageShape = {
+  processInstanceKey: { value: VALUES.key, isRequired: true },
+};
+const CallLevel: MessageShape = {
+  processInstanceKey: { value: VALUES.key },
+  processDefinitionId: { value: VALUES.string },
+  processDefinitionKey: { value: VALUES.key },
+};
+const GetProcessInstanceCallHierarchyResponse: MessageShape = {
+  items: { message: CallLevel, isList: true },
+};
+const MessageFilter: MessageShape = {
+  name: { value: VALUES.string, hasPresence: true },
+  correlationKey: { value: VALUES.string, hasPresence: true },
+  messageId: { value: VALUES.string, hasPresence: true },
+  state: { value: MessageState, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchMessagesRequest: MessageShape = {
+  filter: { message: MessageFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const MessageInfo: MessageShape = {
+  messageKey: { value: VALUES.key },
+  name: { value: VALUES.string },
+  correlationKey: { value: VALUES.string },
+  messageId: { value: VALUES.string, hasPresence: true },
+  state: { value: MessageState },
+  variables: { value: VALUES.variables },
+  publicationTime: { value: VALUES.time, wireName: 'publicationTimeMs' },
+  deadline: { value: VALUES.time, wireName: 'deadlineMs' },
+  tenantId: { value: VALUES.string },
+};
+const SearchMessagesResponse: MessageShape = {
+  items: { message: MessageInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const MessageSubscriptionFilter: MessageShape = {
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  processDefinitionId: { value: VALUES.string, hasPresence: true },
+  messageName: { value: VALUES.string, hasPresence: true },
+  correlationKey: { value: VALUES.string, hasPresence: true },
+  messageSubscriptionState: { value: MessageSubscriptionState, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchMessageSubscriptionsRequest: MessageShape = {
+  filter: { message: MessageSubscriptionFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const MessageSubscriptionInfo: MessageShape = {
+  messageSubscriptionKey: { value: VALUES.key },
+  messageName: { value: VALUES.string },
+  correlationKey: { value: VALUES.string, hasPresence: true },
+  messageSubscriptionState: { value: MessageSubscriptionState },
+  lastUpdatedDate: { value: VALUES.time, wireName: 'lastUpdatedDateMs' },
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  elementInstanceKey: { value: VALUES.key, hasPresence: true },
+  processDefinitionId: { value: VALUES.string },
+  elementId: { value: VALUES.string },
+  tenantId: { value: VALUES.string },
+};
+const SearchMessageSubscriptionsResponse: MessageShape = {
+  items: { message: MessageSubscriptionInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const CorrelationFilter: MessageShape = {
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  processDefinitionId: { value: VALUES.string, hasPresence: true },
+  messageName: { value: VALUES.string, hasPresence: true },
+  correlationKey: { value: VALUES.string, hasPresence: true },
+  messageKey: { value: VALUES.key, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchCorrelatedMessageSubscriptionsRequest: MessageShape = {
+  filter: { message: CorrelationFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const CorrelationInfo: MessageShape = {
+  messageKey: { value: VALUES.key },
+  subscriptionKey: { value: VALUES.key },
+  messageName: { value: VALUES.string },
+  correlationKey: { value: VALUES.string, hasPresence: true },
+  correlationTime: { value: VALUES.time, wireName: 'correlationTimeMs' },
+  processInstanceKey: { value: VALUES.key },
+  processDefinitionId: { value: VALUES.string },
+  elementId: { value: VALUES.string },
+  tenantId: { value: VALUES.string },
+};
+const SearchCorrelatedMessageSubscriptionsResponse: MessageShape = {
+  items: { message: CorrelationInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const TimerFilter: MessageShape = {
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  processDefinitionId: { value: VALUES.string, hasPresence: true },
+  elementId: { value: VALUES.string, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchTimersRequest: MessageShape = {
+  filter: { message: TimerFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const TimerInfo: MessageShape = {
+  timerKey: { value: VALUES.key },
+  dueDate: { value: VALUES.time, wireName: 'dueDateMs' },
+  repetitions: { value: VALUES.int32 },
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  elementInstanceKey: { value: VALUES.key, hasPresence: true },
+  processDefinitionId: { value: VALUES.string },
+  elementId: { value: VALUES.string },
+  tenantId: { value: VALUES.string },
+};
+const SearchTimersResponse: MessageShape = {
+  items: { message: TimerInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const DecisionInstanceFilter: MessageShape = {
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  decisionDefinitionId: { value: VALUES.string, hasPresence: true },
+  decisionEvaluationKey: { value: VALUES.key, hasPresence: true },
+  state: { value: DecisionInstanceState, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  conditions: { value: VALUES.json },
+};
+const SearchDecisionInstancesRequest: MessageShape = {
+  filter: { message: DecisionInstanceFilter, hasPresence: true, isSentEmpty: true },
+  sort: { message: SortField, isList: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const DecisionInstanceInfo: MessageShape = {
+  decisionEvaluationInstanceKey: { value: VALUES.string },
+  decisionEvaluationKey: { value: VALUES.key },
+  decisionDefinitionId: { value: VALUES.string },
+  decisionDefinitionKey: { value: VALUES.key },
+  decisionDefinitionVersion: { value: VALUES.int32 },
+  state: { value: DecisionInstanceState },
+  evaluationDate: { value: VALUES.time, wireName: 'evaluationDateMs' },
+  evaluationFailure: { value: VALUES.string, hasPresence: true },
+  result: { value: VALUES.json },
+  evaluatedInputs: { value: VALUES.json },
+  matchedRules: { value: VALUES.json },
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  elementInstanceKey: { value: VALUES.key, hasPresence: true },
+  tenantId: { value: VALUES.string },
+};
+const SearchDecisionInstancesResponse: MessageShape = {
+  items: { message: DecisionInstanceInfo, isList: true },
+  nextPageToken: { value: VALUES.string },
+  totalItems: { value: VALUES.int32 },
+  hasMoreTotalItems: { value: VALUES.bool },
+};
+const CountProcessInstancesRequest: MessageShape = {
+  processDefinitionId: { value: VALUES.string, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const ProcessInstanceCounts: MessageShape = {
+  processDefinitionId: { value: VALUES.string },
+  processDefinitionKey: { value: VALUES.key },
+  processDefinitionVersion: { value: VALUES.int32 },
+  active: { value: VALUES.int64 },
+  withIncident: { value: VALUES.int64 },
+  suspended: { value: VALUES.int64 },
+  tenantId: { value: VALUES.string },
+};
+const CountProcessInstancesResponse: MessageShape = {
+  items: { message: ProcessInstanceCounts, isList: true },
+  nextPageToken: { value: VALUES.string },
+};
+const CountElementInstancesRequest: MessageShape = {
+  processDefinitionKey: { value: VALUES.key, hasPresence: true },
+  processInstanceKey: { value: VALUES.key, hasPresence: true },
+  filter: { message: ProcessInstanceFilter, hasPresence: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const ElementCounts: MessageShape = {
+  elementId: { value: VALUES.string },
+  active: { value: VALUES.int64 },
+  completed: { value: VALUES.int64 },
+  canceled: { value: VALUES.int64 },
+  incidents: { value: VALUES.int64 },
+  totalDuration: { value: VALUES.duration, wireName: 'totalDurationMs' },
+};
+const CountElementInstancesResponse: MessageShape = {
+  items: { message: ElementCounts, isList: true },
+  nextPageToken: { value: VALUES.string },
+};
+const CountIncidentsRequest: MessageShape = {
+  filter: { message: IncidentFilter, hasPresence: true, isSentEmpty: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const IncidentCounts: MessageShape = {
+  processDefinitionId: { value: VALUES.string },
+  processDefinitionKey: { value: VALUES.key },
+  elementId: { value: VALUES.string },
+  errorType: { value: VALUES.string },
+  errorMessage: { value: VALUES.string },
+  errorHashCode: { value: VALUES.int64 },
+  incidents: { value: VALUES.int64 },
+  processInstances: { value: VALUES.int64 },
+  firstCreationTime: { value: VALUES.time, wireName: 'firstCreationTimeMs' },
+  lastCreationTime: { value: VALUES.time, wireName: 'lastCreationTimeMs' },
+};
+const CountIncidentsResponse: MessageShape = {
+  items: { message: IncidentCounts, isList: true },
+  nextPageToken: { value: VALUES.string },
+};
+const CountMessageSubscriptionsRequest: MessageShape = {
+  filter: { message: MessageSubscriptionFilter, hasPresence: true, isSentEmpty: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const MessageSubscriptionCounts: MessageShape = {
+  processDefinitionId: { value: VALUES.string },
+  processDefinitionKey: { value: VALUES.key },
+  subscriptions: { value: VALUES.int64 },
+  processInstances: { value: VALUES.int64 },
+  tenantId: { value: VALUES.string },
+};
+const CountMessageSubscriptionsResponse: MessageShape = {
+  items: { message: MessageSubscriptionCounts, isList: true },
+  nextPageToken: { value: VALUES.string },
+};
+const CountOpenJobsRequest: MessageShape = {
+  type: { value: VALUES.string, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const OpenJobCounts: MessageShape = {
+  type: { value: VALUES.string },
+  processDefinitionId: { value: VALUES.string },
+  waiting: { value: VALUES.int64 },
+  running: { value: VALUES.int64 },
+  sleeping: { value: VALUES.int64 },
+  backingOff: { value: VALUES.int64 },
+  suspended: { value: VALUES.int64 },
+  stopped: { value: VALUES.int64 },
+  waitingSince: { value: VALUES.time, wireName: 'waitingSinceMs', hasPresence: true },
+  tenantId: { value: VALUES.string },
+};
+const CountOpenJobsResponse: MessageShape = {
+  items: { message: OpenJobCounts, isList: true },
+  nextPageToken: { value: VALUES.string },
+};
+const CountJobEventsRequest: MessageShape = {
+  startTime: { value: VALUES.time, wireName: 'startTimeMs', isRequired: true },
+  endTime: { value: VALUES.time, wireName: 'endTimeMs', isRequired: true },
+  type: { value: VALUES.string, hasPresence: true },
+  byType: { value: VALUES.bool },
+  byWorker: { value: VALUES.bool },
+  byError: { value: VALUES.bool },
+  resolution: { value: VALUES.duration, wireName: 'resolutionMs', hasPresence: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const JobEventCounts: MessageShape = {
+  type: { value: VALUES.string },
+  worker: { value: VALUES.string },
+  errorCode: { value: VALUES.string },
+  errorMessage: { value: VALUES.string },
+  startTime: { value: VALUES.time, wireName: 'startTimeMs', hasPresence: true },
+  created: { value: VALUES.int64 },
+  completed: { value: VALUES.int64 },
+  failed: { value: VALUES.int64 },
+};
+const CountJobEventsResponse: MessageShape = {
+  items: { message: JobEventCounts, isList: true },
+  nextPageToken: { value: VALUES.string },
+};
+const CountOverTimeRequest: MessageShape = {
+  startTime: { value: VALUES.time, wireName: 'startTimeMs', isRequired: true },
+  endTime: { value: VALUES.time, wireName: 'endTimeMs', isRequired: true },
+  resolution: { value: VALUES.duration, wireName: 'resolutionMs', isRequired: true },
+  processDefinitionId: { value: VALUES.string, hasPresence: true },
+  jobType: { value: VALUES.string, hasPresence: true },
+  tenantId: { value: VALUES.string, isTenant: true },
+  pageSize: { value: VALUES.int32 },
+  pageToken: { value: VALUES.string },
+};
+const DurationQuantiles: MessageShape = {
+  median: { value: VALUES.duration, wireName: 'medianMs' },
+  high: { value: VALUES.duration, wireName: 'highMs' },
+};
+const IntervalCounts: MessageShape = {
+  startTime: { value: VALUES.time, wireName: 'startTimeMs' },
+  startedInstances: { value: VALUES.int64 },
+  completedInstances: { value: VALUES.int64 },
+  canceledInstances: { value: VALUES.int64 },
+  openInstances: { value: VALUES.int64 },
+  incidents: { value: VALUES.int64 },
+  createdJobs: { value: VALUES.int64 },
+  completedJobs: { value: VALUES.int64 },
+  failedJobs: { value: VALUES.int64 },
+  openJobs: { value: VALUES.int64 },
+  instanceDuration: { message: DurationQuantiles, hasPresence: true },
+  jobWaiting: { message: DurationQuantiles, hasPresence: true },
+  jobRunning: { message: DurationQuantiles, hasPresence: true },
+  isIncomplete: { value: VALUES.bool },
+};
+const CountOverTimeResponse: MessageShape = {
+  items: { message: IntervalCounts, isList: true },
+  nextPageToken: { value: VALUES.string },
+};
 const SuspendProcessInstanceRequest: MessageShape = {
   processInstanceKey: { value: VALUES.key, isRequired: true },
   operationReference: { value: VALUES.uint64, hasPresence: true },
@@ -1509,7 +2019,7 @@ const resumeBatchOperation: CallShape = { method: BatchOperationsService.resumeB
 const searchBatchOperations: CallShape = { method: BatchOperationsService.searchBatchOperations, request: SearchBatchOperationsRequest, response: SearchBatchOperationsResponse, idempotent: true };
 const searchBatchOperationItems: CallShape = { method: BatchOperationsService.searchBatchOperationItems, request: SearchBatchOperationItemsRequest, response: SearchBatchOperationItemsResponse, idempotent: true };
 const createProcessInstanceOnce: CallShape = { method: CommandsService.createProcessInstance, request: CreateProcessInstanceOnceRequest, response: CreateProcessInstanceOnceResponse, idempotent: 'byRequestId', wait: { wireName: 'requestTimeoutMs', defaultMs: 15000 } };
-const createProcessInstances: CallShape = { method: CommandsService.createProcessInstances, request: CreateProcessInstancesRequest, response: CreateProcessInstancesResponse, idempotent: false };
+const createProcessInstances: CallShape = { method: CommandsService.createProcessInstances, request: CreateProcessInstancesRequest, response: CreateProcessInstancesResponse, idempotent: 'byRequestId', batch: 'items' };
 const publishMessageOnce: CallShape = { method: CommandsService.publishMessage, request: PublishMessageOnceRequest, response: PublishMessageOnceResponse, idempotent: 'byRequestId' };
 const correlateMessage: CallShape = { method: CommandsService.correlateMessage, request: CorrelateMessageRequest, response: CorrelateMessageResponse, idempotent: 'byRequestId' };
 const completeUserTask: CallShape = { method: CommandsService.completeUserTask, request: CompleteUserTaskRequest, response: CompleteUserTaskResponse, idempotent: true };
@@ -1523,12 +2033,18 @@ const pinClock: CallShape = { method: CommandsService.pinClock, request: PinCloc
 const advanceClock: CallShape = { method: CommandsService.advanceClock, request: AdvanceClockRequest, response: AdvanceClockResponse, idempotent: false };
 const resetClock: CallShape = { method: CommandsService.resetClock, request: ResetClockRequest, response: ResetClockResponse, idempotent: true };
 const enqueueJob: CallShape = { method: JobsService.enqueueJob, request: EnqueueJobRequest, response: EnqueueJobResponse, idempotent: 'byRequestId' };
-const enqueueJobs: CallShape = { method: JobsService.enqueueJobs, request: EnqueueJobsRequest, response: EnqueueJobsResponse, idempotent: false };
+const enqueueJobs: CallShape = { method: JobsService.enqueueJobs, request: EnqueueJobsRequest, response: EnqueueJobsResponse, idempotent: 'byRequestId', batch: 'items' };
 const getResult: CallShape = { method: JobsService.getResult, request: GetResultRequest, response: GetResultResponse, idempotent: true, wait: { wireName: 'waitMs', defaultMs: 15000 } };
 const setJobLimit: CallShape = { method: LimitsService.setJobLimit, request: SetJobLimitRequest, response: SetJobLimitResponse, idempotent: true };
 const removeJobLimit: CallShape = { method: LimitsService.removeJobLimit, request: RemoveJobLimitRequest, response: RemoveJobLimitResponse, idempotent: true };
 const listJobLimits: CallShape = { method: LimitsService.listJobLimits, request: ListJobLimitsRequest, response: ListJobLimitsResponse, idempotent: true };
 const reportProgress: CallShape = { method: ProgressService.reportProgress, request: ReportProgressRequest, response: ReportProgressResponse, idempotent: false };
+const searchDecisionDefinitions: CallShape = { method: ResourcesService.searchDecisionDefinitions, request: SearchDecisionDefinitionsRequest, response: SearchDecisionDefinitionsResponse, idempotent: true };
+const searchDecisionRequirements: CallShape = { method: ResourcesService.searchDecisionRequirements, request: SearchDecisionRequirementsRequest, response: SearchDecisionRequirementsResponse, idempotent: true };
+const searchForms: CallShape = { method: ResourcesService.searchForms, request: SearchFormsRequest, response: SearchFormsResponse, idempotent: true };
+const searchResources: CallShape = { method: ResourcesService.searchResources, request: SearchResourcesRequest, response: SearchResourcesResponse, idempotent: true };
+const getResourceContent: CallShape = { method: ResourcesService.getResourceContent, request: GetResourceContentRequest, response: GetResourceContentResponse, idempotent: true };
+const getStartProcessForm: CallShape = { method: ResourcesService.getStartProcessForm, request: GetStartProcessFormRequest, response: GetStartProcessFormResponse, idempotent: true };
 const getRun: CallShape = { method: RunsService.getRun, request: GetRunRequest, response: GetRunResponse, idempotent: true };
 const cancelRun: CallShape = { method: RunsService.cancelRun, request: CancelRunRequest, response: CancelRunResponse, idempotent: false };
 const retryRun: CallShape = { method: RunsService.retryRun, request: RetryRunRequest, response: RetryRunResponse, idempotent: false };
@@ -1557,6 +2073,22 @@ const searchJournalEntries: CallShape = { method: SearchesService.searchJournalE
 const searchUserTasks: CallShape = { method: SearchesService.searchUserTasks, request: SearchUserTasksRequest, response: SearchUserTasksResponse, idempotent: true };
 const getUserTask: CallShape = { method: SearchesService.getUserTask, request: GetUserTaskRequest, response: GetUserTaskResponse, idempotent: true };
 const searchProcessDefinitions: CallShape = { method: SearchesService.searchProcessDefinitions, request: SearchProcessDefinitionsRequest, response: SearchProcessDefinitionsResponse, idempotent: true };
+const searchVariables: CallShape = { method: SearchesService.searchVariables, request: SearchVariablesRequest, response: SearchVariablesResponse, idempotent: true };
+const evaluateExpression: CallShape = { method: SearchesService.evaluateExpression, request: EvaluateExpressionRequest, response: EvaluateExpressionResponse, idempotent: true };
+const searchSequenceFlows: CallShape = { method: SearchesService.searchSequenceFlows, request: SearchSequenceFlowsRequest, response: SearchSequenceFlowsResponse, idempotent: true };
+const getProcessInstanceCallHierarchy: CallShape = { method: SearchesService.getProcessInstanceCallHierarchy, request: GetProcessInstanceCallHierarchyRequest, response: GetProcessInstanceCallHierarchyResponse, idempotent: true };
+const searchMessages: CallShape = { method: SearchesService.searchMessages, request: SearchMessagesRequest, response: SearchMessagesResponse, idempotent: true };
+const searchMessageSubscriptions: CallShape = { method: SearchesService.searchMessageSubscriptions, request: SearchMessageSubscriptionsRequest, response: SearchMessageSubscriptionsResponse, idempotent: true };
+const searchCorrelatedMessageSubscriptions: CallShape = { method: SearchesService.searchCorrelatedMessageSubscriptions, request: SearchCorrelatedMessageSubscriptionsRequest, response: SearchCorrelatedMessageSubscriptionsResponse, idempotent: true };
+const searchTimers: CallShape = { method: SearchesService.searchTimers, request: SearchTimersRequest, response: SearchTimersResponse, idempotent: true };
+const searchDecisionInstances: CallShape = { method: SearchesService.searchDecisionInstances, request: SearchDecisionInstancesRequest, response: SearchDecisionInstancesResponse, idempotent: true };
+const countProcessInstances: CallShape = { method: StatisticsService.countProcessInstances, request: CountProcessInstancesRequest, response: CountProcessInstancesResponse, idempotent: true };
+const countElementInstances: CallShape = { method: StatisticsService.countElementInstances, request: CountElementInstancesRequest, response: CountElementInstancesResponse, idempotent: true };
+const countIncidents: CallShape = { method: StatisticsService.countIncidents, request: CountIncidentsRequest, response: CountIncidentsResponse, idempotent: true };
+const countMessageSubscriptions: CallShape = { method: StatisticsService.countMessageSubscriptions, request: CountMessageSubscriptionsRequest, response: CountMessageSubscriptionsResponse, idempotent: true };
+const countOpenJobs: CallShape = { method: StatisticsService.countOpenJobs, request: CountOpenJobsRequest, response: CountOpenJobsResponse, idempotent: true };
+const countJobEvents: CallShape = { method: StatisticsService.countJobEvents, request: CountJobEventsRequest, response: CountJobEventsResponse, idempotent: true };
+const countOverTime: CallShape = { method: StatisticsService.countOverTime, request: CountOverTimeRequest, response: CountOverTimeResponse, idempotent: true };
 const suspendProcessInstance: CallShape = { method: SuspensionsService.suspendProcessInstance, request: SuspendProcessInstanceRequest, response: SuspendProcessInstanceResponse, idempotent: false };
 const resumeProcessInstance: CallShape = { method: SuspensionsService.resumeProcessInstance, request: ResumeProcessInstanceRequest, response: ResumeProcessInstanceResponse, idempotent: false };
 const suspendProcess: CallShape = { method: SuspensionsService.suspendProcess, request: SuspendProcessRequest, response: SuspendProcessResponse, idempotent: true };
@@ -1621,6 +2153,16 @@ export function apiOver(send: Send): Api {
     removeJobLimit: (request, options) => send(removeJobLimit, request, options),
     listJobLimits: (request, options) => send(listJobLimits, request, options),
     reportProgress: (request, options) => send(reportProgress, request, options),
+    searchDecisionDefinitions: (request, options) => send(searchDecisionDefinitions, request, options),
+    searchDecisionDefinitionsAll: (request, options) => itemsOf('items', request, (page) => send(searchDecisionDefinitions, page, options)),
+    searchDecisionRequirements: (request, options) => send(searchDecisionRequirements, request, options),
+    searchDecisionRequirementsAll: (request, options) => itemsOf('items', request, (page) => send(searchDecisionRequirements, page, options)),
+    searchForms: (request, options) => send(searchForms, request, options),
+    searchFormsAll: (request, options) => itemsOf('items', request, (page) => send(searchForms, page, options)),
+    searchResources: (request, options) => send(searchResources, request, options),
+    searchResourcesAll: (request, options) => itemsOf('items', request, (page) => send(searchResources, page, options)),
+    getResourceContent: (request, options) => send(getResourceContent, request, options),
+    getStartProcessForm: (request, options) => send(getStartProcessForm, request, options),
     getRun: (request, options) => send(getRun, request, options),
     cancelRun: (request, options) => send(cancelRun, request, options),
     retryRun: (request, options) => send(retryRun, request, options),
@@ -1660,6 +2202,36 @@ export function apiOver(send: Send): Api {
     getUserTask: (request, options) => send(getUserTask, request, options),
     searchProcessDefinitions: (request, options) => send(searchProcessDefinitions, request, options),
     searchProcessDefinitionsAll: (request, options) => itemsOf('items', request, (page) => send(searchProcessDefinitions, page, options)),
+    searchVariables: (request, options) => send(searchVariables, request, options),
+    searchVariablesAll: (request, options) => itemsOf('items', request, (page) => send(searchVariables, page, options)),
+    evaluateExpression: (request, options) => send(evaluateExpression, request, options),
+    searchSequenceFlows: (request, options) => send(searchSequenceFlows, request, options),
+    searchSequenceFlowsAll: (request, options) => itemsOf('items', request, (page) => send(searchSequenceFlows, page, options)),
+    getProcessInstanceCallHierarchy: (request, options) => send(getProcessInstanceCallHierarchy, request, options),
+    searchMessages: (request, options) => send(searchMessages, request, options),
+    searchMessagesAll: (request, options) => itemsOf('items', request, (page) => send(searchMessages, page, options)),
+    searchMessageSubscriptions: (request, options) => send(searchMessageSubscriptions, request, options),
+    searchMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(searchMessageSubscriptions, page, options)),
+    searchCorrelatedMessageSubscriptions: (request, options) => send(searchCorrelatedMessageSubscriptions, request, options),
+    searchCorrelatedMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(searchCorrelatedMessageSubscriptions, page, options)),
+    searchTimers: (request, options) => send(searchTimers, request, options),
+    searchTimersAll: (request, options) => itemsOf('items', request, (page) => send(searchTimers, page, options)),
+    searchDecisionInstances: (request, options) => send(searchDecisionInstances, request, options),
+    searchDecisionInstancesAll: (request, options) => itemsOf('items', request, (page) => send(searchDecisionInstances, page, options)),
+    countProcessInstances: (request, options) => send(countProcessInstances, request, options),
+    countProcessInstancesAll: (request, options) => itemsOf('items', request, (page) => send(countProcessInstances, page, options)),
+    countElementInstances: (request, options) => send(countElementInstances, request, options),
+    countElementInstancesAll: (request, options) => itemsOf('items', request, (page) => send(countElementInstances, page, options)),
+    countIncidents: (request, options) => send(countIncidents, request, options),
+    countIncidentsAll: (request, options) => itemsOf('items', request, (page) => send(countIncidents, page, options)),
+    countMessageSubscriptions: (request, options) => send(countMessageSubscriptions, request, options),
+    countMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(countMessageSubscriptions, page, options)),
+    countOpenJobs: (request, options) => send(countOpenJobs, request, options),
+    countOpenJobsAll: (request, options) => itemsOf('items', request, (page) => send(countOpenJobs, page, options)),
+    countJobEvents: (request, options) => send(countJobEvents, request, options),
+    countJobEventsAll: (request, options) => itemsOf('items', request, (page) => send(countJobEvents, page, options)),
+    countOverTime: (request, options) => send(countOverTime, request, options),
+    countOverTimeAll: (request, options) => itemsOf('items', request, (page) => send(countOverTime, page, options)),
     suspendProcessInstance: (request, options) => send(suspendProcessInstance, request, options),
     resumeProcessInstance: (request, options) => send(resumeProcessInstance, request, options),
     suspendProcess: (request, options) => send(suspendProcess, request, options),

@@ -12,8 +12,11 @@ export type KeyKind =
   | 'incident'
   | 'job'
   | 'message'
+  | 'messageSubscription'
   | 'processDefinition'
   | 'processInstance'
   | 'signal'
+  | 'timer'
   | 'userTask'
+  | 'variable'
   | 'variables';

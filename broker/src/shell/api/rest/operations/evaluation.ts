@@ -1,5 +1,6 @@
 /** Evaluates decisions and expressions. */
 import type { EvaluateDecisionResponse } from '@millrace/proto/gateway';
+import type { EvaluateExpressionRequest, EvaluateExpressionResponse } from '@millrace/proto/v1/searches';
 import { compileExpression } from '../../../../core/feel/expression.ts';
 import { fromJson, toJson } from '../../../../core/feel/json.ts';
 import { entriesOf, type FeelValue, isContext } from '../../../../core/feel/value.ts';
@@ -7,7 +8,7 @@ import { isProblem } from '../../../../core/protocol/problem.ts';
 import { evaluateDecision } from '../../../gateway/service/commands/evaluate-decision.ts';
 import { checkedVariables } from '../../../gateway/service/request-fields.ts';
 import { invalidRequest, refusedRequest } from '../../http/problem-document.ts';
-import { command, JsonText, type Operation, type RestContext, type RestRequest, readBody, writeJson } from '../operation.ts';
+import { command, type HistoryContext, JsonText, type Operation, type RestRequest, readBody, writeJson } from '../operation.ts';
 import { asker } from '../questions/ask.ts';
 import { visibleValues } from '../questions/user-tasks.ts';
 import { anything, document, integer, key, list, nullable, object, optional, text } from '../shape.ts';
@@ -19,9 +20,12 @@ const expressionBody = object({ expression: text, variables: optional(document),
  * Evaluates an expression as a model would: a text without a leading `=` is a plain text. With a
  * scope, the expression sees its variables, too.
  */
-async function evaluateExpression(request: RestRequest, bytes: Uint8Array, context: RestContext): Promise<string> {
-  const { expression, variables = '', scopeKey } = readBody(expressionBody, bytes);
-  if (!expression.startsWith('=')) return writeJson({ expression, result: expression, warnings: [], referencedSecrets: [] });
+export async function evaluateExpression(
+  { expression, variables, scopeKey }: EvaluateExpressionRequest,
+  request: RestRequest,
+  context: HistoryContext,
+): Promise<EvaluateExpressionResponse> {
+  if (!expression.startsWith('=')) return { result: JSON.stringify(expression), warnings: [] };
   const checked = checkedVariables(variables);
   if (isProblem(checked)) throw refusedRequest(checked);
   const compiled = compileExpression(expression.slice(1));
@@ -34,11 +38,11 @@ async function evaluateExpression(request: RestRequest, bytes: Uint8Array, conte
     const around = value === undefined ? scope?.get(name) : undefined;
     return around === undefined ? value : fromJson(around);
   };
-  const clock = { nowMs: context.gateway.clock.nowMs(), zone: context.timeZone, random: () => context.random() };
+  const { gateway } = context;
+  const clock = { nowMs: gateway.clock.nowMs(), zone: gateway.timeZone, random: () => gateway.random.fraction() };
   const evaluated = compiled.evaluate({ lookup }, clock);
   if (isProblem(evaluated)) throw invalidRequest(evaluated.problem);
-  const warnings = evaluated.warnings.map((message) => ({ message }));
-  return writeJson({ expression, result: new JsonText(toJson(evaluated.value)), warnings, referencedSecrets: [] });
+  return { result: toJson(evaluated.value), warnings: [...evaluated.warnings] };
 }
 
 export const evaluatedInput = object({ inputId: text, inputName: text, inputValue: text });
@@ -148,6 +152,17 @@ export const evaluations: readonly Operation[] = [
     summary: 'Evaluates a FEEL expression with the given variables. Expressions begin with "=", as in models.',
     body: expressionBody.schema,
     answer: object({ expression: text, result: anything, warnings: list(object({ message: text })), referencedSecrets: list(text) }).schema,
-    run: async (request, body, context) => ({ body: await evaluateExpression(request, body, context) }),
+    run: async (request, body, context) => {
+      const { expression, variables = '', scopeKey } = readBody(expressionBody, body);
+      const { result, warnings } = await evaluateExpression({ expression, variables, scopeKey }, request, context);
+      return {
+        body: writeJson({
+          expression,
+          result: new JsonText(result),
+          warnings: warnings.map((message) => ({ message })),
+          referencedSecrets: [],
+        }),
+      };
+    },
   },
 ];

@@ -2,12 +2,12 @@
 import { attribute, bpmnChildren, extension, extensions } from '../../../../core/model/xml/xml-element.ts';
 import { readXml } from '../../../../core/model/xml/xml-reader.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
-import { type Operation, type RestContext, type RestReply, type RestRequest, writeJson } from '../operation.ts';
+import { type HistoryContext, type Operation, type RestRequest, writeJson } from '../operation.ts';
 import { list, object } from '../shape.ts';
 import { ask, asker, readJson, search, searchOf } from './ask.ts';
 import { deployedFile, get, getFile } from './get.ts';
 import { countsOf, elementCounts } from './instances.ts';
-import { formAnswer, formReply } from './user-tasks.ts';
+import { type Form, formAnswer, formOf, formReply } from './user-tasks.ts';
 
 /** Fields of process definitions that only Millrace has. */
 const OURS = ['deploymentTime'];
@@ -36,19 +36,18 @@ function startFormOf(file: Uint8Array, processId: string): StartForm | undefined
   return embedded && { formId: attribute(embedded, 'id'), schema: embedded.text };
 }
 
-/** Answers with the latest version of the form, or with 204. An embedded form has the key and the version of its process. */
-async function startForm(request: RestRequest, context: RestContext): Promise<RestReply> {
-  const { processDefinitionKey = '' } = request.path;
+/** Returns the latest version of the form, if there is one. An embedded form has the key and the version of its process. */
+export async function startForm(processDefinitionKey: string, request: RestRequest, context: HistoryContext): Promise<Form | undefined> {
   const asking = asker(request, context);
   const { hasStartForm, processDefinitionId, version, tenantId } = await asking.get('processDefinitions', processDefinitionKey);
-  if (!hasStartForm) return {};
+  if (!hasStartForm) return undefined;
   const form = startFormOf((await deployedFile(processDefinitionKey, request, context)).content, processDefinitionId);
-  if (form === undefined) return {};
+  if (form === undefined) return undefined;
   const { formId, versionTag, schema } = form;
-  if (schema !== undefined) return { body: writeJson({ formKey: processDefinitionKey, formId, version, schema, tenantId }) };
+  if (schema !== undefined) return { formKey: processDefinitionKey, formId, version, schema, tenantId };
   const filter = { formId, versionTag, tenantId };
   const forms = await asking.search('forms', { filter, sort: [{ field: 'version', order: 'DESC' }], page: { limit: 1 } });
-  return await formReply(forms.items[0]?.formKey ?? null, request, context);
+  return forms.items[0] && (await formOf(forms.items[0].formKey, request, context));
 }
 
 export const definitionQuestions: readonly Operation[] = [
@@ -78,7 +77,7 @@ export const definitionQuestions: readonly Operation[] = [
     path: '/process-definitions/{processDefinitionKey}/form',
     summary: 'Returns the form of the start event, or 204 if it has none.',
     answer: formAnswer.schema,
-    run: (request, _body, context) => startForm(request, context),
+    run: async (request, _body, context) => formReply(await startForm(request.path['processDefinitionKey'] ?? '', request, context)),
   },
   {
     id: 'getProcessDefinitionStatistics',
@@ -125,6 +124,6 @@ export const definitionQuestions: readonly Operation[] = [
     path: '/forms/{formKey}',
     summary: 'Returns a form with its schema.',
     answer: formAnswer.schema,
-    run: (request, _body, context) => formReply(request.path['formKey'] ?? '', request, context),
+    run: async (request, _body, context) => formReply(await formOf(request.path['formKey'] ?? '', request, context)),
   },
 ];

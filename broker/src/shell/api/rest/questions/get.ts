@@ -2,7 +2,7 @@
 
 import type { CollectionName } from '../../../downstream/read-model/collections.ts';
 import { RequestError } from '../../http/problem-document.ts';
-import { type Described, type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
+import { type Described, type HistoryContext, type Operation, type RestRequest, writeJson } from '../operation.ts';
 import { ask, asker, fieldNames, itemSchema, projected } from './ask.ts';
 import { withNewerMembers } from './newer-members.ts';
 
@@ -51,7 +51,7 @@ export function getFile({ id, path, summary, contentType }: Described & { readon
 export async function deployedFile(
   key: string,
   request: RestRequest,
-  context: RestContext,
+  context: HistoryContext,
 ): Promise<{ readonly resourceName: string; readonly content: Uint8Array }> {
   const { resourceName, content } = await ask(request, context, (readModel, options) => readModel.deployedFile(key, options));
   if (content === undefined) throw new RequestError(404, 'NOT_FOUND', `nothing is deployed with key ${key}`);

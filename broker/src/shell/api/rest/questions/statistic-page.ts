@@ -2,9 +2,9 @@
 
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { rangeOf } from '../../../downstream/read-model/questions/partition-questions.ts';
-import type { Statistics } from '../../../downstream/read-model/questions.ts';
+import type { Page, Statistics } from '../../../downstream/read-model/questions.ts';
 import { invalidRequest } from '../../http/problem-document.ts';
-import { type Described, type Operation, type RestContext, type RestRequest, writeJson } from '../operation.ts';
+import { type Described, type HistoryContext, type Operation, type RestRequest, writeJson } from '../operation.ts';
 import type { Shape } from '../shape.ts';
 import { ask, type Members, readJson, searchOf } from './ask.ts';
 
@@ -21,7 +21,7 @@ interface StatisticOperation<T> extends Described {
   groups(filter: Members, count: Counter): Promise<readonly T[]>;
 }
 
-export function counter(request: RestRequest, context: RestContext): Counter {
+export function counter(request: RestRequest, context: HistoryContext): Counter {
   return async (name, about) => (await ask(request, context, (readModel, options) => readModel.statistics(name, about, options))).items;
 }
 
@@ -81,8 +81,17 @@ function checkFilter(filter: Members, members: Readonly<Record<string, boolean>>
 
 type Order = readonly (readonly [field: string, order: string])[];
 
+interface GroupPage<Group> {
+  readonly items: readonly Group[];
+  readonly page: Pick<Page<never>, 'totalItems' | 'hasMoreTotalItems' | 'startCursor' | 'endCursor'>;
+}
+
 /** A cursor has the values that its group is sorted by, so groups that come or go do not move the next page. */
-function pageOf(groups: readonly Members[], order: Order, range: { limit: number; from: number; after: string | undefined }): object {
+export function pageOf<Group extends Members>(
+  groups: readonly Group[],
+  order: Order,
+  range: { limit: number; from: number; after: string | undefined },
+): GroupPage<Group> {
   const valuesOf = (group: Members): readonly unknown[] => order.map(([field]) => group[field]);
   const sorted = groups.toSorted((left, right) => compare(order, valuesOf(left), valuesOf(right)));
   const after = range.after === undefined || range.after === '' ? undefined : readCursor(range.after, order);

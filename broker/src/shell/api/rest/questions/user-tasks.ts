@@ -1,7 +1,7 @@
 /** Questions about user tasks: their variables and forms. */
 import { decodeStoredText } from '../../../../core/protocol/text-encoding.ts';
 import type { Filter } from '../../../downstream/read-model/questions.ts';
-import { type Operation, type RestContext, type RestReply, type RestRequest, writeJson } from '../operation.ts';
+import { type HistoryContext, type Operation, type RestReply, type RestRequest, writeJson } from '../operation.ts';
 import { integer, key, object, text } from '../shape.ts';
 import { type Asker, asker, search } from './ask.ts';
 import { deployedFile, get } from './get.ts';
@@ -60,17 +60,29 @@ const NO_KEY = '0';
 
 export const formAnswer = object({ formKey: key, formId: text, version: integer, schema: text, tenantId: text });
 
-/** Answers with a form, or with 204 if there is none. `collection`: where it is. */
-export async function formReply(
-  formKey: string | null,
+export interface Form {
+  readonly formKey: string;
+  readonly formId: string;
+  readonly version: number;
+  readonly schema: string;
+  readonly tenantId: string;
+}
+
+/** Throws NOT_FOUND. `collection`: where it is. */
+export async function formOf(
+  formKey: string,
   request: RestRequest,
-  context: RestContext,
+  context: HistoryContext,
   collection: 'forms' | 'deletedForms' = 'forms',
-): Promise<RestReply> {
-  if (formKey === null) return {};
+): Promise<Form> {
   const { formId, version, tenantId } = await asker(request, context).get(collection, formKey);
   const { content } = await deployedFile(formKey, request, context);
-  return { body: writeJson({ formKey, formId, version, schema: decodeStoredText(content), tenantId }) };
+  return { formKey, formId, version, schema: decodeStoredText(content), tenantId };
+}
+
+/** Answers with a form, or with 204 if there is none. */
+export function formReply(form: Form | undefined): RestReply {
+  return form === undefined ? {} : { body: writeJson(form) };
 }
 
 export const userTaskQuestions: readonly Operation[] = [
@@ -109,8 +121,9 @@ export const userTaskQuestions: readonly Operation[] = [
     run: async (request, _body, context) => {
       const ask = asker(request, context);
       const { formKey } = await ask.get('userTasks', request.path['userTaskKey'] ?? '');
-      const isDeleted = formKey !== null && (await ask.search('deletedForms', { filter: { formKey } })).items.length > 0;
-      return formReply(formKey, request, context, isDeleted ? 'deletedForms' : 'forms');
+      if (formKey === null) return {};
+      const isDeleted = (await ask.search('deletedForms', { filter: { formKey } })).items.length > 0;
+      return formReply(await formOf(formKey, request, context, isDeleted ? 'deletedForms' : 'forms'));
     },
   },
 ];

@@ -19,7 +19,7 @@ type About<S extends keyof Statistics> = Statistics[S]['about'];
 /** Groups of one partition. */
 const GROUPS_MAX = 20_000;
 /** Characters of the error message of a group. */
-const MESSAGE_CHARACTERS_MAX = 500;
+export const MESSAGE_CHARACTERS_MAX = 500;
 const definitionKey = { name: 'processInstances.processDefinitionKey', field: collections.processInstances.processDefinitionKey };
 
 /** `cure`: what to do about too many groups. */

@@ -1964,6 +1964,637 @@ pub struct SearchProcessDefinitionsResponse {
     #[prost(bool, tag="4")]
     pub has_more_total_items: bool,
 }
+/// One variable of one scope.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct VariableInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub variable_key: i64,
+    /// Its name.
+    #[prost(string, tag="2")]
+    pub name: ::prost::alloc::string::String,
+    /// JSON text of the whole value, as it is stored. To decode sealed or offloaded values, get the variables of the
+    /// scope.
+    #[prost(string, tag="3")]
+    pub value: ::prost::alloc::string::String,
+    /// The process instance or element instance that has it.
+    #[prost(int64, tag="4")]
+    pub scope_key: i64,
+    /// Its process instance or run.
+    #[prost(int64, tag="5")]
+    pub process_instance_key: i64,
+    /// Its tenant.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects variables. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct VariableFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Directly in this process instance or element instance.
+    #[prost(int64, optional, tag="2")]
+    pub scope_key: ::core::option::Option<i64>,
+    /// With this name.
+    #[prost(string, optional, tag="3")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
+    /// JSON text of the value. A value that the codec has sealed or offloaded does not match.
+    #[prost(string, optional, tag="4")]
+    pub value: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="5")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="6")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The variables to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchVariablesRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<VariableFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of variables.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchVariablesResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<VariableInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// The expression and what it sees.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EvaluateExpressionRequest {
+    /// It begins with "=". Any other text is its own result.
+    #[prost(string, tag="1")]
+    pub expression: ::prost::alloc::string::String,
+    /// JSON text of an object, which does not pass the codec. Its members hide the variables of the scope.
+    #[prost(string, tag="2")]
+    pub variables: ::prost::alloc::string::String,
+    /// A process instance or element instance whose variables it sees. Default (absent): none.
+    #[prost(int64, optional, tag="3")]
+    pub scope_key: ::core::option::Option<i64>,
+}
+/// The value of the expression.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EvaluateExpressionResponse {
+    /// JSON text.
+    #[prost(string, tag="1")]
+    pub result: ::prost::alloc::string::String,
+    /// Why parts of it were null, such as an unknown variable.
+    #[prost(string, repeated, tag="2")]
+    pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// A sequence flow that an instance has taken.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SequenceFlowInfo {
+    /// The id of its element in the model.
+    #[prost(string, tag="1")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its process instance or run.
+    #[prost(int64, tag="2")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="3")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="4")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects sequence flows. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SequenceFlowFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="3")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The sequence flows to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchSequenceFlowsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<SequenceFlowFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of sequence flows.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchSequenceFlowsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<SequenceFlowInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// One instance in a chain of calls.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallLevel {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="2")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The key of its version of the process.
+    #[prost(int64, tag="3")]
+    pub process_definition_key: i64,
+}
+/// The instance whose callers are wanted.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetProcessInstanceCallHierarchyRequest {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub process_instance_key: i64,
+}
+/// The chain of calls.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetProcessInstanceCallHierarchyResponse {
+    /// From the instance that nobody has called down to this one.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<CallLevel>,
+}
+/// A published message.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MessageInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub message_key: i64,
+    /// Its name.
+    #[prost(string, tag="2")]
+    pub name: ::prost::alloc::string::String,
+    /// Empty if it is only for start events.
+    #[prost(string, tag="3")]
+    pub correlation_key: ::prost::alloc::string::String,
+    /// Absent if it has none.
+    #[prost(string, optional, tag="4")]
+    pub message_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Where it stands.
+    #[prost(enumeration="MessageState", tag="5")]
+    pub state: i32,
+    /// JSON text of an object.
+    #[prost(string, tag="6")]
+    pub variables: ::prost::alloc::string::String,
+    /// When it was published.
+    #[prost(int64, tag="7")]
+    pub publication_time_ms: i64,
+    /// When its time to live ends.
+    #[prost(int64, tag="8")]
+    pub deadline_ms: i64,
+    /// Its tenant.
+    #[prost(string, tag="9")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects messages. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MessageFilter {
+    /// With this name.
+    #[prost(string, optional, tag="1")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
+    /// With this correlation key.
+    #[prost(string, optional, tag="2")]
+    pub correlation_key: ::core::option::Option<::prost::alloc::string::String>,
+    /// With this id.
+    #[prost(string, optional, tag="3")]
+    pub message_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// In this state.
+    #[prost(enumeration="MessageState", optional, tag="4")]
+    pub state: ::core::option::Option<i32>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="5")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="6")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The messages to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchMessagesRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<MessageFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of messages.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchMessagesResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<MessageInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// The wait of an element for a message.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MessageSubscriptionInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub message_subscription_key: i64,
+    /// The name of the message.
+    #[prost(string, tag="2")]
+    pub message_name: ::prost::alloc::string::String,
+    /// Absent for the start event of a process.
+    #[prost(string, optional, tag="3")]
+    pub correlation_key: ::core::option::Option<::prost::alloc::string::String>,
+    /// What has happened last.
+    #[prost(enumeration="MessageSubscriptionState", tag="4")]
+    pub message_subscription_state: i32,
+    /// When that happened.
+    #[prost(int64, tag="5")]
+    pub last_updated_date_ms: i64,
+    /// Absent for the start event of a process.
+    #[prost(int64, optional, tag="6")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// The element instance that waits.
+    #[prost(int64, optional, tag="7")]
+    pub element_instance_key: ::core::option::Option<i64>,
+    /// The id of its process.
+    #[prost(string, tag="8")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The id of its element in the model.
+    #[prost(string, tag="9")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="10")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects message subscriptions. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MessageSubscriptionFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="2")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// For messages with this name.
+    #[prost(string, optional, tag="3")]
+    pub message_name: ::core::option::Option<::prost::alloc::string::String>,
+    /// With this correlation key.
+    #[prost(string, optional, tag="4")]
+    pub correlation_key: ::core::option::Option<::prost::alloc::string::String>,
+    /// In this state.
+    #[prost(enumeration="MessageSubscriptionState", optional, tag="5")]
+    pub message_subscription_state: ::core::option::Option<i32>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="7")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The message subscriptions to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchMessageSubscriptionsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<MessageSubscriptionFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of message subscriptions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchMessageSubscriptionsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<MessageSubscriptionInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// A message that has reached a subscription.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CorrelationInfo {
+    /// The message.
+    #[prost(int64, tag="1")]
+    pub message_key: i64,
+    /// The subscription.
+    #[prost(int64, tag="2")]
+    pub subscription_key: i64,
+    /// The name of the message.
+    #[prost(string, tag="3")]
+    pub message_name: ::prost::alloc::string::String,
+    /// Absent if it has none.
+    #[prost(string, optional, tag="4")]
+    pub correlation_key: ::core::option::Option<::prost::alloc::string::String>,
+    /// When it arrived.
+    #[prost(int64, tag="5")]
+    pub correlation_time_ms: i64,
+    /// Its process instance or run.
+    #[prost(int64, tag="6")]
+    pub process_instance_key: i64,
+    /// The id of its process.
+    #[prost(string, tag="7")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The id of its element in the model.
+    #[prost(string, tag="8")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="9")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects correlations. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CorrelationFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="2")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// For messages with this name.
+    #[prost(string, optional, tag="3")]
+    pub message_name: ::core::option::Option<::prost::alloc::string::String>,
+    /// With this correlation key.
+    #[prost(string, optional, tag="4")]
+    pub correlation_key: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of this message.
+    #[prost(int64, optional, tag="5")]
+    pub message_key: ::core::option::Option<i64>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="7")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The correlations to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchCorrelatedMessageSubscriptionsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<CorrelationFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of correlations.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchCorrelatedMessageSubscriptionsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<CorrelationInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// A timer that has yet to fire.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TimerInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub timer_key: i64,
+    /// When it fires.
+    #[prost(int64, tag="2")]
+    pub due_date_ms: i64,
+    /// How often it repeats from now on; -1: without end.
+    #[prost(int32, tag="3")]
+    pub repetitions: i32,
+    /// Absent for the start event of a process.
+    #[prost(int64, optional, tag="4")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// The element instance that waits.
+    #[prost(int64, optional, tag="5")]
+    pub element_instance_key: ::core::option::Option<i64>,
+    /// The id of its process.
+    #[prost(string, tag="6")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The id of its element in the model.
+    #[prost(string, tag="7")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="8")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects timers. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TimerFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="2")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// At the element with this id.
+    #[prost(string, optional, tag="3")]
+    pub element_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="4")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="5")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The timers to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchTimersRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<TimerFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of timers.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchTimersResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<TimerInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// An evaluated decision.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecisionInstanceInfo {
+    /// The key of the evaluation, a hyphen, and the place of the decision in it, from 1.
+    #[prost(string, tag="1")]
+    pub decision_evaluation_instance_key: ::prost::alloc::string::String,
+    /// The evaluation.
+    #[prost(int64, tag="2")]
+    pub decision_evaluation_key: i64,
+    /// The id of the decision in the model.
+    #[prost(string, tag="3")]
+    pub decision_definition_id: ::prost::alloc::string::String,
+    /// The key of its version.
+    #[prost(int64, tag="4")]
+    pub decision_definition_key: i64,
+    /// The number of that version.
+    #[prost(int32, tag="5")]
+    pub decision_definition_version: i32,
+    /// How it has ended.
+    #[prost(enumeration="DecisionInstanceState", tag="6")]
+    pub state: i32,
+    /// When it was evaluated.
+    #[prost(int64, tag="7")]
+    pub evaluation_date_ms: i64,
+    /// Why it has failed.
+    #[prost(string, optional, tag="8")]
+    pub evaluation_failure: ::core::option::Option<::prost::alloc::string::String>,
+    /// JSON text of its output.
+    #[prost(string, tag="9")]
+    pub result: ::prost::alloc::string::String,
+    /// JSON text of a list: the inputs with id, name and value.
+    #[prost(string, tag="10")]
+    pub evaluated_inputs: ::prost::alloc::string::String,
+    /// JSON text of a list: the matched rules with their outputs.
+    #[prost(string, tag="11")]
+    pub matched_rules: ::prost::alloc::string::String,
+    /// Absent if a client has asked for the evaluation.
+    #[prost(int64, optional, tag="12")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Its business rule task.
+    #[prost(int64, optional, tag="13")]
+    pub element_instance_key: ::core::option::Option<i64>,
+    /// Its tenant.
+    #[prost(string, tag="14")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects evaluated decisions. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecisionInstanceFilter {
+    /// Of this process instance or run.
+    #[prost(int64, optional, tag="1")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Of the decision with this id.
+    #[prost(string, optional, tag="2")]
+    pub decision_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of this evaluation.
+    #[prost(int64, optional, tag="3")]
+    pub decision_evaluation_key: ::core::option::Option<i64>,
+    /// In this state.
+    #[prost(enumeration="DecisionInstanceState", optional, tag="4")]
+    pub state: ::core::option::Option<i32>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="5")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="6")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The evaluated decisions to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchDecisionInstancesRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<DecisionInstanceFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of evaluated decisions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchDecisionInstancesResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<DecisionInstanceInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
 /// Where a process instance or an element instance stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -2185,6 +2816,113 @@ impl UserTaskState {
             "USER_TASK_STATE_CANCELING" => Some(Self::Canceling),
             "USER_TASK_STATE_CANCELED" => Some(Self::Canceled),
             "USER_TASK_STATE_FAILED" => Some(Self::Failed),
+            _ => None,
+        }
+    }
+}
+/// Where a published message stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum MessageState {
+    /// None of the others.
+    Unspecified = 0,
+    /// It waits for subscriptions until its deadline.
+    Buffered = 1,
+    /// Its time to live is over.
+    Expired = 2,
+}
+impl MessageState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MESSAGE_STATE_UNSPECIFIED",
+            Self::Buffered => "MESSAGE_STATE_BUFFERED",
+            Self::Expired => "MESSAGE_STATE_EXPIRED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MESSAGE_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "MESSAGE_STATE_BUFFERED" => Some(Self::Buffered),
+            "MESSAGE_STATE_EXPIRED" => Some(Self::Expired),
+            _ => None,
+        }
+    }
+}
+/// What has happened last to a subscription.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum MessageSubscriptionState {
+    /// None of the others.
+    Unspecified = 0,
+    /// It has begun to wait.
+    Created = 1,
+    /// A message has reached it. One that does not interrupt goes on waiting.
+    Correlated = 2,
+    /// It waits no longer.
+    Deleted = 3,
+    /// Its instance was migrated.
+    Migrated = 4,
+}
+impl MessageSubscriptionState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED",
+            Self::Created => "MESSAGE_SUBSCRIPTION_STATE_CREATED",
+            Self::Correlated => "MESSAGE_SUBSCRIPTION_STATE_CORRELATED",
+            Self::Deleted => "MESSAGE_SUBSCRIPTION_STATE_DELETED",
+            Self::Migrated => "MESSAGE_SUBSCRIPTION_STATE_MIGRATED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "MESSAGE_SUBSCRIPTION_STATE_CREATED" => Some(Self::Created),
+            "MESSAGE_SUBSCRIPTION_STATE_CORRELATED" => Some(Self::Correlated),
+            "MESSAGE_SUBSCRIPTION_STATE_DELETED" => Some(Self::Deleted),
+            "MESSAGE_SUBSCRIPTION_STATE_MIGRATED" => Some(Self::Migrated),
+            _ => None,
+        }
+    }
+}
+/// How the evaluation of a decision has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum DecisionInstanceState {
+    /// None of the others.
+    Unspecified = 0,
+    /// It has a result.
+    Evaluated = 1,
+    /// It has none.
+    Failed = 2,
+}
+impl DecisionInstanceState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "DECISION_INSTANCE_STATE_UNSPECIFIED",
+            Self::Evaluated => "DECISION_INSTANCE_STATE_EVALUATED",
+            Self::Failed => "DECISION_INSTANCE_STATE_FAILED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "DECISION_INSTANCE_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "DECISION_INSTANCE_STATE_EVALUATED" => Some(Self::Evaluated),
+            "DECISION_INSTANCE_STATE_FAILED" => Some(Self::Failed),
             _ => None,
         }
     }
@@ -4555,6 +5293,317 @@ impl RecordType {
         }
     }
 }
+/// One version of a decision.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecisionDefinitionInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub decision_definition_key: i64,
+    /// Its id in the model.
+    #[prost(string, tag="2")]
+    pub decision_definition_id: ::prost::alloc::string::String,
+    /// The name in the diagram.
+    #[prost(string, tag="3")]
+    pub name: ::prost::alloc::string::String,
+    /// Its number, from 1.
+    #[prost(int32, tag="4")]
+    pub version: i32,
+    /// The id of the graph that it belongs to.
+    #[prost(string, tag="5")]
+    pub decision_requirements_id: ::prost::alloc::string::String,
+    /// The key of that graph, which has the DMN file.
+    #[prost(int64, tag="6")]
+    pub decision_requirements_key: i64,
+    /// Its tenant.
+    #[prost(string, tag="7")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects decision definitions. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecisionDefinitionFilter {
+    /// Of the decision with this id.
+    #[prost(string, optional, tag="1")]
+    pub decision_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// In this graph.
+    #[prost(int64, optional, tag="2")]
+    pub decision_requirements_key: ::core::option::Option<i64>,
+    /// true: only the latest version of each decision.
+    #[prost(bool, optional, tag="3")]
+    pub is_latest_version: ::core::option::Option<bool>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="4")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="5")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The decision definitions to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchDecisionDefinitionsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<DecisionDefinitionFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of decision definitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchDecisionDefinitionsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<DecisionDefinitionInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// One version of a DMN file.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecisionRequirementsInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub decision_requirements_key: i64,
+    /// Its id in the model.
+    #[prost(string, tag="2")]
+    pub decision_requirements_id: ::prost::alloc::string::String,
+    /// The name in the diagram.
+    #[prost(string, tag="3")]
+    pub decision_requirements_name: ::prost::alloc::string::String,
+    /// Its number, from 1.
+    #[prost(int32, tag="4")]
+    pub version: i32,
+    /// The name of its file.
+    #[prost(string, tag="5")]
+    pub resource_name: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects decision requirements. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecisionRequirementsFilter {
+    /// With this id.
+    #[prost(string, optional, tag="1")]
+    pub decision_requirements_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="3")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The decision requirements to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchDecisionRequirementsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<DecisionRequirementsFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of decision requirements.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchDecisionRequirementsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<DecisionRequirementsInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// One version of a form.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FormInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub form_key: i64,
+    /// The id in its schema.
+    #[prost(string, tag="2")]
+    pub form_id: ::prost::alloc::string::String,
+    /// Its number, from 1.
+    #[prost(int32, tag="3")]
+    pub version: i32,
+    /// Absent if it has none.
+    #[prost(string, optional, tag="4")]
+    pub version_tag: ::core::option::Option<::prost::alloc::string::String>,
+    /// The name of its file.
+    #[prost(string, tag="5")]
+    pub resource_name: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects forms. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FormFilter {
+    /// With this id.
+    #[prost(string, optional, tag="1")]
+    pub form_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="3")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The forms to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchFormsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<FormFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of forms.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchFormsResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<FormInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// One version of a file.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResourceInfo {
+    /// Its key.
+    #[prost(int64, tag="1")]
+    pub resource_key: i64,
+    /// The id by which models link to it.
+    #[prost(string, tag="2")]
+    pub resource_id: ::prost::alloc::string::String,
+    /// Its number, from 1.
+    #[prost(int32, tag="3")]
+    pub version: i32,
+    /// Absent if it has none.
+    #[prost(string, optional, tag="4")]
+    pub version_tag: ::core::option::Option<::prost::alloc::string::String>,
+    /// The name of its file.
+    #[prost(string, tag="5")]
+    pub resource_name: ::prost::alloc::string::String,
+    /// Its tenant.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// Selects files. All conditions must hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResourceFilter {
+    /// With this id.
+    #[prost(string, optional, tag="1")]
+    pub resource_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// Further conditions: JSON text of a filter of the REST API, with operators such as `$gt`, `$in` and `$or`.
+    #[prost(string, tag="3")]
+    pub conditions: ::prost::alloc::string::String,
+}
+/// The files to find.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchResourcesRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<ResourceFilter>,
+    /// Default: by key.
+    #[prost(message, repeated, tag="2")]
+    pub sort: ::prost::alloc::vec::Vec<SortField>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of files.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SearchResourcesResponse {
+    /// Fewer than `page_size` if they are large.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<ResourceInfo>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The matches of all pages, as far as they were counted.
+    #[prost(int32, tag="3")]
+    pub total_items: i32,
+    /// true: there are more than `total_items`.
+    #[prost(bool, tag="4")]
+    pub has_more_total_items: bool,
+}
+/// The file to get.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetResourceContentRequest {
+    /// Key of a process definition, decision requirements, a form or another file.
+    #[prost(int64, tag="1")]
+    pub resource_key: i64,
+}
+/// The file.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetResourceContentResponse {
+    /// Its name.
+    #[prost(string, tag="1")]
+    pub resource_name: ::prost::alloc::string::String,
+    /// As it was deployed.
+    #[prost(bytes="vec", tag="2")]
+    pub content: ::prost::alloc::vec::Vec<u8>,
+}
+/// The process whose form is wanted.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetStartProcessFormRequest {
+    /// The key of its version.
+    #[prost(int64, tag="1")]
+    pub process_definition_key: i64,
+}
+/// The form.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetStartProcessFormResponse {
+    /// Absent if the process has no form.
+    #[prost(string, optional, tag="1")]
+    pub form_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// The text of the form, as it was deployed.
+    #[prost(string, optional, tag="2")]
+    pub schema: ::core::option::Option<::prost::alloc::string::String>,
+}
 /// Names a run: by `key`, or by `type` and `id`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RunRef {
@@ -5385,6 +6434,431 @@ impl ScheduleRunState {
             _ => None,
         }
     }
+}
+/// The running instances of one version. Each is in one of the counts.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProcessInstanceCounts {
+    /// The id of the process.
+    #[prost(string, tag="1")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The key of its version.
+    #[prost(int64, tag="2")]
+    pub process_definition_key: i64,
+    /// The number of that version.
+    #[prost(int32, tag="3")]
+    pub process_definition_version: i32,
+    /// Those without an open incident.
+    #[prost(int64, tag="4")]
+    pub active: i64,
+    /// Those with one.
+    #[prost(int64, tag="5")]
+    pub with_incident: i64,
+    /// Those that wait to be resumed.
+    #[prost(int64, tag="6")]
+    pub suspended: i64,
+    /// The tenant.
+    #[prost(string, tag="7")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// What to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountProcessInstancesRequest {
+    /// Of the process with this id.
+    #[prost(string, optional, tag="1")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of counts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountProcessInstancesResponse {
+    /// The groups.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<ProcessInstanceCounts>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The executions of one element.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ElementCounts {
+    /// Its id in the model.
+    #[prost(string, tag="1")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Those that have not ended.
+    #[prost(int64, tag="2")]
+    pub active: i64,
+    /// Those that have reached their end.
+    #[prost(int64, tag="3")]
+    pub completed: i64,
+    /// Those that were canceled or interrupted.
+    #[prost(int64, tag="4")]
+    pub canceled: i64,
+    /// Those with an open incident, also inside them or in an instance that they have called.
+    #[prost(int64, tag="5")]
+    pub incidents: i64,
+    /// The sum of the times of the completed ones.
+    #[prost(int64, tag="6")]
+    pub total_duration_ms: i64,
+}
+/// What to count.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountElementInstancesRequest {
+    /// Of all instances of this version of a process.
+    #[prost(int64, optional, tag="1")]
+    pub process_definition_key: ::core::option::Option<i64>,
+    /// Of this instance.
+    #[prost(int64, optional, tag="2")]
+    pub process_instance_key: ::core::option::Option<i64>,
+    /// Selects among the instances of the definition that the history has. Default (absent): all since the deployment,
+    /// also deleted ones.
+    #[prost(message, optional, tag="3")]
+    pub filter: ::core::option::Option<ProcessInstanceFilter>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="4")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="5")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of counts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountElementInstancesResponse {
+    /// The groups.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<ElementCounts>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The open incidents with one error at one element.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct IncidentCounts {
+    /// The id of the process.
+    #[prost(string, tag="1")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The key of its version.
+    #[prost(int64, tag="2")]
+    pub process_definition_key: i64,
+    /// The id of the element in the model.
+    #[prost(string, tag="3")]
+    pub element_id: ::prost::alloc::string::String,
+    /// Such as JOB_NO_RETRIES.
+    #[prost(string, tag="4")]
+    pub error_type: ::prost::alloc::string::String,
+    /// One of the messages, cut after 500 characters.
+    #[prost(string, tag="5")]
+    pub error_message: ::prost::alloc::string::String,
+    /// Selects the error, as "errorHashCode" in the conditions of a filter of incidents.
+    #[prost(int64, tag="6")]
+    pub error_hash_code: i64,
+    /// How many there are.
+    #[prost(int64, tag="7")]
+    pub incidents: i64,
+    /// How many instances have one.
+    #[prost(int64, tag="8")]
+    pub process_instances: i64,
+    /// When the oldest was raised.
+    #[prost(int64, tag="9")]
+    pub first_creation_time_ms: i64,
+    /// When the newest was raised.
+    #[prost(int64, tag="10")]
+    pub last_creation_time_ms: i64,
+}
+/// What to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountIncidentsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<IncidentFilter>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="2")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="3")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of counts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountIncidentsResponse {
+    /// The groups.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<IncidentCounts>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The open subscriptions of one version.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MessageSubscriptionCounts {
+    /// The id of the process.
+    #[prost(string, tag="1")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// The key of its version.
+    #[prost(int64, tag="2")]
+    pub process_definition_key: i64,
+    /// How many there are.
+    #[prost(int64, tag="3")]
+    pub subscriptions: i64,
+    /// How many instances have one.
+    #[prost(int64, tag="4")]
+    pub process_instances: i64,
+    /// The tenant.
+    #[prost(string, tag="5")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// What to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountMessageSubscriptionsRequest {
+    /// Default (absent): all.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<MessageSubscriptionFilter>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="2")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="3")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of counts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountMessageSubscriptionsResponse {
+    /// The groups.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<MessageSubscriptionCounts>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The open jobs of one type in one process. Each is in one of the counts.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OpenJobCounts {
+    /// The job type.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// The id of the process.
+    #[prost(string, tag="2")]
+    pub process_definition_id: ::prost::alloc::string::String,
+    /// Those that wait for a worker.
+    #[prost(int64, tag="3")]
+    pub waiting: i64,
+    /// Those that a worker has.
+    #[prost(int64, tag="4")]
+    pub running: i64,
+    /// Those that are delayed, or whose handler waits for a time, a message or a call.
+    #[prost(int64, tag="5")]
+    pub sleeping: i64,
+    /// Those whose next attempt is not due yet.
+    #[prost(int64, tag="6")]
+    pub backing_off: i64,
+    /// Those whose instance or type is suspended.
+    #[prost(int64, tag="7")]
+    pub suspended: i64,
+    /// Those with an incident.
+    #[prost(int64, tag="8")]
+    pub stopped: i64,
+    /// When the longest wait for a worker began. Absent if none waits.
+    #[prost(int64, optional, tag="9")]
+    pub waiting_since_ms: ::core::option::Option<i64>,
+    /// The tenant.
+    #[prost(string, tag="10")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+/// What to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountOpenJobsRequest {
+    /// Of this job type.
+    #[prost(string, optional, tag="1")]
+    pub r#type: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="2")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="3")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of counts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountOpenJobsResponse {
+    /// The groups.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<OpenJobCounts>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// What has happened in one group. What the request does not group by is empty.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JobEventCounts {
+    /// The job type.
+    #[prost(string, tag="1")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Empty for jobs that no worker has had.
+    #[prost(string, tag="2")]
+    pub worker: ::prost::alloc::string::String,
+    /// The code of a thrown error.
+    #[prost(string, tag="3")]
+    pub error_code: ::prost::alloc::string::String,
+    /// Cut after 500 characters.
+    #[prost(string, tag="4")]
+    pub error_message: ::prost::alloc::string::String,
+    /// When the interval begins.
+    #[prost(int64, optional, tag="5")]
+    pub start_time_ms: ::core::option::Option<i64>,
+    /// New jobs.
+    #[prost(int64, tag="6")]
+    pub created: i64,
+    /// Completed jobs.
+    #[prost(int64, tag="7")]
+    pub completed: i64,
+    /// Failed attempts and thrown errors.
+    #[prost(int64, tag="8")]
+    pub failed: i64,
+}
+/// What to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountJobEventsRequest {
+    /// The first instant that counts.
+    #[prost(int64, tag="1")]
+    pub start_time_ms: i64,
+    /// The last instant that counts.
+    #[prost(int64, tag="2")]
+    pub end_time_ms: i64,
+    /// Of this job type.
+    #[prost(string, optional, tag="3")]
+    pub r#type: ::core::option::Option<::prost::alloc::string::String>,
+    /// true: one group for each job type.
+    #[prost(bool, tag="4")]
+    pub by_type: bool,
+    /// true: one group for each worker.
+    #[prost(bool, tag="5")]
+    pub by_worker: bool,
+    /// true: one group for each error. Then only failures count.
+    #[prost(bool, tag="6")]
+    pub by_error: bool,
+    /// One group for each interval of this length in which something has happened. Default (absent): no intervals.
+    #[prost(int64, optional, tag="7")]
+    pub resolution_ms: ::core::option::Option<i64>,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="8")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="9")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of counts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountJobEventsResponse {
+    /// The groups.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<JobEventCounts>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// How long some things took, within 19 %.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DurationQuantiles {
+    /// Half of them took at most so long.
+    #[prost(int64, tag="1")]
+    pub median_ms: i64,
+    /// The 95th percentile.
+    #[prost(int64, tag="2")]
+    pub high_ms: i64,
+}
+/// What has happened in one interval. A duration counts where it ends, and is absent if none did.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct IntervalCounts {
+    /// When it begins.
+    #[prost(int64, tag="1")]
+    pub start_time_ms: i64,
+    /// Instances that began.
+    #[prost(int64, tag="2")]
+    pub started_instances: i64,
+    /// Instances that reached their end.
+    #[prost(int64, tag="3")]
+    pub completed_instances: i64,
+    /// Instances that were canceled.
+    #[prost(int64, tag="4")]
+    pub canceled_instances: i64,
+    /// Instances that were running at its end.
+    #[prost(int64, tag="5")]
+    pub open_instances: i64,
+    /// Incidents that were raised.
+    #[prost(int64, tag="6")]
+    pub incidents: i64,
+    /// New jobs.
+    #[prost(int64, tag="7")]
+    pub created_jobs: i64,
+    /// Completed jobs.
+    #[prost(int64, tag="8")]
+    pub completed_jobs: i64,
+    /// Failed attempts.
+    #[prost(int64, tag="9")]
+    pub failed_jobs: i64,
+    /// Jobs that were open at its end.
+    #[prost(int64, tag="10")]
+    pub open_jobs: i64,
+    /// From the start of an instance to its end.
+    #[prost(message, optional, tag="11")]
+    pub instance_duration: ::core::option::Option<DurationQuantiles>,
+    /// How long jobs waited for a worker.
+    #[prost(message, optional, tag="12")]
+    pub job_waiting: ::core::option::Option<DurationQuantiles>,
+    /// How long workers had them.
+    #[prost(message, optional, tag="13")]
+    pub job_running: ::core::option::Option<DurationQuantiles>,
+    /// true: events may be missing, and the open ones may be miscounted.
+    #[prost(bool, tag="14")]
+    pub is_incomplete: bool,
+}
+/// What to count.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CountOverTimeRequest {
+    /// It is in the first interval.
+    #[prost(int64, tag="1")]
+    pub start_time_ms: i64,
+    /// The last interval begins before it.
+    #[prost(int64, tag="2")]
+    pub end_time_ms: i64,
+    /// The length of an interval: whole minutes. Intervals begin at its multiples since 1970.
+    #[prost(int64, tag="3")]
+    pub resolution_ms: i64,
+    /// Of the process with this id.
+    #[prost(string, optional, tag="4")]
+    pub process_definition_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Of this job type. The figures of instances are then 0.
+    #[prost(string, optional, tag="5")]
+    pub job_type: ::core::option::Option<::prost::alloc::string::String>,
+    /// Default (empty): all tenants that the caller may see.
+    #[prost(string, tag="6")]
+    pub tenant_id: ::prost::alloc::string::String,
+    /// At most 1,000. Default (0): 100.
+    #[prost(int32, tag="7")]
+    pub page_size: i32,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="8")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of counts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CountOverTimeResponse {
+    /// The groups.
+    #[prost(message, repeated, tag="1")]
+    pub items: ::prost::alloc::vec::Vec<IntervalCounts>,
+    /// Empty after the last page.
+    #[prost(string, tag="2")]
+    pub next_page_token: ::prost::alloc::string::String,
 }
 /// The instance to suspend.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -52,6 +52,26 @@ class UserTaskState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     USER_TASK_STATE_CANCELING: _ClassVar[UserTaskState]
     USER_TASK_STATE_CANCELED: _ClassVar[UserTaskState]
     USER_TASK_STATE_FAILED: _ClassVar[UserTaskState]
+
+class MessageState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    MESSAGE_STATE_UNSPECIFIED: _ClassVar[MessageState]
+    MESSAGE_STATE_BUFFERED: _ClassVar[MessageState]
+    MESSAGE_STATE_EXPIRED: _ClassVar[MessageState]
+
+class MessageSubscriptionState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED: _ClassVar[MessageSubscriptionState]
+    MESSAGE_SUBSCRIPTION_STATE_CREATED: _ClassVar[MessageSubscriptionState]
+    MESSAGE_SUBSCRIPTION_STATE_CORRELATED: _ClassVar[MessageSubscriptionState]
+    MESSAGE_SUBSCRIPTION_STATE_DELETED: _ClassVar[MessageSubscriptionState]
+    MESSAGE_SUBSCRIPTION_STATE_MIGRATED: _ClassVar[MessageSubscriptionState]
+
+class DecisionInstanceState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    DECISION_INSTANCE_STATE_UNSPECIFIED: _ClassVar[DecisionInstanceState]
+    DECISION_INSTANCE_STATE_EVALUATED: _ClassVar[DecisionInstanceState]
+    DECISION_INSTANCE_STATE_FAILED: _ClassVar[DecisionInstanceState]
 INSTANCE_STATE_UNSPECIFIED: InstanceState
 INSTANCE_STATE_ACTIVE: InstanceState
 INSTANCE_STATE_COMPLETED: InstanceState
@@ -82,6 +102,17 @@ USER_TASK_STATE_COMPLETED: UserTaskState
 USER_TASK_STATE_CANCELING: UserTaskState
 USER_TASK_STATE_CANCELED: UserTaskState
 USER_TASK_STATE_FAILED: UserTaskState
+MESSAGE_STATE_UNSPECIFIED: MessageState
+MESSAGE_STATE_BUFFERED: MessageState
+MESSAGE_STATE_EXPIRED: MessageState
+MESSAGE_SUBSCRIPTION_STATE_UNSPECIFIED: MessageSubscriptionState
+MESSAGE_SUBSCRIPTION_STATE_CREATED: MessageSubscriptionState
+MESSAGE_SUBSCRIPTION_STATE_CORRELATED: MessageSubscriptionState
+MESSAGE_SUBSCRIPTION_STATE_DELETED: MessageSubscriptionState
+MESSAGE_SUBSCRIPTION_STATE_MIGRATED: MessageSubscriptionState
+DECISION_INSTANCE_STATE_UNSPECIFIED: DecisionInstanceState
+DECISION_INSTANCE_STATE_EVALUATED: DecisionInstanceState
+DECISION_INSTANCE_STATE_FAILED: DecisionInstanceState
 
 class SortField(_message.Message):
     __slots__ = ("field", "descending")
@@ -744,3 +775,467 @@ class SearchProcessDefinitionsResponse(_message.Message):
     total_items: int
     has_more_total_items: bool
     def __init__(self, items: _Optional[_Iterable[_Union[ProcessDefinitionInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...
+
+class VariableInfo(_message.Message):
+    __slots__ = ("variable_key", "name", "value", "scope_key", "process_instance_key", "tenant_id")
+    VARIABLE_KEY_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    variable_key: int
+    name: str
+    value: str
+    scope_key: int
+    process_instance_key: int
+    tenant_id: str
+    def __init__(self, variable_key: _Optional[int] = ..., name: _Optional[str] = ..., value: _Optional[str] = ..., scope_key: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+
+class VariableFilter(_message.Message):
+    __slots__ = ("process_instance_key", "scope_key", "name", "value", "tenant_id", "conditions")
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    scope_key: int
+    name: str
+    value: str
+    tenant_id: str
+    conditions: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., scope_key: _Optional[int] = ..., name: _Optional[str] = ..., value: _Optional[str] = ..., tenant_id: _Optional[str] = ..., conditions: _Optional[str] = ...) -> None: ...
+
+class SearchVariablesRequest(_message.Message):
+    __slots__ = ("filter", "sort", "page_size", "page_token")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    SORT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: VariableFilter
+    sort: _containers.RepeatedCompositeFieldContainer[SortField]
+    page_size: int
+    page_token: str
+    def __init__(self, filter: _Optional[_Union[VariableFilter, _Mapping]] = ..., sort: _Optional[_Iterable[_Union[SortField, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class SearchVariablesResponse(_message.Message):
+    __slots__ = ("items", "next_page_token", "total_items", "has_more_total_items")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[VariableInfo]
+    next_page_token: str
+    total_items: int
+    has_more_total_items: bool
+    def __init__(self, items: _Optional[_Iterable[_Union[VariableInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...
+
+class EvaluateExpressionRequest(_message.Message):
+    __slots__ = ("expression", "variables", "scope_key")
+    EXPRESSION_FIELD_NUMBER: _ClassVar[int]
+    VARIABLES_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
+    expression: str
+    variables: str
+    scope_key: int
+    def __init__(self, expression: _Optional[str] = ..., variables: _Optional[str] = ..., scope_key: _Optional[int] = ...) -> None: ...
+
+class EvaluateExpressionResponse(_message.Message):
+    __slots__ = ("result", "warnings")
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
+    result: str
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, result: _Optional[str] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class SequenceFlowInfo(_message.Message):
+    __slots__ = ("element_id", "process_instance_key", "process_definition_id", "tenant_id")
+    ELEMENT_ID_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    element_id: str
+    process_instance_key: int
+    process_definition_id: str
+    tenant_id: str
+    def __init__(self, element_id: _Optional[str] = ..., process_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+
+class SequenceFlowFilter(_message.Message):
+    __slots__ = ("process_instance_key", "tenant_id", "conditions")
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    tenant_id: str
+    conditions: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., tenant_id: _Optional[str] = ..., conditions: _Optional[str] = ...) -> None: ...
+
+class SearchSequenceFlowsRequest(_message.Message):
+    __slots__ = ("filter", "sort", "page_size", "page_token")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    SORT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: SequenceFlowFilter
+    sort: _containers.RepeatedCompositeFieldContainer[SortField]
+    page_size: int
+    page_token: str
+    def __init__(self, filter: _Optional[_Union[SequenceFlowFilter, _Mapping]] = ..., sort: _Optional[_Iterable[_Union[SortField, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class SearchSequenceFlowsResponse(_message.Message):
+    __slots__ = ("items", "next_page_token", "total_items", "has_more_total_items")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[SequenceFlowInfo]
+    next_page_token: str
+    total_items: int
+    has_more_total_items: bool
+    def __init__(self, items: _Optional[_Iterable[_Union[SequenceFlowInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...
+
+class CallLevel(_message.Message):
+    __slots__ = ("process_instance_key", "process_definition_id", "process_definition_key")
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_KEY_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    process_definition_id: str
+    process_definition_key: int
+    def __init__(self, process_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., process_definition_key: _Optional[int] = ...) -> None: ...
+
+class GetProcessInstanceCallHierarchyRequest(_message.Message):
+    __slots__ = ("process_instance_key",)
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    def __init__(self, process_instance_key: _Optional[int] = ...) -> None: ...
+
+class GetProcessInstanceCallHierarchyResponse(_message.Message):
+    __slots__ = ("items",)
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[CallLevel]
+    def __init__(self, items: _Optional[_Iterable[_Union[CallLevel, _Mapping]]] = ...) -> None: ...
+
+class MessageInfo(_message.Message):
+    __slots__ = ("message_key", "name", "correlation_key", "message_id", "state", "variables", "publication_time_ms", "deadline_ms", "tenant_id")
+    MESSAGE_KEY_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    VARIABLES_FIELD_NUMBER: _ClassVar[int]
+    PUBLICATION_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    DEADLINE_MS_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    message_key: int
+    name: str
+    correlation_key: str
+    message_id: str
+    state: MessageState
+    variables: str
+    publication_time_ms: int
+    deadline_ms: int
+    tenant_id: str
+    def __init__(self, message_key: _Optional[int] = ..., name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., message_id: _Optional[str] = ..., state: _Optional[_Union[MessageState, str]] = ..., variables: _Optional[str] = ..., publication_time_ms: _Optional[int] = ..., deadline_ms: _Optional[int] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+
+class MessageFilter(_message.Message):
+    __slots__ = ("name", "correlation_key", "message_id", "state", "tenant_id", "conditions")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    correlation_key: str
+    message_id: str
+    state: MessageState
+    tenant_id: str
+    conditions: str
+    def __init__(self, name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., message_id: _Optional[str] = ..., state: _Optional[_Union[MessageState, str]] = ..., tenant_id: _Optional[str] = ..., conditions: _Optional[str] = ...) -> None: ...
+
+class SearchMessagesRequest(_message.Message):
+    __slots__ = ("filter", "sort", "page_size", "page_token")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    SORT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: MessageFilter
+    sort: _containers.RepeatedCompositeFieldContainer[SortField]
+    page_size: int
+    page_token: str
+    def __init__(self, filter: _Optional[_Union[MessageFilter, _Mapping]] = ..., sort: _Optional[_Iterable[_Union[SortField, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class SearchMessagesResponse(_message.Message):
+    __slots__ = ("items", "next_page_token", "total_items", "has_more_total_items")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[MessageInfo]
+    next_page_token: str
+    total_items: int
+    has_more_total_items: bool
+    def __init__(self, items: _Optional[_Iterable[_Union[MessageInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...
+
+class MessageSubscriptionInfo(_message.Message):
+    __slots__ = ("message_subscription_key", "message_name", "correlation_key", "message_subscription_state", "last_updated_date_ms", "process_instance_key", "element_instance_key", "process_definition_id", "element_id", "tenant_id")
+    MESSAGE_SUBSCRIPTION_KEY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_SUBSCRIPTION_STATE_FIELD_NUMBER: _ClassVar[int]
+    LAST_UPDATED_DATE_MS_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    ELEMENT_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    ELEMENT_ID_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    message_subscription_key: int
+    message_name: str
+    correlation_key: str
+    message_subscription_state: MessageSubscriptionState
+    last_updated_date_ms: int
+    process_instance_key: int
+    element_instance_key: int
+    process_definition_id: str
+    element_id: str
+    tenant_id: str
+    def __init__(self, message_subscription_key: _Optional[int] = ..., message_name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., message_subscription_state: _Optional[_Union[MessageSubscriptionState, str]] = ..., last_updated_date_ms: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., element_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., element_id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+
+class MessageSubscriptionFilter(_message.Message):
+    __slots__ = ("process_instance_key", "process_definition_id", "message_name", "correlation_key", "message_subscription_state", "tenant_id", "conditions")
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_SUBSCRIPTION_STATE_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    process_definition_id: str
+    message_name: str
+    correlation_key: str
+    message_subscription_state: MessageSubscriptionState
+    tenant_id: str
+    conditions: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., message_name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., message_subscription_state: _Optional[_Union[MessageSubscriptionState, str]] = ..., tenant_id: _Optional[str] = ..., conditions: _Optional[str] = ...) -> None: ...
+
+class SearchMessageSubscriptionsRequest(_message.Message):
+    __slots__ = ("filter", "sort", "page_size", "page_token")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    SORT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: MessageSubscriptionFilter
+    sort: _containers.RepeatedCompositeFieldContainer[SortField]
+    page_size: int
+    page_token: str
+    def __init__(self, filter: _Optional[_Union[MessageSubscriptionFilter, _Mapping]] = ..., sort: _Optional[_Iterable[_Union[SortField, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class SearchMessageSubscriptionsResponse(_message.Message):
+    __slots__ = ("items", "next_page_token", "total_items", "has_more_total_items")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[MessageSubscriptionInfo]
+    next_page_token: str
+    total_items: int
+    has_more_total_items: bool
+    def __init__(self, items: _Optional[_Iterable[_Union[MessageSubscriptionInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...
+
+class CorrelationInfo(_message.Message):
+    __slots__ = ("message_key", "subscription_key", "message_name", "correlation_key", "correlation_time_ms", "process_instance_key", "process_definition_id", "element_id", "tenant_id")
+    MESSAGE_KEY_FIELD_NUMBER: _ClassVar[int]
+    SUBSCRIPTION_KEY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    ELEMENT_ID_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    message_key: int
+    subscription_key: int
+    message_name: str
+    correlation_key: str
+    correlation_time_ms: int
+    process_instance_key: int
+    process_definition_id: str
+    element_id: str
+    tenant_id: str
+    def __init__(self, message_key: _Optional[int] = ..., subscription_key: _Optional[int] = ..., message_name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., correlation_time_ms: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., element_id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+
+class CorrelationFilter(_message.Message):
+    __slots__ = ("process_instance_key", "process_definition_id", "message_name", "correlation_key", "message_key", "tenant_id", "conditions")
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_KEY_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    process_definition_id: str
+    message_name: str
+    correlation_key: str
+    message_key: int
+    tenant_id: str
+    conditions: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., message_name: _Optional[str] = ..., correlation_key: _Optional[str] = ..., message_key: _Optional[int] = ..., tenant_id: _Optional[str] = ..., conditions: _Optional[str] = ...) -> None: ...
+
+class SearchCorrelatedMessageSubscriptionsRequest(_message.Message):
+    __slots__ = ("filter", "sort", "page_size", "page_token")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    SORT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: CorrelationFilter
+    sort: _containers.RepeatedCompositeFieldContainer[SortField]
+    page_size: int
+    page_token: str
+    def __init__(self, filter: _Optional[_Union[CorrelationFilter, _Mapping]] = ..., sort: _Optional[_Iterable[_Union[SortField, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class SearchCorrelatedMessageSubscriptionsResponse(_message.Message):
+    __slots__ = ("items", "next_page_token", "total_items", "has_more_total_items")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[CorrelationInfo]
+    next_page_token: str
+    total_items: int
+    has_more_total_items: bool
+    def __init__(self, items: _Optional[_Iterable[_Union[CorrelationInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...
+
+class TimerInfo(_message.Message):
+    __slots__ = ("timer_key", "due_date_ms", "repetitions", "process_instance_key", "element_instance_key", "process_definition_id", "element_id", "tenant_id")
+    TIMER_KEY_FIELD_NUMBER: _ClassVar[int]
+    DUE_DATE_MS_FIELD_NUMBER: _ClassVar[int]
+    REPETITIONS_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    ELEMENT_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    ELEMENT_ID_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    timer_key: int
+    due_date_ms: int
+    repetitions: int
+    process_instance_key: int
+    element_instance_key: int
+    process_definition_id: str
+    element_id: str
+    tenant_id: str
+    def __init__(self, timer_key: _Optional[int] = ..., due_date_ms: _Optional[int] = ..., repetitions: _Optional[int] = ..., process_instance_key: _Optional[int] = ..., element_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., element_id: _Optional[str] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+
+class TimerFilter(_message.Message):
+    __slots__ = ("process_instance_key", "process_definition_id", "element_id", "tenant_id", "conditions")
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    ELEMENT_ID_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    process_definition_id: str
+    element_id: str
+    tenant_id: str
+    conditions: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., process_definition_id: _Optional[str] = ..., element_id: _Optional[str] = ..., tenant_id: _Optional[str] = ..., conditions: _Optional[str] = ...) -> None: ...
+
+class SearchTimersRequest(_message.Message):
+    __slots__ = ("filter", "sort", "page_size", "page_token")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    SORT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: TimerFilter
+    sort: _containers.RepeatedCompositeFieldContainer[SortField]
+    page_size: int
+    page_token: str
+    def __init__(self, filter: _Optional[_Union[TimerFilter, _Mapping]] = ..., sort: _Optional[_Iterable[_Union[SortField, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class SearchTimersResponse(_message.Message):
+    __slots__ = ("items", "next_page_token", "total_items", "has_more_total_items")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[TimerInfo]
+    next_page_token: str
+    total_items: int
+    has_more_total_items: bool
+    def __init__(self, items: _Optional[_Iterable[_Union[TimerInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...
+
+class DecisionInstanceInfo(_message.Message):
+    __slots__ = ("decision_evaluation_instance_key", "decision_evaluation_key", "decision_definition_id", "decision_definition_key", "decision_definition_version", "state", "evaluation_date_ms", "evaluation_failure", "result", "evaluated_inputs", "matched_rules", "process_instance_key", "element_instance_key", "tenant_id")
+    DECISION_EVALUATION_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    DECISION_EVALUATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    DECISION_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    DECISION_DEFINITION_KEY_FIELD_NUMBER: _ClassVar[int]
+    DECISION_DEFINITION_VERSION_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    EVALUATION_DATE_MS_FIELD_NUMBER: _ClassVar[int]
+    EVALUATION_FAILURE_FIELD_NUMBER: _ClassVar[int]
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    EVALUATED_INPUTS_FIELD_NUMBER: _ClassVar[int]
+    MATCHED_RULES_FIELD_NUMBER: _ClassVar[int]
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    ELEMENT_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    decision_evaluation_instance_key: str
+    decision_evaluation_key: int
+    decision_definition_id: str
+    decision_definition_key: int
+    decision_definition_version: int
+    state: DecisionInstanceState
+    evaluation_date_ms: int
+    evaluation_failure: str
+    result: str
+    evaluated_inputs: str
+    matched_rules: str
+    process_instance_key: int
+    element_instance_key: int
+    tenant_id: str
+    def __init__(self, decision_evaluation_instance_key: _Optional[str] = ..., decision_evaluation_key: _Optional[int] = ..., decision_definition_id: _Optional[str] = ..., decision_definition_key: _Optional[int] = ..., decision_definition_version: _Optional[int] = ..., state: _Optional[_Union[DecisionInstanceState, str]] = ..., evaluation_date_ms: _Optional[int] = ..., evaluation_failure: _Optional[str] = ..., result: _Optional[str] = ..., evaluated_inputs: _Optional[str] = ..., matched_rules: _Optional[str] = ..., process_instance_key: _Optional[int] = ..., element_instance_key: _Optional[int] = ..., tenant_id: _Optional[str] = ...) -> None: ...
+
+class DecisionInstanceFilter(_message.Message):
+    __slots__ = ("process_instance_key", "decision_definition_id", "decision_evaluation_key", "state", "tenant_id", "conditions")
+    PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
+    DECISION_DEFINITION_ID_FIELD_NUMBER: _ClassVar[int]
+    DECISION_EVALUATION_KEY_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TENANT_ID_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    process_instance_key: int
+    decision_definition_id: str
+    decision_evaluation_key: int
+    state: DecisionInstanceState
+    tenant_id: str
+    conditions: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., decision_definition_id: _Optional[str] = ..., decision_evaluation_key: _Optional[int] = ..., state: _Optional[_Union[DecisionInstanceState, str]] = ..., tenant_id: _Optional[str] = ..., conditions: _Optional[str] = ...) -> None: ...
+
+class SearchDecisionInstancesRequest(_message.Message):
+    __slots__ = ("filter", "sort", "page_size", "page_token")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    SORT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: DecisionInstanceFilter
+    sort: _containers.RepeatedCompositeFieldContainer[SortField]
+    page_size: int
+    page_token: str
+    def __init__(self, filter: _Optional[_Union[DecisionInstanceFilter, _Mapping]] = ..., sort: _Optional[_Iterable[_Union[SortField, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class SearchDecisionInstancesResponse(_message.Message):
+    __slots__ = ("items", "next_page_token", "total_items", "has_more_total_items")
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_TOTAL_ITEMS_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[DecisionInstanceInfo]
+    next_page_token: str
+    total_items: int
+    has_more_total_items: bool
+    def __init__(self, items: _Optional[_Iterable[_Union[DecisionInstanceInfo, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., total_items: _Optional[int] = ..., has_more_total_items: bool = ...) -> None: ...

@@ -32,7 +32,7 @@ public final class CreateProcessInstanceOnceRequest {
     return this;
   }
 
-  /** Makes the command safe to repeat. Default: a random id, unless this is a part of another request. */
+  /** Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch. */
   public CreateProcessInstanceOnceRequest requestId(String value) {
     this.requestId = value;
     return this;

@@ -49,8 +49,8 @@ public final class EnqueueJobRequest {
   }
 
   /**
-   * Makes the command safe to repeat: a repeat gets the first response. Default: a random id, unless
-   * this is a part of another request.
+   * Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
+   * and for each item of a batch.
    */
   public EnqueueJobRequest requestId(String value) {
     this.requestId = value;

@@ -26,7 +26,7 @@ public final class EvaluateConditionalOnceRequest {
     return this;
   }
 
-  /** Makes the command safe to repeat. Default: a random id, unless this is a part of another request. */
+  /** Makes the command safe to repeat. Default: a random id for a call, and for each item of a batch. */
   public EvaluateConditionalOnceRequest requestId(String value) {
     this.requestId = value;
     return this;

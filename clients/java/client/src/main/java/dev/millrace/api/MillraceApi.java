@@ -954,6 +954,11 @@ public final class MillraceApi {
   public CreateProcessInstancesResponse createProcessInstances(CreateProcessInstancesRequest request) {
     var method = dev.millrace.contract.v1.CommandsGrpc.getCreateProcessInstancesMethod();
     var wire = request.toWire(calls);
+    for (var item : wire.getItemsBuilderList()) {
+      if (item.getRequestId().isEmpty()) {
+        item.setRequestId(UUID.randomUUID().toString());
+      }
+    }
     return new CreateProcessInstancesResponse(calls.send(method, wire.build()), calls);
   }
 
@@ -1353,6 +1358,11 @@ public final class MillraceApi {
   public EnqueueJobsResponse enqueueJobs(EnqueueJobsRequest request) {
     var method = dev.millrace.contract.v1.JobsGrpc.getEnqueueJobsMethod();
     var wire = request.toWire(calls);
+    for (var item : wire.getItemsBuilderList()) {
+      if (item.getRequestId().isEmpty()) {
+        item.setRequestId(UUID.randomUUID().toString());
+      }
+    }
     return new EnqueueJobsResponse(calls.send(method, wire.build()), calls);
   }
 
@@ -1518,6 +1528,322 @@ public final class MillraceApi {
     var request = new ReportProgressRequest();
     settings.accept(request);
     return reportProgress(request);
+  }
+
+  /**
+   * Searches the versions of deployed decisions.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionDefinitionsResponse searchDecisionDefinitions(SearchDecisionDefinitionsRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionDefinitionsMethod();
+    var wire = request.toWire(calls);
+    return new SearchDecisionDefinitionsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches the versions of deployed decisions.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionDefinitionsResponse searchDecisionDefinitions(Consumer<SearchDecisionDefinitionsRequest> settings) {
+    var request = new SearchDecisionDefinitionsRequest();
+    settings.accept(request);
+    return searchDecisionDefinitions(request);
+  }
+
+  /**
+   * Searches the versions of deployed decisions.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionDefinitionsResponse searchDecisionDefinitions() {
+    return searchDecisionDefinitions(new SearchDecisionDefinitionsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionDefinitions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionDefinitionInfo> searchDecisionDefinitionsAll(SearchDecisionDefinitionsRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionDefinitionsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchDecisionDefinitionsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionDefinitions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionDefinitionInfo> searchDecisionDefinitionsAll(Consumer<SearchDecisionDefinitionsRequest> settings) {
+    var request = new SearchDecisionDefinitionsRequest();
+    settings.accept(request);
+    return searchDecisionDefinitionsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionDefinitions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionDefinitionInfo> searchDecisionDefinitionsAll() {
+    return searchDecisionDefinitionsAll(new SearchDecisionDefinitionsRequest());
+  }
+
+  /**
+   * Searches decision requirements: the graphs that decisions belong to.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionRequirementsResponse searchDecisionRequirements(SearchDecisionRequirementsRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionRequirementsMethod();
+    var wire = request.toWire(calls);
+    return new SearchDecisionRequirementsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches decision requirements: the graphs that decisions belong to.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionRequirementsResponse searchDecisionRequirements(Consumer<SearchDecisionRequirementsRequest> settings) {
+    var request = new SearchDecisionRequirementsRequest();
+    settings.accept(request);
+    return searchDecisionRequirements(request);
+  }
+
+  /**
+   * Searches decision requirements: the graphs that decisions belong to.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionRequirementsResponse searchDecisionRequirements() {
+    return searchDecisionRequirements(new SearchDecisionRequirementsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionRequirements}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionRequirementsInfo> searchDecisionRequirementsAll(SearchDecisionRequirementsRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionRequirementsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchDecisionRequirementsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionRequirements}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionRequirementsInfo> searchDecisionRequirementsAll(Consumer<SearchDecisionRequirementsRequest> settings) {
+    var request = new SearchDecisionRequirementsRequest();
+    settings.accept(request);
+    return searchDecisionRequirementsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionRequirements}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionRequirementsInfo> searchDecisionRequirementsAll() {
+    return searchDecisionRequirementsAll(new SearchDecisionRequirementsRequest());
+  }
+
+  /**
+   * Searches the versions of deployed forms.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchFormsResponse searchForms(SearchFormsRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchFormsMethod();
+    var wire = request.toWire(calls);
+    return new SearchFormsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches the versions of deployed forms.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchFormsResponse searchForms(Consumer<SearchFormsRequest> settings) {
+    var request = new SearchFormsRequest();
+    settings.accept(request);
+    return searchForms(request);
+  }
+
+  /**
+   * Searches the versions of deployed forms.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchFormsResponse searchForms() {
+    return searchForms(new SearchFormsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchForms}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<FormInfo> searchFormsAll(SearchFormsRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchFormsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchFormsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchForms}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<FormInfo> searchFormsAll(Consumer<SearchFormsRequest> settings) {
+    var request = new SearchFormsRequest();
+    settings.accept(request);
+    return searchFormsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchForms}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<FormInfo> searchFormsAll() {
+    return searchFormsAll(new SearchFormsRequest());
+  }
+
+  /**
+   * Searches deployed files that are neither processes nor decisions nor forms.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchResourcesResponse searchResources(SearchResourcesRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchResourcesMethod();
+    var wire = request.toWire(calls);
+    return new SearchResourcesResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches deployed files that are neither processes nor decisions nor forms.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchResourcesResponse searchResources(Consumer<SearchResourcesRequest> settings) {
+    var request = new SearchResourcesRequest();
+    settings.accept(request);
+    return searchResources(request);
+  }
+
+  /**
+   * Searches deployed files that are neither processes nor decisions nor forms.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchResourcesResponse searchResources() {
+    return searchResources(new SearchResourcesRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchResources}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ResourceInfo> searchResourcesAll(SearchResourcesRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchResourcesMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchResourcesResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchResources}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ResourceInfo> searchResourcesAll(Consumer<SearchResourcesRequest> settings) {
+    var request = new SearchResourcesRequest();
+    settings.accept(request);
+    return searchResourcesAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchResources}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ResourceInfo> searchResourcesAll() {
+    return searchResourcesAll(new SearchResourcesRequest());
+  }
+
+  /**
+   * Gets a deployed file: BPMN, DMN, the schema of a form, or any other.
+   *
+   * <p>Errors: NOT_FOUND.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public GetResourceContentResponse getResourceContent(GetResourceContentRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getGetResourceContentMethod();
+    var wire = request.toWire(calls);
+    return new GetResourceContentResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Gets a deployed file: BPMN, DMN, the schema of a form, or any other.
+   *
+   * <p>Errors: NOT_FOUND.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public GetResourceContentResponse getResourceContent(Consumer<GetResourceContentRequest> settings) {
+    var request = new GetResourceContentRequest();
+    settings.accept(request);
+    return getResourceContent(request);
+  }
+
+  /**
+   * Gets the form of the start event of a process, deployed or embedded.
+   *
+   * <p>Errors: NOT_FOUND when the process definition is unknown.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public GetStartProcessFormResponse getStartProcessForm(GetStartProcessFormRequest request) {
+    var method = dev.millrace.contract.v1.ResourcesGrpc.getGetStartProcessFormMethod();
+    var wire = request.toWire(calls);
+    return new GetStartProcessFormResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Gets the form of the start event of a process, deployed or embedded.
+   *
+   * <p>Errors: NOT_FOUND when the process definition is unknown.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public GetStartProcessFormResponse getStartProcessForm(Consumer<GetStartProcessFormRequest> settings) {
+    var request = new GetStartProcessFormRequest();
+    settings.accept(request);
+    return getStartProcessForm(request);
   }
 
   /**
@@ -2700,6 +3026,968 @@ public final class MillraceApi {
    */
   public Stream<ProcessDefinitionInfo> searchProcessDefinitionsAll() {
     return searchProcessDefinitionsAll(new SearchProcessDefinitionsRequest());
+  }
+
+  /**
+   * Searches variables across scopes and instances.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchVariablesResponse searchVariables(SearchVariablesRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchVariablesMethod();
+    var wire = request.toWire(calls);
+    return new SearchVariablesResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches variables across scopes and instances.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchVariablesResponse searchVariables(Consumer<SearchVariablesRequest> settings) {
+    var request = new SearchVariablesRequest();
+    settings.accept(request);
+    return searchVariables(request);
+  }
+
+  /**
+   * Searches variables across scopes and instances.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchVariablesResponse searchVariables() {
+    return searchVariables(new SearchVariablesRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchVariables}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<VariableInfo> searchVariablesAll(SearchVariablesRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchVariablesMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchVariablesResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchVariables}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<VariableInfo> searchVariablesAll(Consumer<SearchVariablesRequest> settings) {
+    var request = new SearchVariablesRequest();
+    settings.accept(request);
+    return searchVariablesAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchVariables}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<VariableInfo> searchVariablesAll() {
+    return searchVariablesAll(new SearchVariablesRequest());
+  }
+
+  /**
+   * Evaluates a FEEL expression as a model would.
+   *
+   * <p>Errors: INVALID_ARGUMENT when it is malformed or fails.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public EvaluateExpressionResponse evaluateExpression(EvaluateExpressionRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getEvaluateExpressionMethod();
+    var wire = request.toWire(calls);
+    return new EvaluateExpressionResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Evaluates a FEEL expression as a model would.
+   *
+   * <p>Errors: INVALID_ARGUMENT when it is malformed or fails.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public EvaluateExpressionResponse evaluateExpression(Consumer<EvaluateExpressionRequest> settings) {
+    var request = new EvaluateExpressionRequest();
+    settings.accept(request);
+    return evaluateExpression(request);
+  }
+
+  /**
+   * Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchSequenceFlowsResponse searchSequenceFlows(SearchSequenceFlowsRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchSequenceFlowsMethod();
+    var wire = request.toWire(calls);
+    return new SearchSequenceFlowsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchSequenceFlowsResponse searchSequenceFlows(Consumer<SearchSequenceFlowsRequest> settings) {
+    var request = new SearchSequenceFlowsRequest();
+    settings.accept(request);
+    return searchSequenceFlows(request);
+  }
+
+  /**
+   * Searches the sequence flows that instances have taken, each flow once. Filter by the instance.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchSequenceFlowsResponse searchSequenceFlows() {
+    return searchSequenceFlows(new SearchSequenceFlowsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchSequenceFlows}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<SequenceFlowInfo> searchSequenceFlowsAll(SearchSequenceFlowsRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchSequenceFlowsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchSequenceFlowsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchSequenceFlows}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<SequenceFlowInfo> searchSequenceFlowsAll(Consumer<SearchSequenceFlowsRequest> settings) {
+    var request = new SearchSequenceFlowsRequest();
+    settings.accept(request);
+    return searchSequenceFlowsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchSequenceFlows}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<SequenceFlowInfo> searchSequenceFlowsAll() {
+    return searchSequenceFlowsAll(new SearchSequenceFlowsRequest());
+  }
+
+  /**
+   * Gets the chain of calls that has led to a process instance.
+   *
+   * <p>Errors: NOT_FOUND.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public GetProcessInstanceCallHierarchyResponse getProcessInstanceCallHierarchy(GetProcessInstanceCallHierarchyRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getGetProcessInstanceCallHierarchyMethod();
+    var wire = request.toWire(calls);
+    return new GetProcessInstanceCallHierarchyResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Gets the chain of calls that has led to a process instance.
+   *
+   * <p>Errors: NOT_FOUND.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public GetProcessInstanceCallHierarchyResponse getProcessInstanceCallHierarchy(Consumer<GetProcessInstanceCallHierarchyRequest> settings) {
+    var request = new GetProcessInstanceCallHierarchyRequest();
+    settings.accept(request);
+    return getProcessInstanceCallHierarchy(request);
+  }
+
+  /**
+   * Searches published messages. They belong to no process, so a caller who is limited to some processes
+   * sees none.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchMessagesResponse searchMessages(SearchMessagesRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessagesMethod();
+    var wire = request.toWire(calls);
+    return new SearchMessagesResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches published messages. They belong to no process, so a caller who is limited to some processes
+   * sees none.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchMessagesResponse searchMessages(Consumer<SearchMessagesRequest> settings) {
+    var request = new SearchMessagesRequest();
+    settings.accept(request);
+    return searchMessages(request);
+  }
+
+  /**
+   * Searches published messages. They belong to no process, so a caller who is limited to some processes
+   * sees none.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchMessagesResponse searchMessages() {
+    return searchMessages(new SearchMessagesRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchMessages}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageInfo> searchMessagesAll(SearchMessagesRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessagesMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchMessagesResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchMessages}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageInfo> searchMessagesAll(Consumer<SearchMessagesRequest> settings) {
+    var request = new SearchMessagesRequest();
+    settings.accept(request);
+    return searchMessagesAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchMessages}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageInfo> searchMessagesAll() {
+    return searchMessagesAll(new SearchMessagesRequest());
+  }
+
+  /**
+   * Searches the elements that wait, or have waited, for a message.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchMessageSubscriptionsResponse searchMessageSubscriptions(SearchMessageSubscriptionsRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessageSubscriptionsMethod();
+    var wire = request.toWire(calls);
+    return new SearchMessageSubscriptionsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches the elements that wait, or have waited, for a message.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchMessageSubscriptionsResponse searchMessageSubscriptions(Consumer<SearchMessageSubscriptionsRequest> settings) {
+    var request = new SearchMessageSubscriptionsRequest();
+    settings.accept(request);
+    return searchMessageSubscriptions(request);
+  }
+
+  /**
+   * Searches the elements that wait, or have waited, for a message.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchMessageSubscriptionsResponse searchMessageSubscriptions() {
+    return searchMessageSubscriptions(new SearchMessageSubscriptionsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageSubscriptionInfo> searchMessageSubscriptionsAll(SearchMessageSubscriptionsRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessageSubscriptionsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchMessageSubscriptionsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageSubscriptionInfo> searchMessageSubscriptionsAll(Consumer<SearchMessageSubscriptionsRequest> settings) {
+    var request = new SearchMessageSubscriptionsRequest();
+    settings.accept(request);
+    return searchMessageSubscriptionsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageSubscriptionInfo> searchMessageSubscriptionsAll() {
+    return searchMessageSubscriptionsAll(new SearchMessageSubscriptionsRequest());
+  }
+
+  /**
+   * Searches which messages have reached which elements.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchCorrelatedMessageSubscriptionsResponse searchCorrelatedMessageSubscriptions(SearchCorrelatedMessageSubscriptionsRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchCorrelatedMessageSubscriptionsMethod();
+    var wire = request.toWire(calls);
+    return new SearchCorrelatedMessageSubscriptionsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches which messages have reached which elements.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchCorrelatedMessageSubscriptionsResponse searchCorrelatedMessageSubscriptions(Consumer<SearchCorrelatedMessageSubscriptionsRequest> settings) {
+    var request = new SearchCorrelatedMessageSubscriptionsRequest();
+    settings.accept(request);
+    return searchCorrelatedMessageSubscriptions(request);
+  }
+
+  /**
+   * Searches which messages have reached which elements.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchCorrelatedMessageSubscriptionsResponse searchCorrelatedMessageSubscriptions() {
+    return searchCorrelatedMessageSubscriptions(new SearchCorrelatedMessageSubscriptionsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchCorrelatedMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<CorrelationInfo> searchCorrelatedMessageSubscriptionsAll(SearchCorrelatedMessageSubscriptionsRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchCorrelatedMessageSubscriptionsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchCorrelatedMessageSubscriptionsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchCorrelatedMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<CorrelationInfo> searchCorrelatedMessageSubscriptionsAll(Consumer<SearchCorrelatedMessageSubscriptionsRequest> settings) {
+    var request = new SearchCorrelatedMessageSubscriptionsRequest();
+    settings.accept(request);
+    return searchCorrelatedMessageSubscriptionsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchCorrelatedMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<CorrelationInfo> searchCorrelatedMessageSubscriptionsAll() {
+    return searchCorrelatedMessageSubscriptionsAll(new SearchCorrelatedMessageSubscriptionsRequest());
+  }
+
+  /**
+   * Searches the timers that instances and start events wait for.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchTimersResponse searchTimers(SearchTimersRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchTimersMethod();
+    var wire = request.toWire(calls);
+    return new SearchTimersResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches the timers that instances and start events wait for.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchTimersResponse searchTimers(Consumer<SearchTimersRequest> settings) {
+    var request = new SearchTimersRequest();
+    settings.accept(request);
+    return searchTimers(request);
+  }
+
+  /**
+   * Searches the timers that instances and start events wait for.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchTimersResponse searchTimers() {
+    return searchTimers(new SearchTimersRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchTimers}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<TimerInfo> searchTimersAll(SearchTimersRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchTimersMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchTimersResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchTimers}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<TimerInfo> searchTimersAll(Consumer<SearchTimersRequest> settings) {
+    var request = new SearchTimersRequest();
+    settings.accept(request);
+    return searchTimersAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchTimers}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<TimerInfo> searchTimersAll() {
+    return searchTimersAll(new SearchTimersRequest());
+  }
+
+  /**
+   * Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionInstancesResponse searchDecisionInstances(SearchDecisionInstancesRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchDecisionInstancesMethod();
+    var wire = request.toWire(calls);
+    return new SearchDecisionInstancesResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionInstancesResponse searchDecisionInstances(Consumer<SearchDecisionInstancesRequest> settings) {
+    var request = new SearchDecisionInstancesRequest();
+    settings.accept(request);
+    return searchDecisionInstances(request);
+  }
+
+  /**
+   * Searches evaluated decisions. An evaluation has one item for each decision that it needed.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public SearchDecisionInstancesResponse searchDecisionInstances() {
+    return searchDecisionInstances(new SearchDecisionInstancesRequest());
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionInstanceInfo> searchDecisionInstancesAll(SearchDecisionInstancesRequest request) {
+    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchDecisionInstancesMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new SearchDecisionInstancesResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionInstanceInfo> searchDecisionInstancesAll(Consumer<SearchDecisionInstancesRequest> settings) {
+    var request = new SearchDecisionInstancesRequest();
+    settings.accept(request);
+    return searchDecisionInstancesAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code searchDecisionInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<DecisionInstanceInfo> searchDecisionInstancesAll() {
+    return searchDecisionInstancesAll(new SearchDecisionInstancesRequest());
+  }
+
+  /**
+   * Counts the running instances of each version of each process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountProcessInstancesResponse countProcessInstances(CountProcessInstancesRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountProcessInstancesMethod();
+    var wire = request.toWire(calls);
+    return new CountProcessInstancesResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Counts the running instances of each version of each process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountProcessInstancesResponse countProcessInstances(Consumer<CountProcessInstancesRequest> settings) {
+    var request = new CountProcessInstancesRequest();
+    settings.accept(request);
+    return countProcessInstances(request);
+  }
+
+  /**
+   * Counts the running instances of each version of each process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountProcessInstancesResponse countProcessInstances() {
+    return countProcessInstances(new CountProcessInstancesRequest());
+  }
+
+  /**
+   * The items of all pages of {@code countProcessInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ProcessInstanceCounts> countProcessInstancesAll(CountProcessInstancesRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountProcessInstancesMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new CountProcessInstancesResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code countProcessInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ProcessInstanceCounts> countProcessInstancesAll(Consumer<CountProcessInstancesRequest> settings) {
+    var request = new CountProcessInstancesRequest();
+    settings.accept(request);
+    return countProcessInstancesAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code countProcessInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ProcessInstanceCounts> countProcessInstancesAll() {
+    return countProcessInstancesAll(new CountProcessInstancesRequest());
+  }
+
+  /**
+   * Counts how often each element of a process definition, or of one instance, was reached.
+   *
+   * <p>Errors: INVALID_ARGUMENT unless exactly one of the two keys is given.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountElementInstancesResponse countElementInstances(CountElementInstancesRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountElementInstancesMethod();
+    var wire = request.toWire(calls);
+    return new CountElementInstancesResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Counts how often each element of a process definition, or of one instance, was reached.
+   *
+   * <p>Errors: INVALID_ARGUMENT unless exactly one of the two keys is given.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountElementInstancesResponse countElementInstances(Consumer<CountElementInstancesRequest> settings) {
+    var request = new CountElementInstancesRequest();
+    settings.accept(request);
+    return countElementInstances(request);
+  }
+
+  /**
+   * Counts how often each element of a process definition, or of one instance, was reached.
+   *
+   * <p>Errors: INVALID_ARGUMENT unless exactly one of the two keys is given.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountElementInstancesResponse countElementInstances() {
+    return countElementInstances(new CountElementInstancesRequest());
+  }
+
+  /**
+   * The items of all pages of {@code countElementInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ElementCounts> countElementInstancesAll(CountElementInstancesRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountElementInstancesMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new CountElementInstancesResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code countElementInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ElementCounts> countElementInstancesAll(Consumer<CountElementInstancesRequest> settings) {
+    var request = new CountElementInstancesRequest();
+    settings.accept(request);
+    return countElementInstancesAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code countElementInstances}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<ElementCounts> countElementInstancesAll() {
+    return countElementInstancesAll(new CountElementInstancesRequest());
+  }
+
+  /**
+   * Counts open incidents by process, element and error, the largest group first. Messages that differ
+   * only in their numbers are one error.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountIncidentsResponse countIncidents(CountIncidentsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountIncidentsMethod();
+    var wire = request.toWire(calls);
+    return new CountIncidentsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Counts open incidents by process, element and error, the largest group first. Messages that differ
+   * only in their numbers are one error.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountIncidentsResponse countIncidents(Consumer<CountIncidentsRequest> settings) {
+    var request = new CountIncidentsRequest();
+    settings.accept(request);
+    return countIncidents(request);
+  }
+
+  /**
+   * Counts open incidents by process, element and error, the largest group first. Messages that differ
+   * only in their numbers are one error.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountIncidentsResponse countIncidents() {
+    return countIncidents(new CountIncidentsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code countIncidents}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<IncidentCounts> countIncidentsAll(CountIncidentsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountIncidentsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new CountIncidentsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code countIncidents}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<IncidentCounts> countIncidentsAll(Consumer<CountIncidentsRequest> settings) {
+    var request = new CountIncidentsRequest();
+    settings.accept(request);
+    return countIncidentsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code countIncidents}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<IncidentCounts> countIncidentsAll() {
+    return countIncidentsAll(new CountIncidentsRequest());
+  }
+
+  /**
+   * Counts the waits for a message in the instances of each version of each process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountMessageSubscriptionsResponse countMessageSubscriptions(CountMessageSubscriptionsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountMessageSubscriptionsMethod();
+    var wire = request.toWire(calls);
+    return new CountMessageSubscriptionsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Counts the waits for a message in the instances of each version of each process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountMessageSubscriptionsResponse countMessageSubscriptions(Consumer<CountMessageSubscriptionsRequest> settings) {
+    var request = new CountMessageSubscriptionsRequest();
+    settings.accept(request);
+    return countMessageSubscriptions(request);
+  }
+
+  /**
+   * Counts the waits for a message in the instances of each version of each process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountMessageSubscriptionsResponse countMessageSubscriptions() {
+    return countMessageSubscriptions(new CountMessageSubscriptionsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code countMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageSubscriptionCounts> countMessageSubscriptionsAll(CountMessageSubscriptionsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountMessageSubscriptionsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new CountMessageSubscriptionsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code countMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageSubscriptionCounts> countMessageSubscriptionsAll(Consumer<CountMessageSubscriptionsRequest> settings) {
+    var request = new CountMessageSubscriptionsRequest();
+    settings.accept(request);
+    return countMessageSubscriptionsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code countMessageSubscriptions}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<MessageSubscriptionCounts> countMessageSubscriptionsAll() {
+    return countMessageSubscriptionsAll(new CountMessageSubscriptionsRequest());
+  }
+
+  /**
+   * Counts the jobs that have not ended, by type and process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountOpenJobsResponse countOpenJobs(CountOpenJobsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOpenJobsMethod();
+    var wire = request.toWire(calls);
+    return new CountOpenJobsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Counts the jobs that have not ended, by type and process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountOpenJobsResponse countOpenJobs(Consumer<CountOpenJobsRequest> settings) {
+    var request = new CountOpenJobsRequest();
+    settings.accept(request);
+    return countOpenJobs(request);
+  }
+
+  /**
+   * Counts the jobs that have not ended, by type and process.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountOpenJobsResponse countOpenJobs() {
+    return countOpenJobs(new CountOpenJobsRequest());
+  }
+
+  /**
+   * The items of all pages of {@code countOpenJobs}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<OpenJobCounts> countOpenJobsAll(CountOpenJobsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOpenJobsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new CountOpenJobsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code countOpenJobs}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<OpenJobCounts> countOpenJobsAll(Consumer<CountOpenJobsRequest> settings) {
+    var request = new CountOpenJobsRequest();
+    settings.accept(request);
+    return countOpenJobsAll(request);
+  }
+
+  /**
+   * The items of all pages of {@code countOpenJobs}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<OpenJobCounts> countOpenJobsAll() {
+    return countOpenJobsAll(new CountOpenJobsRequest());
+  }
+
+  /**
+   * Counts the jobs that were created, completed and failed in a time, as far as the history has them,
+   * in all tenants that the caller may see.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountJobEventsResponse countJobEvents(CountJobEventsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountJobEventsMethod();
+    var wire = request.toWire(calls);
+    return new CountJobEventsResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Counts the jobs that were created, completed and failed in a time, as far as the history has them,
+   * in all tenants that the caller may see.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountJobEventsResponse countJobEvents(Consumer<CountJobEventsRequest> settings) {
+    var request = new CountJobEventsRequest();
+    settings.accept(request);
+    return countJobEvents(request);
+  }
+
+  /**
+   * The items of all pages of {@code countJobEvents}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<JobEventCounts> countJobEventsAll(CountJobEventsRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountJobEventsMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new CountJobEventsResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code countJobEvents}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<JobEventCounts> countJobEventsAll(Consumer<CountJobEventsRequest> settings) {
+    var request = new CountJobEventsRequest();
+    settings.accept(request);
+    return countJobEventsAll(request);
+  }
+
+  /**
+   * Gets throughput, backlog and durations for each interval of a time. The figures stay when instances
+   * are deleted.
+   *
+   * <p>Errors: INVALID_ARGUMENT for too many intervals, and for a finer resolution than the history keeps
+   * at that age.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountOverTimeResponse countOverTime(CountOverTimeRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOverTimeMethod();
+    var wire = request.toWire(calls);
+    return new CountOverTimeResponse(calls.send(method, wire.build()), calls);
+  }
+
+  /**
+   * Gets throughput, backlog and durations for each interval of a time. The figures stay when instances
+   * are deleted.
+   *
+   * <p>Errors: INVALID_ARGUMENT for too many intervals, and for a finer resolution than the history keeps
+   * at that age.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public CountOverTimeResponse countOverTime(Consumer<CountOverTimeRequest> settings) {
+    var request = new CountOverTimeRequest();
+    settings.accept(request);
+    return countOverTime(request);
+  }
+
+  /**
+   * The items of all pages of {@code countOverTime}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<IntervalCounts> countOverTimeAll(CountOverTimeRequest request) {
+    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOverTimeMethod();
+    var wire = request.toWire(calls);
+    return ApiCalls.items(
+        wire.getPageToken(),
+        token -> calls.send(method, wire.setPageToken(token).build()),
+        page -> page.getNextPageToken(),
+        page -> new CountOverTimeResponse(page, calls).items());
+  }
+
+  /**
+   * The items of all pages of {@code countOverTime}. A page is fetched when the stream reaches it.
+   *
+   * @throws MillraceException if the call fails
+   */
+  public Stream<IntervalCounts> countOverTimeAll(Consumer<CountOverTimeRequest> settings) {
+    var request = new CountOverTimeRequest();
+    settings.accept(request);
+    return countOverTimeAll(request);
   }
 
   /**

@@ -28,7 +28,7 @@ public final class PublishMessageOnceRequest {
 
   /**
    * Makes the command safe to repeat. Unlike with a message id, the second command is answered with OK.
-   * Default: a random id, unless this is a part of another request.
+   * Default: a random id for a call, and for each item of a batch.
    */
   public PublishMessageOnceRequest requestId(String value) {
     this.requestId = value;

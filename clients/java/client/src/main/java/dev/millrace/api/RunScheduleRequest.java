@@ -29,8 +29,8 @@ public final class RunScheduleRequest {
   }
 
   /**
-   * Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random
-   * id, unless this is a part of another request.
+   * Makes the command safe to repeat: a schedule remembers its last 20 request ids. Default: a random id
+   * for a call, and for each item of a batch.
    */
   public RunScheduleRequest requestId(String value) {
     this.requestId = value;

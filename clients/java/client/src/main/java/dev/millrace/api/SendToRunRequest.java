@@ -42,7 +42,7 @@ public final class SendToRunRequest {
     return this;
   }
 
-  /** Makes the call safe to repeat. Default: a random id, unless this is a part of another request. */
+  /** Makes the call safe to repeat. Default: a random id for a call, and for each item of a batch. */
   public SendToRunRequest requestId(String value) {
     this.requestId = value;
     return this;

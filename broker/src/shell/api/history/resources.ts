@@ -1,0 +1,26 @@
+/** The service millrace.v1.Resources. */
+import * as wire from '@millrace/proto/v1/resources';
+import { service } from '../grpc/service.ts';
+import { startForm } from '../rest/questions/definitions.ts';
+import { deployedFile } from '../rest/questions/get.ts';
+import { historyCall } from './history-call.ts';
+import { TypedCollection } from './typed-collection.ts';
+
+export const resourcesService = service(wire.ResourcesService, {
+  searchDecisionDefinitions: new TypedCollection<wire.DecisionDefinitionInfo>('decisionDefinitions', wire.DecisionDefinitionInfo).search,
+  searchDecisionRequirements: new TypedCollection<wire.DecisionRequirementsInfo>('decisionRequirements', wire.DecisionRequirementsInfo)
+    .search,
+  searchForms: new TypedCollection<wire.FormInfo>('forms', wire.FormInfo).search,
+  searchResources: new TypedCollection<wire.ResourceInfo>('resources', wire.ResourceInfo).search,
+  getResourceContent: historyCall(
+    ({ resourceKey }: wire.GetResourceContentRequest) => resourceKey,
+    async ({ resourceKey }, ...call) => {
+      const { resourceName, content } = await deployedFile(String(resourceKey), ...call);
+      return { resourceName, content: Buffer.from(content) };
+    },
+  ),
+  getStartProcessForm: historyCall<wire.GetStartProcessFormRequest, wire.GetStartProcessFormResponse>(
+    ({ processDefinitionKey }) => processDefinitionKey,
+    async ({ processDefinitionKey }, ...call) => (await startForm(String(processDefinitionKey), ...call)) ?? {},
+  ),
+});
