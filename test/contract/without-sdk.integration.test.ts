@@ -285,14 +285,14 @@ test('variables, timers and messages are found, but not by a stranger', async ()
 
 test('decisions, forms and files are found with their content', async () => {
   const { api } = client;
-  await client.deploy(['discount.dmn', 'order.form', 'readme.txt'].map(modelOf));
+  await client.deploy([modelOf('discount.dmn'), modelOf('order.form'), { name: 'robot.rpa', content: '{"id":"robot"}' }]);
   await api.evaluateDecision({ decisionId: 'discount', variables: { total: 200 } });
   expect(await itemsOf(api.searchDecisionInstances({ filter: { state: 'evaluated' } }))).toMatchObject([
     { result: 20, matchedRules: [{ ruleId: 'discountRule2' }], processInstanceKey: undefined },
   ]);
   expect(await itemsOf(api.searchDecisionDefinitions({ filter: { isLatestVersion: true } }))).toMatchObject([{ name: 'discount' }]);
   expect(await itemsOf(api.searchDecisionRequirements())).toMatchObject([{ resourceName: 'discount.dmn' }]);
-  expect(await itemsOf(api.searchResources())).toMatchObject([{ resourceName: 'readme.txt' }]);
+  expect(await itemsOf(api.searchResources())).toMatchObject([{ resourceName: 'robot.rpa' }]);
   const [form] = await itemsOf(call(Resources.searchForms, { filter: { formId: 'order-form' } }));
   const { content } = await call(Resources.getResourceContent, { resourceKey: form?.formKey ?? 0n });
   expect(Buffer.from(content).toString()).toBe(modelOf('order.form').content);
