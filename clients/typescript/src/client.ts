@@ -250,7 +250,7 @@ function clientOver(
     ...withCheckedRequests({
       ...createInstanceCommands(transport, unchecked),
       ...createResourceCommands(transport, unchecked),
-      ...createMessageCommands(transport, unchecked),
+      ...createMessageCommands(unchecked),
       ...createJobCommands(transport, unchecked),
       ...createJobSources(transport),
       ...createUserTaskCommands(unchecked),
@@ -263,7 +263,7 @@ function clientOver(
       ...createWorkerCommands(unchecked),
     }),
     tenantId: transport.tenantId,
-    schedules: scheduleCalls(transport),
+    schedules: scheduleCalls(transport, unchecked),
     runs: runCalls(transport, api),
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
     openJobStream: (options) => openJobStream(transport, options ?? {}),

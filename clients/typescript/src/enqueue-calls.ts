@@ -1,8 +1,6 @@
 /** Sends jobs: alone, or with the others of a list or of one turn of the event loop. Each has a request id, so it is safe to repeat. */
 
 import { randomUUID } from 'node:crypto';
-import { decodeMessage } from '@millrace/proto/fast-reader';
-import { encodeMessage } from '@millrace/proto/fast-writer';
 import {
   EnqueueJobRequest,
   type EnqueueJobResponse,
@@ -11,8 +9,9 @@ import {
   type EnqueueJobsResult,
   IfExists,
   type JobOptions,
-  JobsService,
 } from '@millrace/proto/v1/jobs';
+import { CALLS } from './api/gen/calls.ts';
+import { sendCall, withFastWire } from './api/send-call.ts';
 import { warnOfDroppedWork } from './dropped-work.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { explainMissingMethod } from './error-texts.ts';
@@ -41,12 +40,8 @@ import type { Transport } from './transport.ts';
 import { decodeVariables, encodeVariablesLeniently } from './variables.ts';
 import { numberOf, textsOf, timeToWire } from './wire-values.ts';
 
-const ENQUEUE = { ...JobsService.enqueueJob, requestSerialize: (message: EnqueueJobRequest) => encodeMessage(EnqueueJobRequest, message) };
-const ENQUEUE_MANY = {
-  ...JobsService.enqueueJobs,
-  requestSerialize: (message: EnqueueJobsRequest) => encodeMessage(EnqueueJobsRequest, message),
-  responseDeserialize: (bytes: Buffer) => decodeMessage(EnqueueJobsResponse, bytes),
-};
+const ENQUEUE = withFastWire(CALLS.enqueueJob, EnqueueJobRequest);
+const ENQUEUE_MANY = withFastWire(CALLS.enqueueJobs, EnqueueJobsRequest, EnqueueJobsResponse);
 
 /** In the order of the contract. */
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
@@ -178,7 +173,7 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
   let isUnwritten = true;
   const failed = (error: MillraceError): void => void (isUnwritten &&= mayRetry(error, false));
   try {
-    const answer = await transport.unary(ENQUEUE_MANY, { items }, { idempotent: true, failed }, options);
+    const answer = await sendCall(transport, ENQUEUE_MANY, { items }, { options, failed });
     const positions = tokensFromWire(answer.positions);
     const retries: Promise<void>[] = [];
     let next = 0;
@@ -212,7 +207,7 @@ async function sendAlone(transport: Transport, request: EnqueueJobRequest, optio
   };
   renew();
   try {
-    const answer = await transport.unary(ENQUEUE, request, { idempotent: true, failed }, options);
+    const answer = await sendCall(transport, ENQUEUE, request, { options, failed });
     return runOf(request, answer, tokensFromWire(answer.positions));
   } catch (error) {
     throw finalError(error, request, isUnwritten);

@@ -1,6 +1,8 @@
 /** Starts process instances: one or many, with a request id or without, and with or without their result. */
-import { GatewayService, type CreateProcessInstanceRequest as WireCreate } from '@millrace/proto/gateway';
-import { CommandsService, type CreateProcessInstancesResult } from '@millrace/proto/v1/commands';
+import type { CreateProcessInstanceRequest as WireCreate } from '@millrace/proto/gateway';
+import type { CreateProcessInstancesResult } from '@millrace/proto/v1/commands';
+import { CALLS } from './api/gen/calls.ts';
+import { sendCall, sendWithTrailer } from './api/send-call.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { codeOf, invalidArgument, MillraceError, withHint } from './errors.ts';
 import type { InstanceCommands } from './instance-commands.ts';
@@ -12,7 +14,6 @@ import type { Schema } from './standard-schema.ts';
 import { decodeReason } from './status-details.ts';
 import type { Transport } from './transport.ts';
 import { decodeVariables, encodeVariablesLeniently, type Variables, validateVariables } from './variables.ts';
-import { write } from './write.ts';
 
 /**
  * Which process to start: the latest or a given version of a process id, or the definition with a
@@ -148,8 +149,7 @@ async function createWithResult(
     requestTimeout: BigInt(waitMs),
     fetchVariables: [...(request.fetchVariables ?? [])],
   };
-  const traits = { idempotent: false, waitMs };
-  const answer = await write(transport, GatewayService.createProcessInstanceWithResult, message, traits, options);
+  const answer = await sendWithTrailer(transport, CALLS.createProcessInstanceWithResult, message, options);
   return { ...createdFromWire(answer, answer.positions), variables: decodeVariables(answer.variables) };
 }
 
@@ -168,8 +168,7 @@ async function createOnce(
     requestTimeoutMs: BigInt(waitMs ?? 0),
     fetchVariables: [...(request.fetchVariables ?? [])],
   };
-  const rule = { idempotent: true, waitMs: waitMs ?? 0 };
-  const answer = await transport.unary(CommandsService.createProcessInstance, message, rule, options);
+  const answer = await sendCall(transport, CALLS.createProcessInstanceOnce, message, { options, waitMs: waitMs ?? 0 });
   return { ...createdFromWire(answer, tokensFromWire(answer.positions)), variables: decodeVariables(answer.variables) };
 }
 
@@ -185,8 +184,7 @@ async function createMany(
     requestTimeoutMs: 0n,
     fetchVariables: [],
   }));
-  const idempotent = requests.every((request) => request.requestId !== undefined);
-  const answer = await transport.unary(CommandsService.createProcessInstances, { items }, { idempotent }, options);
+  const answer = await sendCall(transport, CALLS.createProcessInstances, { items }, { options });
   const positions = tokensFromWire(answer.positions);
   return answer.results.map((result) => {
     if (result.instance !== undefined) return createdFromWire(result.instance, positions);

@@ -1,6 +1,7 @@
 /** Waits for the result of an instance. The gateway holds each call until there is one, for up to 50 s. */
-import { encodeMessage } from '@millrace/proto/fast-writer';
-import { GetResultRequest, JobsService, type ResultIncident, ResultState } from '@millrace/proto/v1/jobs';
+import { GetResultRequest, type ResultIncident, ResultState } from '@millrace/proto/v1/jobs';
+import { CALLS } from './api/gen/calls.ts';
+import { sendCall, withFastWire } from './api/send-call.ts';
 import { parseDuration } from './duration.ts';
 import { MillraceError } from './errors.ts';
 import type { ResultOptions } from './job-definition.ts';
@@ -14,7 +15,7 @@ const TIMEOUT_DEFAULT = '1m';
 /** Longest wait of a gateway, ms. */
 const WAIT_MS_MAX = 50_000;
 const method = 'GetResult';
-const GET_RESULT = { ...JobsService.getResult, requestSerialize: (message: GetResultRequest) => encodeMessage(GetResultRequest, message) };
+const GET_RESULT = withFastWire(CALLS.getResult, GetResultRequest);
 
 export async function awaitResult<Out>(transport: Transport, key: KeyInput, options: ResultOptions = {}): Promise<Out> {
   checkNames('options of result', options, { ...CALL_OPTION_NAMES, timeout: true });
@@ -30,12 +31,12 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
   do {
     renew();
     outage = undefined;
-    const answer = await transport
-      .unary(GET_RESULT, request, { idempotent: true, waitMs: waitMs(), failed: renew }, ofCall)
-      .catch((error: unknown) => {
+    const answer = await sendCall(transport, GET_RESULT, request, { options: ofCall, waitMs: waitMs(), failed: renew }).catch(
+      (error: unknown) => {
         if (!isOutage(error)) throw error;
         outage = error;
-      });
+      },
+    );
     if (answer === undefined) continue;
     if (answer.state === ResultState.RESULT_STATE_COMPLETED) return decodeVariables(answer.result) as Out;
     if (answer.incident !== undefined) throw incidentError(key, answer.incident);

@@ -1,17 +1,17 @@
 /** Commands for single jobs. All but `reportProgress` are idempotent. */
 
-import { GatewayService, type JobResult as WireResult } from '@millrace/proto/gateway';
+import type { JobResult as WireResult } from '@millrace/proto/gateway';
 import type { Api } from './api/gen/api.ts';
+import { CALLS } from './api/gen/calls.ts';
+import { messageToWire } from './api/messages.ts';
 import type { Duration } from './duration.ts';
 import { invalidArgument } from './errors.ts';
 import { type WriteJournalRequest, type WrittenJournal, writeJournal } from './journal.ts';
-import { type KeyInput, keyToWire } from './keys.ts';
+import type { KeyInput } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
 import type { Written } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { encodeVariablesLeniently } from './variables.ts';
-import { write } from './write.ts';
 
 /** New attributes of a user task. An absent attribute stays, an empty one is cleared. */
 export interface UserTaskChanges {
@@ -208,22 +208,13 @@ export interface JobCommands {
   writeJournal(request: WriteJournalRequest, options?: CallOptions): Promise<WrittenJournal>;
 }
 
-const idempotent = { idempotent: true };
 const LEVELS = { INFO: 'info', WARN: 'warn', ERROR: 'error' } as const;
 
 /** Creates the commands on top of a transport. */
 export function createJobCommands(transport: Transport, api: Api): JobCommands {
   return {
-    async completeJob(request, options) {
-      const result = request.result === undefined ? undefined : resultToWire(request.result);
-      const message = {
-        jobKey: keyToWire(request.jobKey),
-        variables: encodeVariablesLeniently(request.variables),
-        result,
-        jobLeaseToken: request.leaseToken,
-      };
-      return write(transport, GatewayService.completeJob, message, idempotent, options);
-    },
+    completeJob: async ({ jobKey, variables, result, leaseToken }, options) =>
+      await api.completeJob({ jobKey, variables, result: result && resultOf(result), jobLeaseToken: leaseToken }, options),
     failJob: ({ jobKey, retries, message, backoff, leaseToken, variables }, options) =>
       api.failJob({ jobKey, retries, errorMessage: message, retryBackOff: backoff, jobLeaseToken: leaseToken, variables }, options),
     throwError: ({ jobKey, code, message, leaseToken, variables }, options) =>
@@ -269,22 +260,24 @@ const CHANGE_FIELDS: NamesOf<UserTaskChanges> = {
   priority: true,
 };
 
-/** Converts the result of a listener's or an ad-hoc sub-process's job for the wire. */
-export function resultToWire(result: JobResult): WireResult {
+/** Converts the result of a listener's or an ad-hoc sub-process's job to the names of the contract. */
+function resultOf(result: JobResult): Api.JobResult {
   if (Object.hasOwn(RESULT_FIELDS, result.type)) checkNames(`fields of the result '${result.type}'`, result, RESULT_FIELDS[result.type]);
   if (result.type === 'userTask') {
     const corrections = result.corrections === undefined ? undefined : changesToWire(result.corrections);
-    return { type: 'userTask', denied: result.denied, deniedReason: result.deniedReason, corrections, activateElements: [] };
+    return { type: 'userTask', denied: result.denied, deniedReason: result.deniedReason, corrections };
   }
   return {
     type: 'adHocSubProcess',
-    activateElements: (result.activateElements ?? []).map(({ elementId, variables }) => ({
-      elementId,
-      variables: encodeVariablesLeniently(variables),
-    })),
+    activateElements: result.activateElements,
     isCompletionConditionFulfilled: result.completionConditionFulfilled,
     isCancelRemainingInstances: result.cancelRemainingInstances,
   };
+}
+
+/** The same for the job stream. */
+export function resultToWire(result: JobResult): WireResult {
+  return messageToWire(CALLS.completeJob.request, { result: resultOf(result) }, '')['result'] as WireResult;
 }
 
 /** Converts new attributes of a user task for the wire. */

@@ -3,35 +3,25 @@
  * the program about 200 us of processor time, and most of that does not depend on what is in it.
  */
 import { setImmediate } from 'node:timers';
-import { decodeMessage } from '@millrace/proto/fast-reader';
-import { encodeMessage } from '@millrace/proto/fast-writer';
+import type { CreateProcessInstanceRequest as WireCreate, CreateProcessInstanceResponse as WireCreated } from '@millrace/proto/gateway';
 import {
-  GatewayService,
-  type CreateProcessInstanceRequest as WireCreate,
-  type CreateProcessInstanceResponse as WireCreated,
-} from '@millrace/proto/gateway';
-import {
-  CommandsService,
   type CreateProcessInstanceResponse,
   CreateProcessInstancesRequest,
   CreateProcessInstancesResponse,
   type CreateProcessInstancesResult,
 } from '@millrace/proto/v1/commands';
+import { CALLS } from './api/gen/calls.ts';
+import { sendCall, sendWithTrailer, withFastWire } from './api/send-call.ts';
 import { MillraceError } from './errors.ts';
 import { groupsOf } from './groups.ts';
 import type { CallOptions } from './options.ts';
 import { type PositionToken, tokensFromWire } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { write } from './write.ts';
 
 /** Most instances of one call, and the length of their variables after which the next call begins, in characters. */
 export const CALL_LIMITS = { itemsMax: 100, lengthMax: 256 * 1024 };
 
-const CREATE_MANY = {
-  ...CommandsService.createProcessInstances,
-  requestSerialize: (message: CreateProcessInstancesRequest) => encodeMessage(CreateProcessInstancesRequest, message),
-  responseDeserialize: (bytes: Buffer) => decodeMessage(CreateProcessInstancesResponse, bytes),
-};
+const CREATE_MANY = withFastWire(CALLS.createProcessInstances, CreateProcessInstancesRequest, CreateProcessInstancesResponse);
 
 /** An instance that waits for the end of the turn, and then for its answer. */
 interface Waiting<R> {
@@ -73,7 +63,7 @@ export class JoinedCreations<R> {
   }
 
   async #sendAlone(instance: WireCreate, options?: CallOptions): Promise<R> {
-    const answer = await write(this.#transport, GatewayService.createProcessInstance, instance, { idempotent: false }, options);
+    const answer = await sendWithTrailer(this.#transport, CALLS.createProcessInstance, instance, options);
     // Only Millrace tells positions.
     this.#isMillrace = answer.positions.length > 0;
     return this.#answers.createdOf(answer, answer.positions);
@@ -89,7 +79,7 @@ export class JoinedCreations<R> {
       fetchVariables: [],
     }));
     try {
-      const answer = await this.#transport.unary(CREATE_MANY, { items }, { idempotent: false });
+      const answer = await sendCall(this.#transport, CREATE_MANY, { items });
       const positions = tokensFromWire(answer.positions);
       for (const [index, result] of answer.results.entries()) this.#settle(group[index], result, positions);
     } catch (error) {

@@ -1,14 +1,9 @@
 /** Commands for messages, signals and conditions. */
-import { GatewayService } from '@millrace/proto/gateway';
-import { CommandsService } from '@millrace/proto/v1/commands';
 import type { Api } from './api/gen/api.ts';
-import { type Duration, parseDuration } from './duration.ts';
-import { type Key, type KeyInput, keyFromWire, type ProcessDefinitionKey, type ProcessInstanceKey } from './keys.ts';
+import type { Duration } from './duration.ts';
+import type { Key, KeyInput, ProcessDefinitionKey, ProcessInstanceKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
-import { type Written, writtenFromWire } from './position-token.ts';
-import type { Transport } from './transport.ts';
-import { encodeVariablesLeniently } from './variables.ts';
-import { write } from './write.ts';
+import type { Written } from './position-token.ts';
 
 /** A message for process instances. */
 export interface PublishMessageRequest {
@@ -119,31 +114,17 @@ export interface MessageCommands {
   >;
 }
 
-/** Creates the commands on top of a transport. */
-export function createMessageCommands(transport: Transport, api: Api): MessageCommands {
+/** Creates the commands on top of the generated calls. */
+export function createMessageCommands(api: Api): MessageCommands {
   return {
-    async publishMessage(request, options) {
-      const message = {
-        name: request.name,
-        correlationKey: request.correlationKey ?? '',
-        timeToLive: BigInt(parseDuration(request.timeToLive ?? 0)),
-        messageId: request.messageId ?? '',
-        variables: encodeVariablesLeniently(request.variables),
-        tenantId: request.tenantId ?? transport.tenantId,
-      };
-      if (request.requestId !== undefined) {
-        const answer = await transport.unary(
-          CommandsService.publishMessage,
-          { message, requestId: request.requestId },
-          { idempotent: true },
-          options,
-        );
-        return { messageKey: keyFromWire(answer.messageKey), tenantId: answer.tenantId, ...writtenFromWire(answer) };
+    async publishMessage(message, options) {
+      const { requestId } = message;
+      if (requestId !== undefined) {
+        const { messageKey, tenantId, positions } = await api.publishMessageOnce({ message, requestId }, options);
+        return { messageKey, tenantId, positions };
       }
-      // Without an id, or when it is not kept, a repeated message would be taken a second time.
-      const idempotent = message.messageId !== '' && message.timeToLive > 0n;
-      const { key, tenantId, positions } = await write(transport, GatewayService.publishMessage, message, { idempotent }, options);
-      return { messageKey: keyFromWire(key), tenantId, positions };
+      const { key, tenantId, positions } = await api.publishMessage(message, options);
+      return { messageKey: key, tenantId, positions };
     },
     async correlateMessage({ name, correlationKey, variables, tenantId, requestId }, options) {
       const request = { name, correlationKey, variables, tenantId, requestId: requestId ?? '' };

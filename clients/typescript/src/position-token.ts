@@ -29,8 +29,3 @@ export function tokensFromWire(tokens: readonly WireToken[]): readonly PositionT
 export function tokensToWire(tokens: readonly PositionToken[]): WireToken[] {
   return tokens.map(({ partitionId, position }) => ({ partitionId, position: BigInt(position) }));
 }
-
-/** Takes the positions out of an answer. */
-export function writtenFromWire({ positions }: { readonly positions: readonly WireToken[] }): Written {
-  return { positions: tokensFromWire(positions) };
-}

@@ -1,14 +1,14 @@
 /** Commands for deployed resources: processes, decisions and forms. */
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { GatewayService } from '@millrace/proto/gateway';
 import type { Api } from './api/gen/api.ts';
+import { CALLS } from './api/gen/calls.ts';
+import { sendWithTrailer } from './api/send-call.ts';
 import { invalidArgument, messageOf } from './errors.ts';
 import { type Key, type KeyInput, keyToWire, type ProcessDefinitionKey } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { Written } from './position-token.ts';
 import type { Transport } from './transport.ts';
-import { write } from './write.ts';
 
 /**
  * A resource to deploy: the path of a file, or a name with the content. The name ends in .bpmn,
@@ -169,7 +169,8 @@ export function createResourceCommands(transport: Transport, api: Api): Resource
     },
     async deleteResource({ resourceKey, operationReference, deleteHistory }, options) {
       const message = { resourceKey: keyToWire(resourceKey), operationReference, deleteHistory };
-      return write(transport, GatewayService.deleteResource, message, { idempotent: true }, options);
+      // Programs get the response as the wire has it, where the type of a batch operation is a number.
+      return sendWithTrailer(transport, CALLS.deleteResource, message, options);
     },
     async evaluateDecision(request, options) {
       const answer = await api.evaluateDecision(request, options);

@@ -5,6 +5,8 @@ import { setTimeout } from 'node:timers/promises';
 import { FanOutsService, JournalState } from '@millrace/proto/v1/journal';
 import * as wire from '@millrace/proto/v1/runs';
 import type { Api } from './api/gen/api.ts';
+import { CALLS } from './api/gen/calls.ts';
+import { sendCall } from './api/send-call.ts';
 import { checkInput, requestOf } from './enqueue-calls.ts';
 import { invalidArgument } from './errors.ts';
 import type { EnqueueItem } from './job-definition.ts';
@@ -103,7 +105,7 @@ async function send(
     );
     await checkInput(ref.job, request.orEnqueue.variables);
   }
-  const { key, enqueued } = await transport.unary(service.sendToRun, request, { idempotent: requestId !== '' }, options);
+  const { key, enqueued } = await sendCall(transport, CALLS.sendToRun, request, { options });
   return { key: keyFromWire<'processInstance'>(key), enqueued };
 }
 

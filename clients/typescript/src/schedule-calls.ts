@@ -1,21 +1,20 @@
 /** Sends the commands of schedules. The broker checks their values. */
 
-import { randomUUID } from 'node:crypto';
-import type { JobOptions } from '@millrace/proto/v1/jobs';
 import * as wire from '@millrace/proto/v1/schedules';
+import type { Api } from './api/gen/api.ts';
+import { CALLS } from './api/gen/calls.ts';
+import { responseOf } from './api/messages.ts';
+import { sendCall } from './api/send-call.ts';
 import { checkInput, jobOptionsToWire, msOf } from './enqueue-calls.ts';
 import { invalidArgument, MillraceError } from './errors.ts';
-import { keyFromWire } from './keys.ts';
 import { checkNames, type NamesOf } from './known-names.ts';
 import type { CallOptions } from './options.ts';
 import { checkedQueue } from './queue-names.ts';
 import { CALL_OPTION_NAMES } from './request-fields.ts';
 import type { Schedule, ScheduleChange, ScheduleList, ScheduleName, ScheduleRun, ScheduleSettings, Schedules } from './schedules.ts';
-import type { Method, Transport } from './transport.ts';
-import { decodeVariables, encodeVariablesLeniently } from './variables.ts';
+import type { Transport } from './transport.ts';
+import { encodeVariablesLeniently } from './variables.ts';
 import { numberOf, timeToWire } from './wire-values.ts';
-
-const { SchedulesService: service } = wire;
 
 /** In the order of the contract. Its enums for settings begin with a value for the default. */
 const OVERLAPS = ['skip', 'allow', 'queue', 'replace'] as const;
@@ -33,13 +32,7 @@ const SETTINGS_FIELDS: NamesOf<ScheduleSettings> = {
   ...{ startAt: true, endAt: true, pauseOnFailure: true, onExhausted: true, keep: true, queue: true },
 };
 
-type Call = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined) => Promise<A>;
-
-export function scheduleCalls(transport: Transport): Schedules {
-  const call: Call = (method, request, options) => {
-    checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
-    return transport.unary(method, request, { idempotent: true }, options);
-  };
+export function scheduleCalls(transport: Transport, api: Api): Schedules {
   const nameOf = (given: string | ScheduleName, known: object = NAME_FIELDS, tenantId = transport.tenantId): wire.GetScheduleRequest => {
     const name = typeof given === 'string' ? { id: given } : given;
     if (typeof name?.id !== 'string') throw invalidArgument('Expected the id of a schedule, but got none');
@@ -53,25 +46,41 @@ export function scheduleCalls(transport: Transport): Schedules {
       const settings = settingsToWire(given);
       if (given.job !== undefined) await checkInput(given.job, encodeVariablesLeniently({ ...given.variables, scheduledAt: new Date(0) }));
       const { onWarning = (warning: string) => warnOnce(name.id, warning), ...callOptions } = options ?? {};
-      const response = await call(service.setSchedule, { ...name, settings }, callOptions);
-      checkUnderstood(settings, response.schedule?.settings);
+      // The settings were encoded before the wait for the schema, during which a program may change them.
+      const answer = await sendCall(transport, CALLS.setSchedule, { ...name, settings }, { options: checked(callOptions) });
+      checkUnderstood(settings, answer.schedule?.settings);
+      const response = responseOf<Api.SetScheduleResponse>(CALLS.setSchedule, answer);
       for (const warning of response.warnings) onWarning(warning);
-      return { ...changeOf(response), nextRunsAt: response.nextRunsAtMs.map(timeOf) };
+      return {
+        ...scheduleOf(response.schedule),
+        changed: response.changed,
+        nextRunsAt: response.nextRunsAt.map((time) => time.toISOString()),
+      };
     },
-    get: async (schedule, options) => scheduleOf((await call(service.getSchedule, nameOf(schedule), options)).schedule),
-    list: async (request = {}, options) => list(call, { ...request, tenantId: request.tenantId ?? transport.tenantId }, options),
-    pause: async (schedule, options) => changeOf(await call(service.pauseSchedule, nameOf(schedule), options)),
-    resume: async (schedule, options) => changeOf(await call(service.resumeSchedule, nameOf(schedule), options)),
-    run: async (schedule, options) => runOf(await call(service.runSchedule, { ...nameOf(schedule), requestId: randomUUID() }, options)),
+    get: async (schedule, options) => scheduleOf((await api.getSchedule(nameOf(schedule), checked(options))).schedule),
+    list: async (request, options) => list(api, request ?? {}, checked(options)),
+    pause: async (schedule, options) => changeOf(await api.pauseSchedule(nameOf(schedule), checked(options))),
+    resume: async (schedule, options) => changeOf(await api.resumeSchedule(nameOf(schedule), checked(options))),
+    run: async (schedule, options) => runOf(await api.runSchedule(nameOf(schedule), checked(options))),
     async backfill(request, options) {
       if (typeof request === 'string') throw invalidArgument('Expected { id, from, to }, but got a text');
       const name = nameOf(request, { ...NAME_FIELDS, from: true, to: true });
       const { from, to } = request;
-      const span = { fromMs: timeToWire(from, 'from'), toMs: endToWire(to, 'to'), fromIsDate: isDay(from), toIsDate: isDay(to) };
-      return call(service.backfillSchedule, { ...name, ...span }, options);
+      const span = {
+        from: Number(timeToWire(from, 'from')),
+        to: Number(endToWire(to, 'to')),
+        fromIsDate: isDay(from),
+        toIsDate: isDay(to),
+      };
+      return api.backfillSchedule({ ...name, ...span }, checked(options));
     },
-    remove: async (schedule, options) => call(service.removeSchedule, nameOf(schedule), options),
+    remove: async (schedule, options) => api.removeSchedule(nameOf(schedule), checked(options)),
   };
+}
+
+function checked(options: CallOptions | undefined): CallOptions | undefined {
+  checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
+  return options;
 }
 
 const warned = new Set<string>();
@@ -96,25 +105,26 @@ function checkUnderstood(sent: wire.ScheduleSettings, stored: wire.ScheduleSetti
 /** The names of those that need feature level 4. */
 function newerSettings(settings = wire.ScheduleSettings.create()): readonly string[] {
   const { startAtMs: startAt, endAtMs: endAt, pauseOnFailure, queue, jobOptions } = settings;
-  const all = { startAt, endAt, pauseOnFailure, queue, ...(jobOptions && endOf(jobOptions)) };
+  const keep = (jobOptions?.keepCompletedMs ?? jobOptions?.keepFailedMs) !== undefined;
+  const all = { startAt, endAt, pauseOnFailure, queue, onExhausted: jobOptions?.failWhenExhausted, keep };
   return Object.entries(all).flatMap(([name, value]) => (value ? name : []));
 }
 
-async function list(call: Call, request: NonNullable<Parameters<Schedules['list']>[0]>, options?: CallOptions): Promise<ScheduleList> {
+async function list(api: Api, request: NonNullable<Parameters<Schedules['list']>[0]>, options?: CallOptions): Promise<ScheduleList> {
   checkNames('fields of schedules.list', request, { tenantId: true, failing: true, limit: true });
-  const { tenantId = '', failing: onlyFailing = false, limit = Number.MAX_SAFE_INTEGER } = request;
+  const { tenantId, failing: onlyFailing = false, limit = Number.MAX_SAFE_INTEGER } = request;
   if (!Number.isSafeInteger(limit) || limit < 1) throw invalidArgument(`Expected a limit of at least 1, but got ${limit}`);
-  const [schedules, startTimers, gaps] = [[] as Schedule[], [] as wire.StartTimer[], new Set<string>()];
+  const [schedules, startTimers, gaps] = [[] as Schedule[], [] as Api.StartTimer[], new Set<string>()];
   let pageToken = '';
   do {
     const pageSize = Math.min(PAGE_SIZE, limit - schedules.length);
-    const page = await call(service.listSchedules, { tenantId, onlyFailing, pageSize, pageToken }, options);
-    schedules.push(...page.schedules.map(scheduleOf));
+    const page = await api.listSchedules({ tenantId, onlyFailing, pageSize, pageToken }, options);
+    schedules.push(...page.schedules.map(briefOf));
     startTimers.push(...page.startTimers);
     for (const gap of page.gaps) gaps.add(gap);
     pageToken = page.nextPageToken;
   } while (pageToken !== '' && schedules.length < limit);
-  const timers = startTimers.map(({ nextRunAtMs, ...timer }) => ({ ...timer, nextRunAt: timeOf(nextRunAtMs) }));
+  const timers = startTimers.map((timer) => ({ ...timer, nextRunAt: timer.nextRunAt.toISOString() }));
   return { schedules, hasMore: pageToken !== '', startTimers: timers, gaps: [...gaps] };
 }
 
@@ -152,56 +162,57 @@ function isDay(time: Date | number | string): boolean {
   return typeof time === 'string' && !time.includes('T');
 }
 
-function timeOf(ms: bigint): string {
-  return new Date(Number(ms)).toISOString();
+function runOf({ scheduledAt, processInstanceKey: key }: Api.RunScheduleResponse): ScheduleRun {
+  return { scheduledAt: scheduledAt.toISOString(), key };
 }
 
-function runOf({ scheduledAtMs, processInstanceKey: key }: wire.RunScheduleResponse): ScheduleRun {
-  return { scheduledAt: timeOf(scheduledAtMs), key: key === undefined ? undefined : keyFromWire<'processInstance'>(key) };
+function changeOf({ schedule, changed }: Api.PauseScheduleResponse): ScheduleChange {
+  return { ...briefOf(schedule), changed };
 }
 
-function changeOf({ schedule, changed }: wire.PauseScheduleResponse): ScheduleChange {
-  return { ...scheduleOf(schedule), changed };
-}
-
-function endOf({ failWhenExhausted, keepCompletedMs, keepFailedMs }: JobOptions): Pick<Schedule, 'onExhausted' | 'keep'> {
-  const [completed, failed] = [keepCompletedMs, keepFailedMs].map((ms) => (ms === undefined ? undefined : Number(ms)));
+function endOf({
+  failWhenExhausted,
+  keepCompleted: completed,
+  keepFailed: failed,
+}: Api.JobOptions): Pick<Schedule, 'onExhausted' | 'keep'> {
   return { ...(failWhenExhausted && { onExhausted: 'fail' }), ...((completed ?? failed) !== undefined && { keep: { completed, failed } }) };
 }
 
-function scheduleOf(given: wire.Schedule | undefined): Schedule {
-  const {
-    settings: set = wire.ScheduleSettings.create(),
-    nextRunAtMs,
-    lastRun,
-    pausedByRunKey,
-    ...others
-  } = given ?? wire.Schedule.create();
+/** The first word is the default. Undefined for a word of a newer broker. */
+function wordOf<Word extends string>(words: readonly Word[], given: string): Word | undefined {
+  return given === 'unspecified' ? words[0] : words.find((word) => word === given);
+}
+
+/** Only `get` and `set` return the variables. Elsewhere the generated call shows their absence as an empty object. */
+function briefOf(schedule: Api.Schedule): Schedule {
+  return { ...scheduleOf(schedule), variables: undefined };
+}
+
+function scheduleOf({ settings: set, nextRunAt, lastRun, ...others }: Api.Schedule): Schedule {
   const { jobOptions: options } = set;
   return {
     ...others,
     job: set.jobType || undefined,
     process: set.processId || undefined,
     attempts: options?.attempts,
-    backoff: options && { from: Number(options.backoffFromMs), to: Number(options.backoffToMs) },
+    backoff: options && { from: options.backoffFrom, to: options.backoffTo },
     priority: options?.priority,
     ...(options && endOf(options)),
     ...(set.queue !== undefined && { queue: set.queue }),
     cron: set.cron || undefined,
     timeZone: set.timeZone || undefined,
-    every: Number(set.everyMs) || undefined,
-    variables: set.variables === '' ? undefined : decodeVariables(set.variables),
-    overlap: OVERLAPS[Math.max(0, set.overlap - 1)],
-    missed: MISSED[Math.max(0, set.missed - 1)],
-    jitter: Number(set.jitterMs),
-    startAt: set.startAtMs === undefined ? undefined : timeOf(set.startAtMs),
-    endAt: set.endAtMs === undefined ? undefined : timeOf(set.endAtMs),
+    every: set.every || undefined,
+    variables: set.variables,
+    overlap: wordOf(OVERLAPS, set.overlap),
+    missed: wordOf(MISSED, set.missed),
+    jitter: set.jitter,
+    startAt: set.startAt?.toISOString(),
+    endAt: set.endAt?.toISOString(),
     pauseOnFailure: set.pauseOnFailure,
-    pausedByRunKey: pausedByRunKey === undefined ? undefined : keyFromWire<'processInstance'>(pausedByRunKey),
-    nextRunAt: nextRunAtMs === undefined ? undefined : timeOf(nextRunAtMs),
+    nextRunAt: nextRunAt?.toISOString(),
     lastRun: lastRun && {
       ...runOf(lastRun),
-      state: STATES[Math.max(0, lastRun.state)] ?? 'unknown',
+      state: wordOf(STATES, lastRun.state) ?? 'unknown',
       error: lastRun.error || undefined,
       failedAttempts: lastRun.failedAttempts,
       ...(lastRun.endedAsFailed && { endedAsFailed: true }),

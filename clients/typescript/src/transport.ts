@@ -28,9 +28,9 @@ export interface CallTraits {
    */
   readonly waitMs?: number;
   /** Called when an attempt has failed. It may change the request for the next one. */
-  readonly failed?: (error: MillraceError) => void;
+  readonly failed?: ((error: MillraceError) => void) | undefined;
   /** Called when a gateway has answered. */
-  readonly answered?: (by: AnsweredBy) => void;
+  readonly answered?: ((by: AnsweredBy) => void) | undefined;
 }
 
 /** What an answer says beside its message. */

@@ -147,7 +147,11 @@ function callsFile({ calls, messages, enums }: Model): string[] {
     '',
     ...messages.flatMap(({ name, fields }) => [`const ${name}: MessageShape = {`, ...prefixed('  ', fields.map(fieldShapeOf)), '};']),
     '',
-    ...calls.map(callShapeOf),
+    'const call = <Request, Response extends object>(shape: CallShape<Request, Response>) => shape;',
+    '',
+    'export const CALLS = {',
+    ...prefixed('  ', calls.map(callShapeOf)),
+    '};',
     '',
     'export function apiOver(send: Send): Api {',
     '  return {',
@@ -187,12 +191,15 @@ function callShapeOf(call: Call): string {
     ...(wait === undefined ? [] : [`wait: { wireName: '${camel(wait.field.wireName)}', defaultMs: ${wait.defaultMs} }`]),
     ...(hasTrailer(call) ? ['hasTrailer: true'] : []),
   ];
-  return `const ${camel(call.name)}: CallShape = { ${parts.join(', ')} };`;
+  return `${camel(call.name)}: call({ ${parts.join(', ')} }),`;
 }
 
 function methodsOf({ name: given, pages }: Call): string[] {
   const name = camel(given);
-  const one = `${name}: (request, options) => send(${name}, request, options),`;
+  const one = `${name}: (request, options) => send(CALLS.${name}, request, options),`;
   if (pages === undefined) return [one];
-  return [one, `${name}All: (request, options) => itemsOf('${camel(pages.items.name)}', request, (page) => send(${name}, page, options)),`];
+  return [
+    one,
+    `${name}All: (request, options) => itemsOf('${camel(pages.items.name)}', request, (page) => send(CALLS.${name}, page, options)),`,
+  ];
 }

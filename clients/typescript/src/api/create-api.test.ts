@@ -48,6 +48,13 @@ test('each item of a batch gets a request id, unless it has one or declines it',
   expect(sent.map(({ traits }) => traits.idempotent)).toEqual([true, false]);
 });
 
+test('a message is retried only if the broker keeps its id', async () => {
+  const { api, sent } = answering();
+  for (const fields of [{ messageId: 'a', timeToLive: 1 }, { messageId: 'a' }, { timeToLive: 1 }])
+    await api.publishMessage({ name: 'paid', ...fields });
+  expect(sent.map(({ traits }) => traits.idempotent)).toEqual([true, false, false]);
+});
+
 test('pages are fetched when needed, past an empty one, and not in a circle', async () => {
   const pages = [
     { runs: [{ key: 2n ** 62n, state: 99 as never, endedAtMs: 5n }], nextPageToken: 'a' },

@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { checkNames } from '../known-names.ts';
 import { CALL_OPTION_NAMES } from '../request-fields.ts';
 import type { Transport } from '../transport.ts';
-import { write } from '../write.ts';
 import { type ApiCodec, coded } from './coded-calls.ts';
 import type { Api } from './gen/api.ts';
 import { apiOver } from './gen/calls.ts';
-import { checkMessage, messageFromWire, messageToWire } from './messages.ts';
+import { checkMessage, messageToWire, responseOf } from './messages.ts';
+import { sendCall, sendWithTrailer } from './send-call.ts';
 import type { Members, Send } from './shapes.ts';
 
 /** The generated calls, as a client has them. */
@@ -31,28 +31,21 @@ export function createUncheckedApi(transport: Transport): Api {
   return apiOver(sendOver(transport));
 }
 
-/** Returns whether the call is safe to repeat. It is not if the caller has asked for an empty id. */
-function fillRequestIds(message: Members, given: Members, batch?: string): boolean {
-  if (batch === undefined) {
-    message['requestId'] = given['requestId'] ?? randomUUID();
-    return message['requestId'] !== '';
-  }
-  const items = given[batch] as readonly Members[];
-  return (message[batch] as Members[]).map((item, index) => fillRequestIds(item, items[index] ?? {})).every(Boolean);
+/** An empty id of the caller stays, and turns the retries off. */
+function fillRequestIds(message: Members, given: Members | undefined, batch?: string): void {
+  if (batch === undefined) message['requestId'] = given?.['requestId'] ?? randomUUID();
+  else
+    for (const [index, item] of (message[batch] as Members[]).entries())
+      fillRequestIds(item, (given?.[batch] as Members[] | undefined)?.[index]);
 }
 
 function sendOver(transport: Transport): Send {
   return async (call, request, options) => {
-    const { method, wait, idempotent } = call;
     const given = (request ?? {}) as Members;
     const message = messageToWire(call.request, given, transport.tenantId);
-    const traits = {
-      idempotent: idempotent === 'byRequestId' ? fillRequestIds(message, given, call.batch) : idempotent,
-      waitMs: wait === undefined ? 0 : Math.max(0, Number(message[wait.wireName])) || wait.defaultMs,
-    };
-    if (!call.hasTrailer)
-      return messageFromWire(call.response, (await transport.unary(method, message as never, traits, options)) as Members) as never;
-    const { positions, ...response } = await write(transport, method, message as never, traits, options);
-    return { ...messageFromWire(call.response, response), positions } as never;
+    if (call.idempotent === 'byRequestId') fillRequestIds(message, given, call.batch);
+    if (!call.hasTrailer) return responseOf(call, await sendCall(transport, call, message as never, { options }));
+    const answer = await sendWithTrailer(transport, call, message as never, options);
+    return Object.assign(responseOf<object>(call, answer), { positions: answer.positions }) as never;
   };
 }

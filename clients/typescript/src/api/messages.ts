@@ -1,7 +1,7 @@
 /** Checks and converts the messages of generated calls by their tables. */
 import { invalidArgument } from '../errors.ts';
 import { checkNames } from '../known-names.ts';
-import type { FieldShape, Members, MessageShape } from './shapes.ts';
+import type { CallShape, FieldShape, Members, MessageShape } from './shapes.ts';
 import { VALUES } from './values.ts';
 
 /** Throws INVALID_ARGUMENT for a field that is unknown, missing or of another type, because a lost condition would select too much. */
@@ -30,10 +30,19 @@ function misfit(path: string, expected: string, value: unknown): Error {
   return invalidArgument(`Expected '${path}' to be ${expected}, but got ${got}`);
 }
 
+const fieldLists = new Map<MessageShape, readonly (readonly [string, FieldShape])[]>();
+
+/** Each completion of a job comes here, so the list is made once. */
+function fieldsOf(shape: MessageShape): readonly (readonly [string, FieldShape])[] {
+  let fields = fieldLists.get(shape);
+  if (fields === undefined) fieldLists.set(shape, (fields = Object.entries(shape)));
+  return fields;
+}
+
 /** Gives each field a value, as interceptors expect. It ignores members that the message does not have. */
 export function messageToWire(shape: MessageShape, given: Members, tenantId: string): Members {
   const message: Members = {};
-  for (const [name, field] of Object.entries(shape)) {
+  for (const [name, field] of fieldsOf(shape)) {
     const convert = (one: unknown) =>
       field.value ? field.value.toWire(one, name) : messageToWire(field.message, one as Members, tenantId);
     const value = given[name];
@@ -53,9 +62,14 @@ function defaultOf(field: FieldShape, tenantId: string): unknown {
   return field.hasPresence ? undefined : (field.defaultNumber ?? field.value?.zero);
 }
 
-export function messageFromWire(shape: MessageShape, message: Members): Members {
+/** Converts a response from the wire. The caller names its generated type. */
+export function responseOf<Response = never>(call: CallShape, answer: object): Response {
+  return messageFromWire(call.response, answer as Members) as Response;
+}
+
+function messageFromWire(shape: MessageShape, message: Members): Members {
   const converted: Members = {};
-  for (const [name, field] of Object.entries(shape)) {
+  for (const [name, field] of fieldsOf(shape)) {
     const convert = (one: unknown) => (field.value ? field.value.fromWire(one) : messageFromWire(field.message, one as Members));
     const value = message[field.wireName ?? name];
     converted[name] = value === undefined || (field.zeroIsAbsent && value === 0n) ? undefined : mapField(field, value, convert);

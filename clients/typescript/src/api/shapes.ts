@@ -36,8 +36,8 @@ export interface MessageShape {
   readonly [name: string]: FieldShape;
 }
 
-export interface CallShape {
-  readonly method: Method<never, object>;
+export interface CallShape<Request = never, Response = object> {
+  readonly method: Method<Request, Response>;
   readonly request: MessageShape;
   readonly response: MessageShape;
   readonly idempotent: boolean | 'byRequestId';

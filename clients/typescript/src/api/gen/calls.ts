@@ -1990,257 +1990,261 @@ const ListJobDeliveriesResponse: MessageShape = {
   gaps: { value: VALUES.string, isList: true },
 };
 
-const cancelProcessInstance: CallShape = { method: GatewayService.cancelProcessInstance, request: CancelProcessInstanceRequest, response: CancelProcessInstanceResponse, idempotent: true, hasTrailer: true };
-const completeJob: CallShape = { method: GatewayService.completeJob, request: CompleteJobRequest, response: CompleteJobResponse, idempotent: true, hasTrailer: true };
-const createProcessInstance: CallShape = { method: GatewayService.createProcessInstance, request: CreateProcessInstanceRequest, response: CreateProcessInstanceResponse, idempotent: false, hasTrailer: true };
-const createProcessInstanceWithResult: CallShape = { method: GatewayService.createProcessInstanceWithResult, request: CreateProcessInstanceWithResultRequest, response: CreateProcessInstanceWithResultResponse, idempotent: false, wait: { wireName: 'requestTimeout', defaultMs: 15000 }, hasTrailer: true };
-const evaluateDecision: CallShape = { method: GatewayService.evaluateDecision, request: EvaluateDecisionRequest, response: EvaluateDecisionResponse, idempotent: true, hasTrailer: true };
-const evaluateConditional: CallShape = { method: GatewayService.evaluateConditional, request: EvaluateConditionalRequest, response: EvaluateConditionalResponse, idempotent: false, hasTrailer: true };
-const deployResource: CallShape = { method: GatewayService.deployResource, request: DeployResourceRequest, response: DeployResourceResponse, idempotent: true, hasTrailer: true };
-const failJob: CallShape = { method: GatewayService.failJob, request: FailJobRequest, response: FailJobResponse, idempotent: true, hasTrailer: true };
-const throwError: CallShape = { method: GatewayService.throwError, request: ThrowErrorRequest, response: ThrowErrorResponse, idempotent: true, hasTrailer: true };
-const publishMessage: CallShape = { method: GatewayService.publishMessage, request: PublishMessageRequest, response: PublishMessageResponse, idempotent: false, hasTrailer: true };
-const resolveIncident: CallShape = { method: GatewayService.resolveIncident, request: ResolveIncidentRequest, response: ResolveIncidentResponse, idempotent: true, hasTrailer: true };
-const setVariables: CallShape = { method: GatewayService.setVariables, request: SetVariablesRequest, response: SetVariablesResponse, idempotent: true, hasTrailer: true };
-const topology: CallShape = { method: GatewayService.topology, request: TopologyRequest, response: TopologyResponse, idempotent: true };
-const updateJobRetries: CallShape = { method: GatewayService.updateJobRetries, request: UpdateJobRetriesRequest, response: UpdateJobRetriesResponse, idempotent: true, hasTrailer: true };
-const modifyProcessInstance: CallShape = { method: GatewayService.modifyProcessInstance, request: ModifyProcessInstanceRequest, response: ModifyProcessInstanceResponse, idempotent: false, hasTrailer: true };
-const migrateProcessInstance: CallShape = { method: GatewayService.migrateProcessInstance, request: MigrateProcessInstanceRequest, response: MigrateProcessInstanceResponse, idempotent: true, hasTrailer: true };
-const updateJobTimeout: CallShape = { method: GatewayService.updateJobTimeout, request: UpdateJobTimeoutRequest, response: UpdateJobTimeoutResponse, idempotent: true, hasTrailer: true };
-const deleteResource: CallShape = { method: GatewayService.deleteResource, request: DeleteResourceRequest, response: DeleteResourceResponse, idempotent: true, hasTrailer: true };
-const broadcastSignal: CallShape = { method: GatewayService.broadcastSignal, request: BroadcastSignalRequest, response: BroadcastSignalResponse, idempotent: false, hasTrailer: true };
-const saveCheckpoint: CallShape = { method: AttemptsService.saveCheckpoint, request: SaveCheckpointRequest, response: SaveCheckpointResponse, idempotent: true, hasTrailer: true };
-const handOverJob: CallShape = { method: AttemptsService.handOverJob, request: HandOverJobRequest, response: HandOverJobResponse, idempotent: true, hasTrailer: true };
-const createBatchOperation: CallShape = { method: BatchOperationsService.createBatchOperation, request: CreateBatchOperationRequest, response: CreateBatchOperationResponse, idempotent: false };
-const getBatchOperation: CallShape = { method: BatchOperationsService.getBatchOperation, request: GetBatchOperationRequest, response: GetBatchOperationResponse, idempotent: true };
-const cancelBatchOperation: CallShape = { method: BatchOperationsService.cancelBatchOperation, request: CancelBatchOperationRequest, response: CancelBatchOperationResponse, idempotent: false };
-const suspendBatchOperation: CallShape = { method: BatchOperationsService.suspendBatchOperation, request: SuspendBatchOperationRequest, response: SuspendBatchOperationResponse, idempotent: false };
-const resumeBatchOperation: CallShape = { method: BatchOperationsService.resumeBatchOperation, request: ResumeBatchOperationRequest, response: ResumeBatchOperationResponse, idempotent: false };
-const searchBatchOperations: CallShape = { method: BatchOperationsService.searchBatchOperations, request: SearchBatchOperationsRequest, response: SearchBatchOperationsResponse, idempotent: true };
-const searchBatchOperationItems: CallShape = { method: BatchOperationsService.searchBatchOperationItems, request: SearchBatchOperationItemsRequest, response: SearchBatchOperationItemsResponse, idempotent: true };
-const createProcessInstanceOnce: CallShape = { method: CommandsService.createProcessInstance, request: CreateProcessInstanceOnceRequest, response: CreateProcessInstanceOnceResponse, idempotent: 'byRequestId', wait: { wireName: 'requestTimeoutMs', defaultMs: 15000 } };
-const createProcessInstances: CallShape = { method: CommandsService.createProcessInstances, request: CreateProcessInstancesRequest, response: CreateProcessInstancesResponse, idempotent: 'byRequestId', batch: 'items' };
-const publishMessageOnce: CallShape = { method: CommandsService.publishMessage, request: PublishMessageOnceRequest, response: PublishMessageOnceResponse, idempotent: 'byRequestId' };
-const correlateMessage: CallShape = { method: CommandsService.correlateMessage, request: CorrelateMessageRequest, response: CorrelateMessageResponse, idempotent: 'byRequestId' };
-const completeUserTask: CallShape = { method: CommandsService.completeUserTask, request: CompleteUserTaskRequest, response: CompleteUserTaskResponse, idempotent: true };
-const assignUserTask: CallShape = { method: CommandsService.assignUserTask, request: AssignUserTaskRequest, response: AssignUserTaskResponse, idempotent: true };
-const claimUserTask: CallShape = { method: CommandsService.claimUserTask, request: ClaimUserTaskRequest, response: ClaimUserTaskResponse, idempotent: true };
-const updateUserTask: CallShape = { method: CommandsService.updateUserTask, request: UpdateUserTaskRequest, response: UpdateUserTaskResponse, idempotent: true };
-const evaluateConditionalOnce: CallShape = { method: CommandsService.evaluateConditional, request: EvaluateConditionalOnceRequest, response: EvaluateConditionalOnceResponse, idempotent: 'byRequestId' };
-const activateAdHocElements: CallShape = { method: CommandsService.activateAdHocElements, request: ActivateAdHocElementsRequest, response: ActivateAdHocElementsResponse, idempotent: false };
-const updateJob: CallShape = { method: CommandsService.updateJob, request: UpdateJobRequest, response: UpdateJobResponse, idempotent: true };
-const pinClock: CallShape = { method: CommandsService.pinClock, request: PinClockRequest, response: PinClockResponse, idempotent: true };
-const advanceClock: CallShape = { method: CommandsService.advanceClock, request: AdvanceClockRequest, response: AdvanceClockResponse, idempotent: false };
-const resetClock: CallShape = { method: CommandsService.resetClock, request: ResetClockRequest, response: ResetClockResponse, idempotent: true };
-const enqueueJob: CallShape = { method: JobsService.enqueueJob, request: EnqueueJobRequest, response: EnqueueJobResponse, idempotent: 'byRequestId' };
-const enqueueJobs: CallShape = { method: JobsService.enqueueJobs, request: EnqueueJobsRequest, response: EnqueueJobsResponse, idempotent: 'byRequestId', batch: 'items' };
-const getResult: CallShape = { method: JobsService.getResult, request: GetResultRequest, response: GetResultResponse, idempotent: true, wait: { wireName: 'waitMs', defaultMs: 15000 } };
-const setJobLimit: CallShape = { method: LimitsService.setJobLimit, request: SetJobLimitRequest, response: SetJobLimitResponse, idempotent: true };
-const removeJobLimit: CallShape = { method: LimitsService.removeJobLimit, request: RemoveJobLimitRequest, response: RemoveJobLimitResponse, idempotent: true };
-const listJobLimits: CallShape = { method: LimitsService.listJobLimits, request: ListJobLimitsRequest, response: ListJobLimitsResponse, idempotent: true };
-const reportProgress: CallShape = { method: ProgressService.reportProgress, request: ReportProgressRequest, response: ReportProgressResponse, idempotent: false };
-const searchDecisionDefinitions: CallShape = { method: ResourcesService.searchDecisionDefinitions, request: SearchDecisionDefinitionsRequest, response: SearchDecisionDefinitionsResponse, idempotent: true };
-const searchDecisionRequirements: CallShape = { method: ResourcesService.searchDecisionRequirements, request: SearchDecisionRequirementsRequest, response: SearchDecisionRequirementsResponse, idempotent: true };
-const searchForms: CallShape = { method: ResourcesService.searchForms, request: SearchFormsRequest, response: SearchFormsResponse, idempotent: true };
-const searchResources: CallShape = { method: ResourcesService.searchResources, request: SearchResourcesRequest, response: SearchResourcesResponse, idempotent: true };
-const getResourceContent: CallShape = { method: ResourcesService.getResourceContent, request: GetResourceContentRequest, response: GetResourceContentResponse, idempotent: true };
-const getStartProcessForm: CallShape = { method: ResourcesService.getStartProcessForm, request: GetStartProcessFormRequest, response: GetStartProcessFormResponse, idempotent: true };
-const getRun: CallShape = { method: RunsService.getRun, request: GetRunRequest, response: GetRunResponse, idempotent: true };
-const cancelRun: CallShape = { method: RunsService.cancelRun, request: CancelRunRequest, response: CancelRunResponse, idempotent: false };
-const retryRun: CallShape = { method: RunsService.retryRun, request: RetryRunRequest, response: RetryRunResponse, idempotent: false };
-const listRuns: CallShape = { method: RunsService.listRuns, request: ListRunsRequest, response: ListRunsResponse, idempotent: true };
-const countRuns: CallShape = { method: RunsService.countRuns, request: CountRunsRequest, response: CountRunsResponse, idempotent: true };
-const cancelRuns: CallShape = { method: RunsService.cancelRuns, request: CancelRunsRequest, response: CancelRunsResponse, idempotent: false };
-const retryRuns: CallShape = { method: RunsService.retryRuns, request: RetryRunsRequest, response: RetryRunsResponse, idempotent: false };
-const sendToRun: CallShape = { method: RunsService.sendToRun, request: SendToRunRequest, response: SendToRunResponse, idempotent: 'byRequestId' };
-const setSchedule: CallShape = { method: SchedulesService.setSchedule, request: SetScheduleRequest, response: SetScheduleResponse, idempotent: true };
-const getSchedule: CallShape = { method: SchedulesService.getSchedule, request: GetScheduleRequest, response: GetScheduleResponse, idempotent: true };
-const listSchedules: CallShape = { method: SchedulesService.listSchedules, request: ListSchedulesRequest, response: ListSchedulesResponse, idempotent: true };
-const pauseSchedule: CallShape = { method: SchedulesService.pauseSchedule, request: PauseScheduleRequest, response: PauseScheduleResponse, idempotent: true };
-const resumeSchedule: CallShape = { method: SchedulesService.resumeSchedule, request: ResumeScheduleRequest, response: ResumeScheduleResponse, idempotent: true };
-const runSchedule: CallShape = { method: SchedulesService.runSchedule, request: RunScheduleRequest, response: RunScheduleResponse, idempotent: 'byRequestId' };
-const backfillSchedule: CallShape = { method: SchedulesService.backfillSchedule, request: BackfillScheduleRequest, response: BackfillScheduleResponse, idempotent: true };
-const removeSchedule: CallShape = { method: SchedulesService.removeSchedule, request: RemoveScheduleRequest, response: RemoveScheduleResponse, idempotent: true };
-const searchProcessInstances: CallShape = { method: SearchesService.searchProcessInstances, request: SearchProcessInstancesRequest, response: SearchProcessInstancesResponse, idempotent: true };
-const getProcessInstance: CallShape = { method: SearchesService.getProcessInstance, request: GetProcessInstanceRequest, response: GetProcessInstanceResponse, idempotent: true };
-const searchElementInstances: CallShape = { method: SearchesService.searchElementInstances, request: SearchElementInstancesRequest, response: SearchElementInstancesResponse, idempotent: true };
-const getVariables: CallShape = { method: SearchesService.getVariables, request: GetVariablesRequest, response: GetVariablesResponse, idempotent: true };
-const searchIncidents: CallShape = { method: SearchesService.searchIncidents, request: SearchIncidentsRequest, response: SearchIncidentsResponse, idempotent: true };
-const searchJobs: CallShape = { method: SearchesService.searchJobs, request: SearchJobsRequest, response: SearchJobsResponse, idempotent: true };
-const searchJobProgress: CallShape = { method: SearchesService.searchJobProgress, request: SearchJobProgressRequest, response: SearchJobProgressResponse, idempotent: true };
-const searchJobLogs: CallShape = { method: SearchesService.searchJobLogs, request: SearchJobLogsRequest, response: SearchJobLogsResponse, idempotent: true };
-const searchJournalEntries: CallShape = { method: SearchesService.searchJournalEntries, request: SearchJournalEntriesRequest, response: SearchJournalEntriesResponse, idempotent: true };
-const searchUserTasks: CallShape = { method: SearchesService.searchUserTasks, request: SearchUserTasksRequest, response: SearchUserTasksResponse, idempotent: true };
-const getUserTask: CallShape = { method: SearchesService.getUserTask, request: GetUserTaskRequest, response: GetUserTaskResponse, idempotent: true };
-const searchProcessDefinitions: CallShape = { method: SearchesService.searchProcessDefinitions, request: SearchProcessDefinitionsRequest, response: SearchProcessDefinitionsResponse, idempotent: true };
-const searchVariables: CallShape = { method: SearchesService.searchVariables, request: SearchVariablesRequest, response: SearchVariablesResponse, idempotent: true };
-const evaluateExpression: CallShape = { method: SearchesService.evaluateExpression, request: EvaluateExpressionRequest, response: EvaluateExpressionResponse, idempotent: true };
-const searchSequenceFlows: CallShape = { method: SearchesService.searchSequenceFlows, request: SearchSequenceFlowsRequest, response: SearchSequenceFlowsResponse, idempotent: true };
-const getProcessInstanceCallHierarchy: CallShape = { method: SearchesService.getProcessInstanceCallHierarchy, request: GetProcessInstanceCallHierarchyRequest, response: GetProcessInstanceCallHierarchyResponse, idempotent: true };
-const searchMessages: CallShape = { method: SearchesService.searchMessages, request: SearchMessagesRequest, response: SearchMessagesResponse, idempotent: true };
-const searchMessageSubscriptions: CallShape = { method: SearchesService.searchMessageSubscriptions, request: SearchMessageSubscriptionsRequest, response: SearchMessageSubscriptionsResponse, idempotent: true };
-const searchCorrelatedMessageSubscriptions: CallShape = { method: SearchesService.searchCorrelatedMessageSubscriptions, request: SearchCorrelatedMessageSubscriptionsRequest, response: SearchCorrelatedMessageSubscriptionsResponse, idempotent: true };
-const searchTimers: CallShape = { method: SearchesService.searchTimers, request: SearchTimersRequest, response: SearchTimersResponse, idempotent: true };
-const searchDecisionInstances: CallShape = { method: SearchesService.searchDecisionInstances, request: SearchDecisionInstancesRequest, response: SearchDecisionInstancesResponse, idempotent: true };
-const countProcessInstances: CallShape = { method: StatisticsService.countProcessInstances, request: CountProcessInstancesRequest, response: CountProcessInstancesResponse, idempotent: true };
-const countElementInstances: CallShape = { method: StatisticsService.countElementInstances, request: CountElementInstancesRequest, response: CountElementInstancesResponse, idempotent: true };
-const countIncidents: CallShape = { method: StatisticsService.countIncidents, request: CountIncidentsRequest, response: CountIncidentsResponse, idempotent: true };
-const countMessageSubscriptions: CallShape = { method: StatisticsService.countMessageSubscriptions, request: CountMessageSubscriptionsRequest, response: CountMessageSubscriptionsResponse, idempotent: true };
-const countOpenJobs: CallShape = { method: StatisticsService.countOpenJobs, request: CountOpenJobsRequest, response: CountOpenJobsResponse, idempotent: true };
-const countJobEvents: CallShape = { method: StatisticsService.countJobEvents, request: CountJobEventsRequest, response: CountJobEventsResponse, idempotent: true };
-const countOverTime: CallShape = { method: StatisticsService.countOverTime, request: CountOverTimeRequest, response: CountOverTimeResponse, idempotent: true };
-const suspendProcessInstance: CallShape = { method: SuspensionsService.suspendProcessInstance, request: SuspendProcessInstanceRequest, response: SuspendProcessInstanceResponse, idempotent: false };
-const resumeProcessInstance: CallShape = { method: SuspensionsService.resumeProcessInstance, request: ResumeProcessInstanceRequest, response: ResumeProcessInstanceResponse, idempotent: false };
-const suspendProcess: CallShape = { method: SuspensionsService.suspendProcess, request: SuspendProcessRequest, response: SuspendProcessResponse, idempotent: true };
-const resumeProcess: CallShape = { method: SuspensionsService.resumeProcess, request: ResumeProcessRequest, response: ResumeProcessResponse, idempotent: true };
-const suspendJobType: CallShape = { method: SuspensionsService.suspendJobType, request: SuspendJobTypeRequest, response: SuspendJobTypeResponse, idempotent: true };
-const resumeJobType: CallShape = { method: SuspensionsService.resumeJobType, request: ResumeJobTypeRequest, response: ResumeJobTypeResponse, idempotent: true };
-const listSuspensions: CallShape = { method: SuspensionsService.listSuspensions, request: ListSuspensionsRequest, response: ListSuspensionsResponse, idempotent: true };
-const listWorkers: CallShape = { method: WorkersService.listWorkers, request: ListWorkersRequest, response: ListWorkersResponse, idempotent: true };
-const getJobBacklog: CallShape = { method: WorkersService.getJobBacklog, request: GetJobBacklogRequest, response: GetJobBacklogResponse, idempotent: true };
-const listJobDeliveries: CallShape = { method: WorkersService.listJobDeliveries, request: ListJobDeliveriesRequest, response: ListJobDeliveriesResponse, idempotent: true };
+const call = <Request, Response extends object>(shape: CallShape<Request, Response>) => shape;
+
+export const CALLS = {
+  cancelProcessInstance: call({ method: GatewayService.cancelProcessInstance, request: CancelProcessInstanceRequest, response: CancelProcessInstanceResponse, idempotent: true, hasTrailer: true }),
+  completeJob: call({ method: GatewayService.completeJob, request: CompleteJobRequest, response: CompleteJobResponse, idempotent: true, hasTrailer: true }),
+  createProcessInstance: call({ method: GatewayService.createProcessInstance, request: CreateProcessInstanceRequest, response: CreateProcessInstanceResponse, idempotent: false, hasTrailer: true }),
+  createProcessInstanceWithResult: call({ method: GatewayService.createProcessInstanceWithResult, request: CreateProcessInstanceWithResultRequest, response: CreateProcessInstanceWithResultResponse, idempotent: false, wait: { wireName: 'requestTimeout', defaultMs: 15000 }, hasTrailer: true }),
+  evaluateDecision: call({ method: GatewayService.evaluateDecision, request: EvaluateDecisionRequest, response: EvaluateDecisionResponse, idempotent: true, hasTrailer: true }),
+  evaluateConditional: call({ method: GatewayService.evaluateConditional, request: EvaluateConditionalRequest, response: EvaluateConditionalResponse, idempotent: false, hasTrailer: true }),
+  deployResource: call({ method: GatewayService.deployResource, request: DeployResourceRequest, response: DeployResourceResponse, idempotent: true, hasTrailer: true }),
+  failJob: call({ method: GatewayService.failJob, request: FailJobRequest, response: FailJobResponse, idempotent: true, hasTrailer: true }),
+  throwError: call({ method: GatewayService.throwError, request: ThrowErrorRequest, response: ThrowErrorResponse, idempotent: true, hasTrailer: true }),
+  publishMessage: call({ method: GatewayService.publishMessage, request: PublishMessageRequest, response: PublishMessageResponse, idempotent: false, hasTrailer: true }),
+  resolveIncident: call({ method: GatewayService.resolveIncident, request: ResolveIncidentRequest, response: ResolveIncidentResponse, idempotent: true, hasTrailer: true }),
+  setVariables: call({ method: GatewayService.setVariables, request: SetVariablesRequest, response: SetVariablesResponse, idempotent: true, hasTrailer: true }),
+  topology: call({ method: GatewayService.topology, request: TopologyRequest, response: TopologyResponse, idempotent: true }),
+  updateJobRetries: call({ method: GatewayService.updateJobRetries, request: UpdateJobRetriesRequest, response: UpdateJobRetriesResponse, idempotent: true, hasTrailer: true }),
+  modifyProcessInstance: call({ method: GatewayService.modifyProcessInstance, request: ModifyProcessInstanceRequest, response: ModifyProcessInstanceResponse, idempotent: false, hasTrailer: true }),
+  migrateProcessInstance: call({ method: GatewayService.migrateProcessInstance, request: MigrateProcessInstanceRequest, response: MigrateProcessInstanceResponse, idempotent: true, hasTrailer: true }),
+  updateJobTimeout: call({ method: GatewayService.updateJobTimeout, request: UpdateJobTimeoutRequest, response: UpdateJobTimeoutResponse, idempotent: true, hasTrailer: true }),
+  deleteResource: call({ method: GatewayService.deleteResource, request: DeleteResourceRequest, response: DeleteResourceResponse, idempotent: true, hasTrailer: true }),
+  broadcastSignal: call({ method: GatewayService.broadcastSignal, request: BroadcastSignalRequest, response: BroadcastSignalResponse, idempotent: false, hasTrailer: true }),
+  saveCheckpoint: call({ method: AttemptsService.saveCheckpoint, request: SaveCheckpointRequest, response: SaveCheckpointResponse, idempotent: true, hasTrailer: true }),
+  handOverJob: call({ method: AttemptsService.handOverJob, request: HandOverJobRequest, response: HandOverJobResponse, idempotent: true, hasTrailer: true }),
+  createBatchOperation: call({ method: BatchOperationsService.createBatchOperation, request: CreateBatchOperationRequest, response: CreateBatchOperationResponse, idempotent: false }),
+  getBatchOperation: call({ method: BatchOperationsService.getBatchOperation, request: GetBatchOperationRequest, response: GetBatchOperationResponse, idempotent: true }),
+  cancelBatchOperation: call({ method: BatchOperationsService.cancelBatchOperation, request: CancelBatchOperationRequest, response: CancelBatchOperationResponse, idempotent: false }),
+  suspendBatchOperation: call({ method: BatchOperationsService.suspendBatchOperation, request: SuspendBatchOperationRequest, response: SuspendBatchOperationResponse, idempotent: false }),
+  resumeBatchOperation: call({ method: BatchOperationsService.resumeBatchOperation, request: ResumeBatchOperationRequest, response: ResumeBatchOperationResponse, idempotent: false }),
+  searchBatchOperations: call({ method: BatchOperationsService.searchBatchOperations, request: SearchBatchOperationsRequest, response: SearchBatchOperationsResponse, idempotent: true }),
+  searchBatchOperationItems: call({ method: BatchOperationsService.searchBatchOperationItems, request: SearchBatchOperationItemsRequest, response: SearchBatchOperationItemsResponse, idempotent: true }),
+  createProcessInstanceOnce: call({ method: CommandsService.createProcessInstance, request: CreateProcessInstanceOnceRequest, response: CreateProcessInstanceOnceResponse, idempotent: 'byRequestId', wait: { wireName: 'requestTimeoutMs', defaultMs: 15000 } }),
+  createProcessInstances: call({ method: CommandsService.createProcessInstances, request: CreateProcessInstancesRequest, response: CreateProcessInstancesResponse, idempotent: 'byRequestId', batch: 'items' }),
+  publishMessageOnce: call({ method: CommandsService.publishMessage, request: PublishMessageOnceRequest, response: PublishMessageOnceResponse, idempotent: 'byRequestId' }),
+  correlateMessage: call({ method: CommandsService.correlateMessage, request: CorrelateMessageRequest, response: CorrelateMessageResponse, idempotent: 'byRequestId' }),
+  completeUserTask: call({ method: CommandsService.completeUserTask, request: CompleteUserTaskRequest, response: CompleteUserTaskResponse, idempotent: true }),
+  assignUserTask: call({ method: CommandsService.assignUserTask, request: AssignUserTaskRequest, response: AssignUserTaskResponse, idempotent: true }),
+  claimUserTask: call({ method: CommandsService.claimUserTask, request: ClaimUserTaskRequest, response: ClaimUserTaskResponse, idempotent: true }),
+  updateUserTask: call({ method: CommandsService.updateUserTask, request: UpdateUserTaskRequest, response: UpdateUserTaskResponse, idempotent: true }),
+  evaluateConditionalOnce: call({ method: CommandsService.evaluateConditional, request: EvaluateConditionalOnceRequest, response: EvaluateConditionalOnceResponse, idempotent: 'byRequestId' }),
+  activateAdHocElements: call({ method: CommandsService.activateAdHocElements, request: ActivateAdHocElementsRequest, response: ActivateAdHocElementsResponse, idempotent: false }),
+  updateJob: call({ method: CommandsService.updateJob, request: UpdateJobRequest, response: UpdateJobResponse, idempotent: true }),
+  pinClock: call({ method: CommandsService.pinClock, request: PinClockRequest, response: PinClockResponse, idempotent: true }),
+  advanceClock: call({ method: CommandsService.advanceClock, request: AdvanceClockRequest, response: AdvanceClockResponse, idempotent: false }),
+  resetClock: call({ method: CommandsService.resetClock, request: ResetClockRequest, response: ResetClockResponse, idempotent: true }),
+  enqueueJob: call({ method: JobsService.enqueueJob, request: EnqueueJobRequest, response: EnqueueJobResponse, idempotent: 'byRequestId' }),
+  enqueueJobs: call({ method: JobsService.enqueueJobs, request: EnqueueJobsRequest, response: EnqueueJobsResponse, idempotent: 'byRequestId', batch: 'items' }),
+  getResult: call({ method: JobsService.getResult, request: GetResultRequest, response: GetResultResponse, idempotent: true, wait: { wireName: 'waitMs', defaultMs: 15000 } }),
+  setJobLimit: call({ method: LimitsService.setJobLimit, request: SetJobLimitRequest, response: SetJobLimitResponse, idempotent: true }),
+  removeJobLimit: call({ method: LimitsService.removeJobLimit, request: RemoveJobLimitRequest, response: RemoveJobLimitResponse, idempotent: true }),
+  listJobLimits: call({ method: LimitsService.listJobLimits, request: ListJobLimitsRequest, response: ListJobLimitsResponse, idempotent: true }),
+  reportProgress: call({ method: ProgressService.reportProgress, request: ReportProgressRequest, response: ReportProgressResponse, idempotent: false }),
+  searchDecisionDefinitions: call({ method: ResourcesService.searchDecisionDefinitions, request: SearchDecisionDefinitionsRequest, response: SearchDecisionDefinitionsResponse, idempotent: true }),
+  searchDecisionRequirements: call({ method: ResourcesService.searchDecisionRequirements, request: SearchDecisionRequirementsRequest, response: SearchDecisionRequirementsResponse, idempotent: true }),
+  searchForms: call({ method: ResourcesService.searchForms, request: SearchFormsRequest, response: SearchFormsResponse, idempotent: true }),
+  searchResources: call({ method: ResourcesService.searchResources, request: SearchResourcesRequest, response: SearchResourcesResponse, idempotent: true }),
+  getResourceContent: call({ method: ResourcesService.getResourceContent, request: GetResourceContentRequest, response: GetResourceContentResponse, idempotent: true }),
+  getStartProcessForm: call({ method: ResourcesService.getStartProcessForm, request: GetStartProcessFormRequest, response: GetStartProcessFormResponse, idempotent: true }),
+  getRun: call({ method: RunsService.getRun, request: GetRunRequest, response: GetRunResponse, idempotent: true }),
+  cancelRun: call({ method: RunsService.cancelRun, request: CancelRunRequest, response: CancelRunResponse, idempotent: false }),
+  retryRun: call({ method: RunsService.retryRun, request: RetryRunRequest, response: RetryRunResponse, idempotent: false }),
+  listRuns: call({ method: RunsService.listRuns, request: ListRunsRequest, response: ListRunsResponse, idempotent: true }),
+  countRuns: call({ method: RunsService.countRuns, request: CountRunsRequest, response: CountRunsResponse, idempotent: true }),
+  cancelRuns: call({ method: RunsService.cancelRuns, request: CancelRunsRequest, response: CancelRunsResponse, idempotent: false }),
+  retryRuns: call({ method: RunsService.retryRuns, request: RetryRunsRequest, response: RetryRunsResponse, idempotent: false }),
+  sendToRun: call({ method: RunsService.sendToRun, request: SendToRunRequest, response: SendToRunResponse, idempotent: 'byRequestId' }),
+  setSchedule: call({ method: SchedulesService.setSchedule, request: SetScheduleRequest, response: SetScheduleResponse, idempotent: true }),
+  getSchedule: call({ method: SchedulesService.getSchedule, request: GetScheduleRequest, response: GetScheduleResponse, idempotent: true }),
+  listSchedules: call({ method: SchedulesService.listSchedules, request: ListSchedulesRequest, response: ListSchedulesResponse, idempotent: true }),
+  pauseSchedule: call({ method: SchedulesService.pauseSchedule, request: PauseScheduleRequest, response: PauseScheduleResponse, idempotent: true }),
+  resumeSchedule: call({ method: SchedulesService.resumeSchedule, request: ResumeScheduleRequest, response: ResumeScheduleResponse, idempotent: true }),
+  runSchedule: call({ method: SchedulesService.runSchedule, request: RunScheduleRequest, response: RunScheduleResponse, idempotent: 'byRequestId' }),
+  backfillSchedule: call({ method: SchedulesService.backfillSchedule, request: BackfillScheduleRequest, response: BackfillScheduleResponse, idempotent: true }),
+  removeSchedule: call({ method: SchedulesService.removeSchedule, request: RemoveScheduleRequest, response: RemoveScheduleResponse, idempotent: true }),
+  searchProcessInstances: call({ method: SearchesService.searchProcessInstances, request: SearchProcessInstancesRequest, response: SearchProcessInstancesResponse, idempotent: true }),
+  getProcessInstance: call({ method: SearchesService.getProcessInstance, request: GetProcessInstanceRequest, response: GetProcessInstanceResponse, idempotent: true }),
+  searchElementInstances: call({ method: SearchesService.searchElementInstances, request: SearchElementInstancesRequest, response: SearchElementInstancesResponse, idempotent: true }),
+  getVariables: call({ method: SearchesService.getVariables, request: GetVariablesRequest, response: GetVariablesResponse, idempotent: true }),
+  searchIncidents: call({ method: SearchesService.searchIncidents, request: SearchIncidentsRequest, response: SearchIncidentsResponse, idempotent: true }),
+  searchJobs: call({ method: SearchesService.searchJobs, request: SearchJobsRequest, response: SearchJobsResponse, idempotent: true }),
+  searchJobProgress: call({ method: SearchesService.searchJobProgress, request: SearchJobProgressRequest, response: SearchJobProgressResponse, idempotent: true }),
+  searchJobLogs: call({ method: SearchesService.searchJobLogs, request: SearchJobLogsRequest, response: SearchJobLogsResponse, idempotent: true }),
+  searchJournalEntries: call({ method: SearchesService.searchJournalEntries, request: SearchJournalEntriesRequest, response: SearchJournalEntriesResponse, idempotent: true }),
+  searchUserTasks: call({ method: SearchesService.searchUserTasks, request: SearchUserTasksRequest, response: SearchUserTasksResponse, idempotent: true }),
+  getUserTask: call({ method: SearchesService.getUserTask, request: GetUserTaskRequest, response: GetUserTaskResponse, idempotent: true }),
+  searchProcessDefinitions: call({ method: SearchesService.searchProcessDefinitions, request: SearchProcessDefinitionsRequest, response: SearchProcessDefinitionsResponse, idempotent: true }),
+  searchVariables: call({ method: SearchesService.searchVariables, request: SearchVariablesRequest, response: SearchVariablesResponse, idempotent: true }),
+  evaluateExpression: call({ method: SearchesService.evaluateExpression, request: EvaluateExpressionRequest, response: EvaluateExpressionResponse, idempotent: true }),
+  searchSequenceFlows: call({ method: SearchesService.searchSequenceFlows, request: SearchSequenceFlowsRequest, response: SearchSequenceFlowsResponse, idempotent: true }),
+  getProcessInstanceCallHierarchy: call({ method: SearchesService.getProcessInstanceCallHierarchy, request: GetProcessInstanceCallHierarchyRequest, response: GetProcessInstanceCallHierarchyResponse, idempotent: true }),
+  searchMessages: call({ method: SearchesService.searchMessages, request: SearchMessagesRequest, response: SearchMessagesResponse, idempotent: true }),
+  searchMessageSubscriptions: call({ method: SearchesService.searchMessageSubscriptions, request: SearchMessageSubscriptionsRequest, response: SearchMessageSubscriptionsResponse, idempotent: true }),
+  searchCorrelatedMessageSubscriptions: call({ method: SearchesService.searchCorrelatedMessageSubscriptions, request: SearchCorrelatedMessageSubscriptionsRequest, response: SearchCorrelatedMessageSubscriptionsResponse, idempotent: true }),
+  searchTimers: call({ method: SearchesService.searchTimers, request: SearchTimersRequest, response: SearchTimersResponse, idempotent: true }),
+  searchDecisionInstances: call({ method: SearchesService.searchDecisionInstances, request: SearchDecisionInstancesRequest, response: SearchDecisionInstancesResponse, idempotent: true }),
+  countProcessInstances: call({ method: StatisticsService.countProcessInstances, request: CountProcessInstancesRequest, response: CountProcessInstancesResponse, idempotent: true }),
+  countElementInstances: call({ method: StatisticsService.countElementInstances, request: CountElementInstancesRequest, response: CountElementInstancesResponse, idempotent: true }),
+  countIncidents: call({ method: StatisticsService.countIncidents, request: CountIncidentsRequest, response: CountIncidentsResponse, idempotent: true }),
+  countMessageSubscriptions: call({ method: StatisticsService.countMessageSubscriptions, request: CountMessageSubscriptionsRequest, response: CountMessageSubscriptionsResponse, idempotent: true }),
+  countOpenJobs: call({ method: StatisticsService.countOpenJobs, request: CountOpenJobsRequest, response: CountOpenJobsResponse, idempotent: true }),
+  countJobEvents: call({ method: StatisticsService.countJobEvents, request: CountJobEventsRequest, response: CountJobEventsResponse, idempotent: true }),
+  countOverTime: call({ method: StatisticsService.countOverTime, request: CountOverTimeRequest, response: CountOverTimeResponse, idempotent: true }),
+  suspendProcessInstance: call({ method: SuspensionsService.suspendProcessInstance, request: SuspendProcessInstanceRequest, response: SuspendProcessInstanceResponse, idempotent: false }),
+  resumeProcessInstance: call({ method: SuspensionsService.resumeProcessInstance, request: ResumeProcessInstanceRequest, response: ResumeProcessInstanceResponse, idempotent: false }),
+  suspendProcess: call({ method: SuspensionsService.suspendProcess, request: SuspendProcessRequest, response: SuspendProcessResponse, idempotent: true }),
+  resumeProcess: call({ method: SuspensionsService.resumeProcess, request: ResumeProcessRequest, response: ResumeProcessResponse, idempotent: true }),
+  suspendJobType: call({ method: SuspensionsService.suspendJobType, request: SuspendJobTypeRequest, response: SuspendJobTypeResponse, idempotent: true }),
+  resumeJobType: call({ method: SuspensionsService.resumeJobType, request: ResumeJobTypeRequest, response: ResumeJobTypeResponse, idempotent: true }),
+  listSuspensions: call({ method: SuspensionsService.listSuspensions, request: ListSuspensionsRequest, response: ListSuspensionsResponse, idempotent: true }),
+  listWorkers: call({ method: WorkersService.listWorkers, request: ListWorkersRequest, response: ListWorkersResponse, idempotent: true }),
+  getJobBacklog: call({ method: WorkersService.getJobBacklog, request: GetJobBacklogRequest, response: GetJobBacklogResponse, idempotent: true }),
+  listJobDeliveries: call({ method: WorkersService.listJobDeliveries, request: ListJobDeliveriesRequest, response: ListJobDeliveriesResponse, idempotent: true }),
+};
 
 export function apiOver(send: Send): Api {
   return {
-    cancelProcessInstance: (request, options) => send(cancelProcessInstance, request, options),
-    completeJob: (request, options) => send(completeJob, request, options),
-    createProcessInstance: (request, options) => send(createProcessInstance, request, options),
-    createProcessInstanceWithResult: (request, options) => send(createProcessInstanceWithResult, request, options),
-    evaluateDecision: (request, options) => send(evaluateDecision, request, options),
-    evaluateConditional: (request, options) => send(evaluateConditional, request, options),
-    deployResource: (request, options) => send(deployResource, request, options),
-    failJob: (request, options) => send(failJob, request, options),
-    throwError: (request, options) => send(throwError, request, options),
-    publishMessage: (request, options) => send(publishMessage, request, options),
-    resolveIncident: (request, options) => send(resolveIncident, request, options),
-    setVariables: (request, options) => send(setVariables, request, options),
-    topology: (request, options) => send(topology, request, options),
-    updateJobRetries: (request, options) => send(updateJobRetries, request, options),
-    modifyProcessInstance: (request, options) => send(modifyProcessInstance, request, options),
-    migrateProcessInstance: (request, options) => send(migrateProcessInstance, request, options),
-    updateJobTimeout: (request, options) => send(updateJobTimeout, request, options),
-    deleteResource: (request, options) => send(deleteResource, request, options),
-    broadcastSignal: (request, options) => send(broadcastSignal, request, options),
-    saveCheckpoint: (request, options) => send(saveCheckpoint, request, options),
-    handOverJob: (request, options) => send(handOverJob, request, options),
-    createBatchOperation: (request, options) => send(createBatchOperation, request, options),
-    getBatchOperation: (request, options) => send(getBatchOperation, request, options),
-    cancelBatchOperation: (request, options) => send(cancelBatchOperation, request, options),
-    suspendBatchOperation: (request, options) => send(suspendBatchOperation, request, options),
-    resumeBatchOperation: (request, options) => send(resumeBatchOperation, request, options),
-    searchBatchOperations: (request, options) => send(searchBatchOperations, request, options),
-    searchBatchOperationsAll: (request, options) => itemsOf('items', request, (page) => send(searchBatchOperations, page, options)),
-    searchBatchOperationItems: (request, options) => send(searchBatchOperationItems, request, options),
-    searchBatchOperationItemsAll: (request, options) => itemsOf('items', request, (page) => send(searchBatchOperationItems, page, options)),
-    createProcessInstanceOnce: (request, options) => send(createProcessInstanceOnce, request, options),
-    createProcessInstances: (request, options) => send(createProcessInstances, request, options),
-    publishMessageOnce: (request, options) => send(publishMessageOnce, request, options),
-    correlateMessage: (request, options) => send(correlateMessage, request, options),
-    completeUserTask: (request, options) => send(completeUserTask, request, options),
-    assignUserTask: (request, options) => send(assignUserTask, request, options),
-    claimUserTask: (request, options) => send(claimUserTask, request, options),
-    updateUserTask: (request, options) => send(updateUserTask, request, options),
-    evaluateConditionalOnce: (request, options) => send(evaluateConditionalOnce, request, options),
-    activateAdHocElements: (request, options) => send(activateAdHocElements, request, options),
-    updateJob: (request, options) => send(updateJob, request, options),
-    pinClock: (request, options) => send(pinClock, request, options),
-    advanceClock: (request, options) => send(advanceClock, request, options),
-    resetClock: (request, options) => send(resetClock, request, options),
-    enqueueJob: (request, options) => send(enqueueJob, request, options),
-    enqueueJobs: (request, options) => send(enqueueJobs, request, options),
-    getResult: (request, options) => send(getResult, request, options),
-    setJobLimit: (request, options) => send(setJobLimit, request, options),
-    removeJobLimit: (request, options) => send(removeJobLimit, request, options),
-    listJobLimits: (request, options) => send(listJobLimits, request, options),
-    reportProgress: (request, options) => send(reportProgress, request, options),
-    searchDecisionDefinitions: (request, options) => send(searchDecisionDefinitions, request, options),
-    searchDecisionDefinitionsAll: (request, options) => itemsOf('items', request, (page) => send(searchDecisionDefinitions, page, options)),
-    searchDecisionRequirements: (request, options) => send(searchDecisionRequirements, request, options),
-    searchDecisionRequirementsAll: (request, options) => itemsOf('items', request, (page) => send(searchDecisionRequirements, page, options)),
-    searchForms: (request, options) => send(searchForms, request, options),
-    searchFormsAll: (request, options) => itemsOf('items', request, (page) => send(searchForms, page, options)),
-    searchResources: (request, options) => send(searchResources, request, options),
-    searchResourcesAll: (request, options) => itemsOf('items', request, (page) => send(searchResources, page, options)),
-    getResourceContent: (request, options) => send(getResourceContent, request, options),
-    getStartProcessForm: (request, options) => send(getStartProcessForm, request, options),
-    getRun: (request, options) => send(getRun, request, options),
-    cancelRun: (request, options) => send(cancelRun, request, options),
-    retryRun: (request, options) => send(retryRun, request, options),
-    listRuns: (request, options) => send(listRuns, request, options),
-    listRunsAll: (request, options) => itemsOf('runs', request, (page) => send(listRuns, page, options)),
-    countRuns: (request, options) => send(countRuns, request, options),
-    cancelRuns: (request, options) => send(cancelRuns, request, options),
-    retryRuns: (request, options) => send(retryRuns, request, options),
-    sendToRun: (request, options) => send(sendToRun, request, options),
-    setSchedule: (request, options) => send(setSchedule, request, options),
-    getSchedule: (request, options) => send(getSchedule, request, options),
-    listSchedules: (request, options) => send(listSchedules, request, options),
-    listSchedulesAll: (request, options) => itemsOf('schedules', request, (page) => send(listSchedules, page, options)),
-    pauseSchedule: (request, options) => send(pauseSchedule, request, options),
-    resumeSchedule: (request, options) => send(resumeSchedule, request, options),
-    runSchedule: (request, options) => send(runSchedule, request, options),
-    backfillSchedule: (request, options) => send(backfillSchedule, request, options),
-    removeSchedule: (request, options) => send(removeSchedule, request, options),
-    searchProcessInstances: (request, options) => send(searchProcessInstances, request, options),
-    searchProcessInstancesAll: (request, options) => itemsOf('items', request, (page) => send(searchProcessInstances, page, options)),
-    getProcessInstance: (request, options) => send(getProcessInstance, request, options),
-    searchElementInstances: (request, options) => send(searchElementInstances, request, options),
-    searchElementInstancesAll: (request, options) => itemsOf('items', request, (page) => send(searchElementInstances, page, options)),
-    getVariables: (request, options) => send(getVariables, request, options),
-    searchIncidents: (request, options) => send(searchIncidents, request, options),
-    searchIncidentsAll: (request, options) => itemsOf('items', request, (page) => send(searchIncidents, page, options)),
-    searchJobs: (request, options) => send(searchJobs, request, options),
-    searchJobsAll: (request, options) => itemsOf('items', request, (page) => send(searchJobs, page, options)),
-    searchJobProgress: (request, options) => send(searchJobProgress, request, options),
-    searchJobProgressAll: (request, options) => itemsOf('items', request, (page) => send(searchJobProgress, page, options)),
-    searchJobLogs: (request, options) => send(searchJobLogs, request, options),
-    searchJobLogsAll: (request, options) => itemsOf('items', request, (page) => send(searchJobLogs, page, options)),
-    searchJournalEntries: (request, options) => send(searchJournalEntries, request, options),
-    searchJournalEntriesAll: (request, options) => itemsOf('items', request, (page) => send(searchJournalEntries, page, options)),
-    searchUserTasks: (request, options) => send(searchUserTasks, request, options),
-    searchUserTasksAll: (request, options) => itemsOf('items', request, (page) => send(searchUserTasks, page, options)),
-    getUserTask: (request, options) => send(getUserTask, request, options),
-    searchProcessDefinitions: (request, options) => send(searchProcessDefinitions, request, options),
-    searchProcessDefinitionsAll: (request, options) => itemsOf('items', request, (page) => send(searchProcessDefinitions, page, options)),
-    searchVariables: (request, options) => send(searchVariables, request, options),
-    searchVariablesAll: (request, options) => itemsOf('items', request, (page) => send(searchVariables, page, options)),
-    evaluateExpression: (request, options) => send(evaluateExpression, request, options),
-    searchSequenceFlows: (request, options) => send(searchSequenceFlows, request, options),
-    searchSequenceFlowsAll: (request, options) => itemsOf('items', request, (page) => send(searchSequenceFlows, page, options)),
-    getProcessInstanceCallHierarchy: (request, options) => send(getProcessInstanceCallHierarchy, request, options),
-    searchMessages: (request, options) => send(searchMessages, request, options),
-    searchMessagesAll: (request, options) => itemsOf('items', request, (page) => send(searchMessages, page, options)),
-    searchMessageSubscriptions: (request, options) => send(searchMessageSubscriptions, request, options),
-    searchMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(searchMessageSubscriptions, page, options)),
-    searchCorrelatedMessageSubscriptions: (request, options) => send(searchCorrelatedMessageSubscriptions, request, options),
-    searchCorrelatedMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(searchCorrelatedMessageSubscriptions, page, options)),
-    searchTimers: (request, options) => send(searchTimers, request, options),
-    searchTimersAll: (request, options) => itemsOf('items', request, (page) => send(searchTimers, page, options)),
-    searchDecisionInstances: (request, options) => send(searchDecisionInstances, request, options),
-    searchDecisionInstancesAll: (request, options) => itemsOf('items', request, (page) => send(searchDecisionInstances, page, options)),
-    countProcessInstances: (request, options) => send(countProcessInstances, request, options),
-    countProcessInstancesAll: (request, options) => itemsOf('items', request, (page) => send(countProcessInstances, page, options)),
-    countElementInstances: (request, options) => send(countElementInstances, request, options),
-    countElementInstancesAll: (request, options) => itemsOf('items', request, (page) => send(countElementInstances, page, options)),
-    countIncidents: (request, options) => send(countIncidents, request, options),
-    countIncidentsAll: (request, options) => itemsOf('items', request, (page) => send(countIncidents, page, options)),
-    countMessageSubscriptions: (request, options) => send(countMessageSubscriptions, request, options),
-    countMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(countMessageSubscriptions, page, options)),
-    countOpenJobs: (request, options) => send(countOpenJobs, request, options),
-    countOpenJobsAll: (request, options) => itemsOf('items', request, (page) => send(countOpenJobs, page, options)),
-    countJobEvents: (request, options) => send(countJobEvents, request, options),
-    countJobEventsAll: (request, options) => itemsOf('items', request, (page) => send(countJobEvents, page, options)),
-    countOverTime: (request, options) => send(countOverTime, request, options),
-    countOverTimeAll: (request, options) => itemsOf('items', request, (page) => send(countOverTime, page, options)),
-    suspendProcessInstance: (request, options) => send(suspendProcessInstance, request, options),
-    resumeProcessInstance: (request, options) => send(resumeProcessInstance, request, options),
-    suspendProcess: (request, options) => send(suspendProcess, request, options),
-    resumeProcess: (request, options) => send(resumeProcess, request, options),
-    suspendJobType: (request, options) => send(suspendJobType, request, options),
-    resumeJobType: (request, options) => send(resumeJobType, request, options),
-    listSuspensions: (request, options) => send(listSuspensions, request, options),
-    listWorkers: (request, options) => send(listWorkers, request, options),
-    getJobBacklog: (request, options) => send(getJobBacklog, request, options),
-    listJobDeliveries: (request, options) => send(listJobDeliveries, request, options),
+    cancelProcessInstance: (request, options) => send(CALLS.cancelProcessInstance, request, options),
+    completeJob: (request, options) => send(CALLS.completeJob, request, options),
+    createProcessInstance: (request, options) => send(CALLS.createProcessInstance, request, options),
+    createProcessInstanceWithResult: (request, options) => send(CALLS.createProcessInstanceWithResult, request, options),
+    evaluateDecision: (request, options) => send(CALLS.evaluateDecision, request, options),
+    evaluateConditional: (request, options) => send(CALLS.evaluateConditional, request, options),
+    deployResource: (request, options) => send(CALLS.deployResource, request, options),
+    failJob: (request, options) => send(CALLS.failJob, request, options),
+    throwError: (request, options) => send(CALLS.throwError, request, options),
+    publishMessage: (request, options) => send(CALLS.publishMessage, request, options),
+    resolveIncident: (request, options) => send(CALLS.resolveIncident, request, options),
+    setVariables: (request, options) => send(CALLS.setVariables, request, options),
+    topology: (request, options) => send(CALLS.topology, request, options),
+    updateJobRetries: (request, options) => send(CALLS.updateJobRetries, request, options),
+    modifyProcessInstance: (request, options) => send(CALLS.modifyProcessInstance, request, options),
+    migrateProcessInstance: (request, options) => send(CALLS.migrateProcessInstance, request, options),
+    updateJobTimeout: (request, options) => send(CALLS.updateJobTimeout, request, options),
+    deleteResource: (request, options) => send(CALLS.deleteResource, request, options),
+    broadcastSignal: (request, options) => send(CALLS.broadcastSignal, request, options),
+    saveCheckpoint: (request, options) => send(CALLS.saveCheckpoint, request, options),
+    handOverJob: (request, options) => send(CALLS.handOverJob, request, options),
+    createBatchOperation: (request, options) => send(CALLS.createBatchOperation, request, options),
+    getBatchOperation: (request, options) => send(CALLS.getBatchOperation, request, options),
+    cancelBatchOperation: (request, options) => send(CALLS.cancelBatchOperation, request, options),
+    suspendBatchOperation: (request, options) => send(CALLS.suspendBatchOperation, request, options),
+    resumeBatchOperation: (request, options) => send(CALLS.resumeBatchOperation, request, options),
+    searchBatchOperations: (request, options) => send(CALLS.searchBatchOperations, request, options),
+    searchBatchOperationsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchBatchOperations, page, options)),
+    searchBatchOperationItems: (request, options) => send(CALLS.searchBatchOperationItems, request, options),
+    searchBatchOperationItemsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchBatchOperationItems, page, options)),
+    createProcessInstanceOnce: (request, options) => send(CALLS.createProcessInstanceOnce, request, options),
+    createProcessInstances: (request, options) => send(CALLS.createProcessInstances, request, options),
+    publishMessageOnce: (request, options) => send(CALLS.publishMessageOnce, request, options),
+    correlateMessage: (request, options) => send(CALLS.correlateMessage, request, options),
+    completeUserTask: (request, options) => send(CALLS.completeUserTask, request, options),
+    assignUserTask: (request, options) => send(CALLS.assignUserTask, request, options),
+    claimUserTask: (request, options) => send(CALLS.claimUserTask, request, options),
+    updateUserTask: (request, options) => send(CALLS.updateUserTask, request, options),
+    evaluateConditionalOnce: (request, options) => send(CALLS.evaluateConditionalOnce, request, options),
+    activateAdHocElements: (request, options) => send(CALLS.activateAdHocElements, request, options),
+    updateJob: (request, options) => send(CALLS.updateJob, request, options),
+    pinClock: (request, options) => send(CALLS.pinClock, request, options),
+    advanceClock: (request, options) => send(CALLS.advanceClock, request, options),
+    resetClock: (request, options) => send(CALLS.resetClock, request, options),
+    enqueueJob: (request, options) => send(CALLS.enqueueJob, request, options),
+    enqueueJobs: (request, options) => send(CALLS.enqueueJobs, request, options),
+    getResult: (request, options) => send(CALLS.getResult, request, options),
+    setJobLimit: (request, options) => send(CALLS.setJobLimit, request, options),
+    removeJobLimit: (request, options) => send(CALLS.removeJobLimit, request, options),
+    listJobLimits: (request, options) => send(CALLS.listJobLimits, request, options),
+    reportProgress: (request, options) => send(CALLS.reportProgress, request, options),
+    searchDecisionDefinitions: (request, options) => send(CALLS.searchDecisionDefinitions, request, options),
+    searchDecisionDefinitionsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchDecisionDefinitions, page, options)),
+    searchDecisionRequirements: (request, options) => send(CALLS.searchDecisionRequirements, request, options),
+    searchDecisionRequirementsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchDecisionRequirements, page, options)),
+    searchForms: (request, options) => send(CALLS.searchForms, request, options),
+    searchFormsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchForms, page, options)),
+    searchResources: (request, options) => send(CALLS.searchResources, request, options),
+    searchResourcesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchResources, page, options)),
+    getResourceContent: (request, options) => send(CALLS.getResourceContent, request, options),
+    getStartProcessForm: (request, options) => send(CALLS.getStartProcessForm, request, options),
+    getRun: (request, options) => send(CALLS.getRun, request, options),
+    cancelRun: (request, options) => send(CALLS.cancelRun, request, options),
+    retryRun: (request, options) => send(CALLS.retryRun, request, options),
+    listRuns: (request, options) => send(CALLS.listRuns, request, options),
+    listRunsAll: (request, options) => itemsOf('runs', request, (page) => send(CALLS.listRuns, page, options)),
+    countRuns: (request, options) => send(CALLS.countRuns, request, options),
+    cancelRuns: (request, options) => send(CALLS.cancelRuns, request, options),
+    retryRuns: (request, options) => send(CALLS.retryRuns, request, options),
+    sendToRun: (request, options) => send(CALLS.sendToRun, request, options),
+    setSchedule: (request, options) => send(CALLS.setSchedule, request, options),
+    getSchedule: (request, options) => send(CALLS.getSchedule, request, options),
+    listSchedules: (request, options) => send(CALLS.listSchedules, request, options),
+    listSchedulesAll: (request, options) => itemsOf('schedules', request, (page) => send(CALLS.listSchedules, page, options)),
+    pauseSchedule: (request, options) => send(CALLS.pauseSchedule, request, options),
+    resumeSchedule: (request, options) => send(CALLS.resumeSchedule, request, options),
+    runSchedule: (request, options) => send(CALLS.runSchedule, request, options),
+    backfillSchedule: (request, options) => send(CALLS.backfillSchedule, request, options),
+    removeSchedule: (request, options) => send(CALLS.removeSchedule, request, options),
+    searchProcessInstances: (request, options) => send(CALLS.searchProcessInstances, request, options),
+    searchProcessInstancesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchProcessInstances, page, options)),
+    getProcessInstance: (request, options) => send(CALLS.getProcessInstance, request, options),
+    searchElementInstances: (request, options) => send(CALLS.searchElementInstances, request, options),
+    searchElementInstancesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchElementInstances, page, options)),
+    getVariables: (request, options) => send(CALLS.getVariables, request, options),
+    searchIncidents: (request, options) => send(CALLS.searchIncidents, request, options),
+    searchIncidentsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchIncidents, page, options)),
+    searchJobs: (request, options) => send(CALLS.searchJobs, request, options),
+    searchJobsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchJobs, page, options)),
+    searchJobProgress: (request, options) => send(CALLS.searchJobProgress, request, options),
+    searchJobProgressAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchJobProgress, page, options)),
+    searchJobLogs: (request, options) => send(CALLS.searchJobLogs, request, options),
+    searchJobLogsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchJobLogs, page, options)),
+    searchJournalEntries: (request, options) => send(CALLS.searchJournalEntries, request, options),
+    searchJournalEntriesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchJournalEntries, page, options)),
+    searchUserTasks: (request, options) => send(CALLS.searchUserTasks, request, options),
+    searchUserTasksAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchUserTasks, page, options)),
+    getUserTask: (request, options) => send(CALLS.getUserTask, request, options),
+    searchProcessDefinitions: (request, options) => send(CALLS.searchProcessDefinitions, request, options),
+    searchProcessDefinitionsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchProcessDefinitions, page, options)),
+    searchVariables: (request, options) => send(CALLS.searchVariables, request, options),
+    searchVariablesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchVariables, page, options)),
+    evaluateExpression: (request, options) => send(CALLS.evaluateExpression, request, options),
+    searchSequenceFlows: (request, options) => send(CALLS.searchSequenceFlows, request, options),
+    searchSequenceFlowsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchSequenceFlows, page, options)),
+    getProcessInstanceCallHierarchy: (request, options) => send(CALLS.getProcessInstanceCallHierarchy, request, options),
+    searchMessages: (request, options) => send(CALLS.searchMessages, request, options),
+    searchMessagesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchMessages, page, options)),
+    searchMessageSubscriptions: (request, options) => send(CALLS.searchMessageSubscriptions, request, options),
+    searchMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchMessageSubscriptions, page, options)),
+    searchCorrelatedMessageSubscriptions: (request, options) => send(CALLS.searchCorrelatedMessageSubscriptions, request, options),
+    searchCorrelatedMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchCorrelatedMessageSubscriptions, page, options)),
+    searchTimers: (request, options) => send(CALLS.searchTimers, request, options),
+    searchTimersAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchTimers, page, options)),
+    searchDecisionInstances: (request, options) => send(CALLS.searchDecisionInstances, request, options),
+    searchDecisionInstancesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.searchDecisionInstances, page, options)),
+    countProcessInstances: (request, options) => send(CALLS.countProcessInstances, request, options),
+    countProcessInstancesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.countProcessInstances, page, options)),
+    countElementInstances: (request, options) => send(CALLS.countElementInstances, request, options),
+    countElementInstancesAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.countElementInstances, page, options)),
+    countIncidents: (request, options) => send(CALLS.countIncidents, request, options),
+    countIncidentsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.countIncidents, page, options)),
+    countMessageSubscriptions: (request, options) => send(CALLS.countMessageSubscriptions, request, options),
+    countMessageSubscriptionsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.countMessageSubscriptions, page, options)),
+    countOpenJobs: (request, options) => send(CALLS.countOpenJobs, request, options),
+    countOpenJobsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.countOpenJobs, page, options)),
+    countJobEvents: (request, options) => send(CALLS.countJobEvents, request, options),
+    countJobEventsAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.countJobEvents, page, options)),
+    countOverTime: (request, options) => send(CALLS.countOverTime, request, options),
+    countOverTimeAll: (request, options) => itemsOf('items', request, (page) => send(CALLS.countOverTime, page, options)),
+    suspendProcessInstance: (request, options) => send(CALLS.suspendProcessInstance, request, options),
+    resumeProcessInstance: (request, options) => send(CALLS.resumeProcessInstance, request, options),
+    suspendProcess: (request, options) => send(CALLS.suspendProcess, request, options),
+    resumeProcess: (request, options) => send(CALLS.resumeProcess, request, options),
+    suspendJobType: (request, options) => send(CALLS.suspendJobType, request, options),
+    resumeJobType: (request, options) => send(CALLS.resumeJobType, request, options),
+    listSuspensions: (request, options) => send(CALLS.listSuspensions, request, options),
+    listWorkers: (request, options) => send(CALLS.listWorkers, request, options),
+    getJobBacklog: (request, options) => send(CALLS.getJobBacklog, request, options),
+    listJobDeliveries: (request, options) => send(CALLS.listJobDeliveries, request, options),
   };
 }
