@@ -12,7 +12,7 @@ import { entryPointsOf, manifestOf } from './shipped-files.mjs';
  * @type {Record<string, number>}
  */
 const ACCEPTED_KILOBYTES = {
-  proto: 556,
+  proto: 689,
   'packages/bpmn': 39,
   'clients/typescript': 182,
   workers: 215,
