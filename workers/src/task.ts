@@ -17,6 +17,7 @@ import type { FailurePolicy } from './report.ts';
 import { dropsOtherVariables, fieldsOf } from './schema-fields.ts';
 import { pipelineKey } from './steps/handler-run.ts';
 import { StepRules } from './steps/step-rules.ts';
+import { withAttempts } from './task-attempts.ts';
 import type { Timing } from './timing.ts';
 import { createTokenBucket, type Rate, readRate } from './token-bucket.ts';
 
@@ -53,7 +54,14 @@ export interface TaskOptions<I = unknown, O = unknown> {
   readonly priority?: number;
   /** Jobs per time at most, such as '50/s' or '100/m per tenant': the others stay in the broker. */
   readonly rate?: string | Rate;
-  /** How failures without their own wishes are repeated. */
+  /** Attempts at most, the first one included. It can lower the job's own number, but not raise it. Default: the job's. */
+  readonly attempts?: number;
+  /**
+   * The wait after a failure. It doubles with `job.attempt` from `from` (default '1s') to `to` (default '1h'), with up to 25 % of jitter.
+   * If the job has a stored backoff, the longer wait applies. Zeebe does not count attempts, so there the wait does not grow.
+   */
+  readonly backoff?: { readonly from?: Duration; readonly to?: Duration };
+  /** A fixed or computed wait after a failure, unless `backoff` is set. */
   readonly retry?: FailurePolicy;
   /**
    * What happens when a job comes again while its handler runs: `join` lets it finish, `restart`
@@ -81,6 +89,8 @@ export const taskOptionNames: NamesOf<TaskOptions> = {
   share: true,
   priority: true,
   rate: true,
+  attempts: true,
+  backoff: true,
   retry: true,
   onDuplicate: true,
   tenants: true,
@@ -174,6 +184,7 @@ export function createTask(
   // The types were checked where the task was declared; from here on a handler is a function of a
   // job and a context.
   const run = handler as unknown as (job: Job, ctx: JobContext) => unknown;
+  const work = compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), pipelineKey in run);
   const terms = leaseTermsOf(options, defaults, interceptors);
   return {
     type,
@@ -198,7 +209,7 @@ export function createTask(
     stepRules: new StepRules(defaults.hasStrictSteps),
     hasCodec: codec !== undefined,
     onDuplicate: options.onDuplicate ?? 'join',
-    work: compose(interceptors, (job, ctx) => settle(run(job, ctx), ctx), pipelineKey in run),
+    work: withAttempts(work, type, options, timing),
     waiting,
   };
 }
@@ -250,6 +261,8 @@ function checkValues(type: string, { max, weight, share, priority, maxLostLeases
   checkNumber(`share ${task}`, share, 0);
   checkNumber(`priority ${task}`, priority);
   checkCount(`maxLostLeases ${task}`, maxLostLeases);
+  if (Object.hasOwn(retry, 'attempts') || ['from', 'to'].some((name) => Object.hasOwn(Object(retry.backoff), name)))
+    throw new RangeError(`Expected attempts and backoff: { from, to } directly in the options ${task}, but they are inside retry`);
   checkNames(`options of retry ${task}`, retry, retryNames);
   if (retry.backoff !== undefined && typeof retry.backoff !== 'function') durationMs(retry.backoff);
 }
