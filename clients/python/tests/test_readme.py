@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import ast
 import os
 import re
 import subprocess
 import sys
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
+from unittest.mock import ANY, Mock
 
 import pytest
 from conftest import NODE, ROOT
+
+from millrace import Worker
+from millrace.testing import run_handler
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -24,6 +29,15 @@ def program(part: str) -> str:
     """Return the program that contains a text."""
     (found,) = (one for one in PROGRAMS if part in one)
     return str(found)
+
+
+async def run_tab(heading: str, **names: Any) -> dict[str, Any]:
+    """Run the first program of a section, which the site shows as a tab, and return its names."""
+    text = README.split(f"# {heading}\n")[1].split("```python\n")[1].split("```")[0]
+    code = compile(text, "README.md", "exec", ast.PyCF_ALLOW_TOP_LEVEL_AWAIT, dont_inherit=True)
+    if coroutine := eval(code, names):
+        await coroutine
+    return names
 
 
 def test_every_program_can_be_compiled() -> None:
@@ -64,3 +78,25 @@ def test_the_tests_pass(tmp_path: Path) -> None:
         [*pytest_command, *options], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=False
     )
     assert "3 passed" in done.stdout, done.stdout
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_the_job_returns_its_receipt(broker: TestBroker) -> None:
+    client = broker.client
+    names = await run_tab("Jobs without a deployment", client=client, worker=Worker(client))
+    assert names["receipt"] == {"id": "mail-to-ada@example.com"}
+    assert len({run.key for run in names["runs"]}) == 2
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_the_schedule_is_set(broker: TestBroker, capsys: pytest.CaptureFixture[str]) -> None:
+    await run_tab("Schedules", client=broker.client)
+    assert ":30:00" in capsys.readouterr().out
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_the_steps_charge_once() -> None:
+    crm, bank = Mock(create=Mock(return_value="A-1")), Mock(charge=Mock(return_value=None))
+    names = await run_tab("Durable steps", crm=crm, bank=bank)
+    await run_handler(names["onboard"], {"user": "ada"}, on_wait=lambda *_: {})
+    bank.charge.assert_called_once_with("A-1", ANY)

@@ -1,0 +1,133 @@
+// Runs the examples of README.md that the site shows as tabs. test/house/site.test.ts keeps the copies equal.
+
+package main
+
+import (
+	"bufio"
+	"context"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/millracetest"
+	"millrace.dev/clients/go/worker"
+)
+
+type (
+	Mail     struct{ To string }
+	Sent     struct{ To string }
+	User     struct{ Address string }
+	Verified struct{}
+	fakeCRM  struct{}
+)
+
+var (
+	crm        fakeCRM
+	onboarding = millrace.JobDefinition[User, any]{Type: "onboard"}
+)
+
+func (fakeCRM) Create(context.Context, User, string) (string, error) { return "A-1", nil }
+
+func send(_ context.Context, mail Mail) (Sent, error) { return Sent(mail), nil }
+
+func newWorker(client *millrace.Client) *worker.Worker {
+	w := worker.New(client, worker.Options{StrictSteps: true})
+	handleMail(w)
+	worker.HandleJob(w, onboarding, onboard)
+	return w
+}
+
+var sendMail = millrace.JobDefinition[Mail, Sent]{Type: "send-mail", Options: millrace.JobOptions{Attempts: 8}}
+
+func handleMail(w *worker.Worker) {
+	worker.HandleJob(w, sendMail, func(ctx context.Context, job *worker.Job, mail Mail) (Sent, error) { return send(ctx, mail) })
+}
+
+func welcome(ctx context.Context, client *millrace.Client) (Sent, error) {
+	request := sendMail.Request(Mail{To: "ann@example.com"})
+	request.ID = "welcome-ann" // Set request.Delay to run the job later.
+	run, err := client.Enqueue(ctx, request)
+	if err != nil {
+		return Sent{}, err
+	}
+	return sendMail.Result(ctx, client, run.Key)
+}
+
+func onboard(ctx context.Context, job *worker.Job, user User) (any, error) {
+	account, err := worker.Step(ctx, "create", func(ctx context.Context, id string) (string, error) {
+		return crm.Create(ctx, user, id) // A step runs at least once: id is its idempotency key.
+	}, worker.StepAttempts(5))
+	if err != nil {
+		return nil, err
+	}
+	_, verified, err := worker.WaitFor[Verified](ctx, "verified", worker.Wait{CorrelationKey: account, Timeout: 72 * time.Hour})
+	if err == nil && !verified {
+		_, err = worker.Call(ctx, "remind", sendMail, Mail{To: user.Address})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return nil, worker.Sleep(ctx, "trial", 14*24*time.Hour)
+}
+
+func TestOnboarding(t *testing.T) {
+	broker := millracetest.InMemory(t)
+	broker.Serve(newWorker(broker.Client()))
+	run, err := onboarding.Enqueue(t.Context(), broker.Client(), User{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	broker.Advance(17 * 24 * time.Hour)
+	if _, err := onboarding.Result(t.Context(), broker.Client(), run.Key); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestJob(t *testing.T) {
+	broker := millracetest.InMemory(t)
+	broker.Serve(newWorker(broker.Client()))
+	if sent, err := welcome(t.Context(), broker.Client()); err != nil || sent.To != "ann@example.com" {
+		t.Fatal(sent, err)
+	}
+}
+
+func TestSchedule(t *testing.T) {
+	ctx, client := t.Context(), millracetest.Start(t).Client()
+	_, _, err := client.Schedules().Set(ctx, "ledger-acme", millrace.ScheduleSettings{
+		JobType: "export-ledger", Cron: "30 2 * * *", TimeZone: "Europe/Berlin", Variables: map[string]any{"customer": "acme"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if schedule, err := client.Schedules().Get(ctx, "ledger-acme"); err != nil || schedule.NextRunAt.UTC().Minute() != 30 {
+		t.Fatal(schedule, err)
+	}
+}
+
+// The program runs until a signal, so it gets a process of its own.
+func TestQuickStart(t *testing.T) {
+	if os.Getenv("IS_QUICK_START") != "" {
+		t.Chdir("../../testdata")
+		main()
+		return
+	}
+	program := exec.CommandContext(t.Context(), os.Args[0], "-test.run=TestQuickStart", "-test.timeout=2m")
+	program.Env = append(os.Environ(), "IS_QUICK_START=1", "MILLRACE_ADDRESS="+millracetest.Start(t).Address)
+	output, err := program.StderrPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := program.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = program.Wait() })
+	for lines := bufio.NewScanner(output); lines.Scan(); t.Log(lines.Text()) {
+		if strings.HasSuffix(lines.Text(), "the process has ended: {12} <nil>") {
+			return
+		}
+	}
+	t.Fatal("the program printed no receipt")
+}

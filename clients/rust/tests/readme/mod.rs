@@ -1,0 +1,77 @@
+//! Runs the other examples of README.md that the site shows as tabs.
+
+use std::time::Duration;
+
+use millrace::{Job, JobDefinition, JobError, NewSchedule, Overlap, Wait, Worker};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+const DAY: Duration = Duration::from_secs(86_400);
+const EXPORT: JobDefinition<Value, ()> = JobDefinition::new("export-ledger");
+const ONBOARD: JobDefinition<User, ()> = JobDefinition::new("onboard");
+const SEND_MAIL: JobDefinition<Mail, Sent> = JobDefinition::new("send-mail");
+
+#[derive(Serialize, Deserialize)]
+struct Mail {
+    to: String,
+}
+
+#[derive(Serialize, Deserialize)]
+struct User {
+    mail: String,
+}
+
+type Sent = Mail;
+type Payment = Value;
+
+mod crm {
+    pub(super) async fn create(_: &super::User, key: String) -> std::io::Result<String> {
+        Ok(key)
+    }
+}
+
+async fn send_mail(job: Job<Mail>) -> Result<Sent, JobError> {
+    Ok(Sent { to: job.variables.to.clone() })
+}
+
+async fn onboard(job: Job<User>) -> Result<(), JobError> {
+    let account: String = job.step("create", |step| async { Ok(crm::create(&job.variables, step.id).await?) }).await?;
+    let paid: Option<Payment> = job.wait_for("paid", Wait::key(&account).timeout(3 * DAY)).await;
+    if paid.is_none() {
+        job.call("remind", SEND_MAIL.job(&Mail { to: job.variables.mail.clone() })).await?; // Also call_process.
+    }
+    job.sleep("grace", 14 * DAY).await; // Also sleep_until.
+    Ok(())
+}
+
+#[tokio::test]
+async fn onboarding_ends_after_17_days() -> Result<(), Box<dyn std::error::Error>> {
+    let broker = millrace::testing::Broker::start().await;
+    let client = broker.client();
+    let worker = Worker::new(client.clone()).handle_job(ONBOARD, onboard).handle_job(SEND_MAIL, send_mail);
+    tokio::spawn(worker.run_until(std::future::pending()));
+
+    let run = client.enqueue(ONBOARD.job(&User { mail: "ann@example.com".into() })).await?;
+    broker.advance_when_idle(17 * DAY, &["onboard", "send-mail"]).await;
+    Ok(client.result_of(&run, Duration::from_secs(60)).await?)
+}
+
+#[tokio::test]
+async fn a_job_and_a_schedule() -> Result<(), Box<dyn std::error::Error>> {
+    let broker = millrace::testing::Broker::start().await;
+    let (client, mail, customer) = (broker.client(), Mail { to: "ann@example.com".into() }, json!({ "customer": "acme" }));
+    const SEND_MAIL: JobDefinition<Mail, Sent> = JobDefinition::new("send-mail").attempts(8);
+
+    let worker = Worker::new(client.clone()).handle_job(SEND_MAIL, send_mail);
+    tokio::spawn(worker.run_until(millrace::shutdown_signal()));
+
+    let run = client.enqueue(SEND_MAIL.job(&mail).id("welcome-ann")).await?;
+    let sent: Sent = client.result_of(&run, Duration::from_secs(60)).await?;
+    assert_eq!(sent.to, mail.to);
+
+    let ledger = NewSchedule::job("ledger-acme", EXPORT.job(&customer)).cron("30 2 * * *").time_zone("Europe/Berlin");
+    client.schedules().set(ledger.overlap(Overlap::Queue)).await?; // Also NewSchedule::process, every, missed and jitter.
+
+    assert!(!client.schedules().get("ledger-acme").await?.is_paused);
+    Ok(())
+}
