@@ -9,6 +9,7 @@ import { between, file, serviceTask } from '../../broker/src/core/model/testing/
 import { startInProcessBroker } from '../../broker/src/in-process.ts';
 import { apis } from '../../broker/src/shell/api/rest/api.ts';
 import { unsupportedOperations } from '../../broker/src/shell/api/rest/unsupported-operations.ts';
+import { code, table } from '../../tools/reference/markdown.ts';
 
 const GENERATED = '<!-- Generated: npx vitest run test/house/reference-pages.test.ts -u -->';
 
@@ -18,13 +19,6 @@ interface Metric {
   readonly help: string;
   readonly labels: readonly string[];
 }
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const line = (cells: readonly string[]): string => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
-  return [line(head), `|${head.map(() => '---').join('|')}|`, ...rows.map(line)].join('\n');
-}
-
-const code = (texts: readonly string[]): string => texts.map((text) => `\`${text}\``).join(', ');
 
 function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): [string, T[]][] {
   return [...new Set(items.map(keyOf))].sort().map((key) => [key, items.filter((item) => keyOf(item) === key)]);

@@ -2,7 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { findDeadAnchors, sidebarOf, withLanguageTabs } from '../../tools/site/pages.ts';
+import { callsReference } from '../../tools/reference/calls.ts';
+import { commandsReference } from '../../tools/reference/commands.ts';
+import { publicPackages } from '../../tools/scripts/shipped-files.mjs';
+import { findDeadAnchors, sidebarOf, withGenerated, withLanguageTabs } from '../../tools/site/pages.ts';
 import { top } from './source-file.ts';
 
 const read = (path: string): string => readFileSync(join(top, path), 'utf8');
@@ -19,6 +22,59 @@ test('the sidebar has every guide and reference page', () => {
 test.each(pages.filter((page) => /^In other languages: /m.test(read(page))))('%s has tabs for five languages', (page) => {
   const tabs = [...withLanguageTabs(page, read, slug).matchAll(/^```\w+ \[(\w+)\]$/gm)].map(([, title]) => title);
   expect([...new Set(tabs)]).toEqual(['TypeScript', 'Python', 'Go', 'Java', 'Rust']);
+});
+
+/** The tests that run the tabs of the compiled languages. Python's test_readme.py runs the README's own text. */
+const copies = {
+  go: ['internal/readme/quick_start_test.go', 'internal/readme/readme_test.go'],
+  java: ['Shop', 'ReadmeTest'].map((name) => `testing/src/test/java/dev/millrace/readme/${name}.java`),
+  rust: ['tests/quick_start.rs', 'tests/readme/mod.rs'],
+};
+
+test.each(Object.entries(copies))('each tab in %s is part of a test of that SDK', (language, files) => {
+  // Formatters indent and wrap the copies, and Java's has a note for the linter.
+  const squeezed = (code: string): string => code.replace(/^@SuppressWarnings.*|\s/gm, '');
+  const tested = squeezed(files.map((file) => read(`clients/${language}/${file}`)).join(''));
+  const tab = new RegExp(`^\`\`\`${language} \\[\\w+\\]\n(.*?)^\`\`\``, 'gms');
+  const tabs = pages.flatMap((page) => [...withLanguageTabs(page, read, slug).matchAll(tab)].map(([, code = '']) => code));
+  expect(tabs).not.toEqual([]);
+  expect(
+    tabs.filter((code) => !tested.includes(squeezed(code))),
+    `Copy the example into ${files.join(' or ')}`,
+  ).toEqual([]);
+});
+
+test('TypeDoc covers every public package', () => {
+  expect(JSON.parse(read('typedoc.json')).entryPoints).toEqual(publicPackages);
+});
+
+test('the page of commands has subcommands, aliases and flags', { timeout: 120_000 }, async () => {
+  const page = withGenerated(read('docs/reference/commands.md'), await commandsReference());
+  for (const part of ['## Jobs', '### millrace admin promote', 'Alias: `deploy`', '| `--backoff-from <']) expect(page).toContain(part);
+});
+
+test('the page of calls describes each type that it links to', { timeout: 120_000 }, () => {
+  const page = withGenerated(read('docs/reference/calls.md'), callsReference());
+  const linked = [...page.matchAll(/\[(\w+)\]\(#type-/g)].map(([, name]) => name);
+  expect(linked).toContain('RunState');
+  expect(linked.filter((name) => !page.includes(`# Type ${name}\n`))).toEqual([]);
+});
+
+test('only the pages on upgrading and the internals name feature levels or old releases', () => {
+  const sdks = ['typescript', 'python', 'go', 'java', 'rust'].map((language) => `clients/${language}/README.md`);
+  const forUsers = [...pages, ...sdks, 'README.md', 'docs/concepts.md', 'docs/errors.md'].filter(
+    (page) => !/upgrad|worker-protocol/.test(page),
+  );
+  const releases = [...read('CHANGELOG.md').matchAll(/^## .*?\b([\da-f]{7,8})\b/gm)].map(([, commit]) => commit);
+  const history = new RegExp(['\\blevel(\\]\\(\\S+\\))?\\s\\d\\b', '(earlier|older)\\srelease', ...releases].join('|'), 'gi');
+  expect(
+    forUsers.flatMap(
+      (page) =>
+        read(page)
+          .match(history)
+          ?.map((found) => `${page}: ${found}`) ?? [],
+    ),
+  ).toEqual([]);
 });
 
 test('a tab does not take its code from a later section', () => {

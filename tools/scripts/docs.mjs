@@ -3,11 +3,9 @@ import { join } from 'node:path';
 import { clearStamp, isFresh, leaveStamp } from './freshness.mjs';
 import { root, runStep } from './run.mjs';
 import { setUp } from './set-up.mjs';
-import { publicPackages } from './shipped-files.mjs';
 
 const site = join(root, 'tools', 'site');
 const manifests = ['tools/site/package.json', 'tools/site/package-lock.json'];
-const entryPoints = publicPackages.flatMap((folder) => ['--entryPoints', folder]);
 
 await setUp();
 const isBuilt =
@@ -15,7 +13,7 @@ const isBuilt =
   (await runStep('checking the configuration', ['node', 'node_modules/@typescript/native/bin/tsc', '-p', site])) &&
   // VitePress empties dist/docs, so it goes first.
   (await runStep('building the manual', ['node', 'node_modules/vitepress/bin/vitepress.js', 'build'], { cwd: site })) &&
-  (await runStep('building the API reference', ['node', 'node_modules/typedoc/bin/typedoc', ...entryPoints]));
+  (await runStep('building the API reference', ['node', 'node_modules/typedoc/bin/typedoc']));
 if (isBuilt) console.log('The site is in dist/docs. To read it, run: npm run docs:serve');
 else process.exitCode = 1;
 

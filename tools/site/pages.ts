@@ -47,6 +47,17 @@ export function withLanguageTabs(page: string, read: (path: string) => string, s
   });
 }
 
+/**
+ * Puts the generated part of a page in place of the note that readers on a git host see.
+ * @throws if the page has no such note
+ */
+export function withGenerated(text: string, generated: string | undefined): string {
+  if (generated === undefined) return text;
+  const note = /^> The site lists (?:.+\n)+/m;
+  if (!note.test(text)) throw new Error(`${text.split('\n', 1)[0]}: expected a note "> The site lists ..." where the generated part goes`);
+  return text.replace(note, () => `${generated}\n`);
+}
+
 /** Finds links to missing headings in rendered pages, given by their paths. VitePress checks only that a page exists. */
 export function findDeadAnchors(htmlByPath: ReadonlyMap<string, string>): string[] {
   return [...htmlByPath].flatMap(([page, html]) =>

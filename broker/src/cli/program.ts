@@ -25,6 +25,18 @@ type Options = Readonly<Record<string, string | string[] | boolean | undefined>>
 /** Runs one command line, given without the program's name. Resolves with the exit code. */
 export async function run(argv: readonly string[]): Promise<number> {
   const outcome = { code: EXIT.success as number };
+  const program = await defineProgram(argv, outcome);
+  for (const command of [program, ...program.commands, ...program.commands.flatMap(({ commands }) => commands)]) command.exitOverride();
+  try {
+    await program.parseAsync(argv[0] === 'help' && argv.length > 1 ? [...argv.slice(1), '--help'] : [...argv], { from: 'user' });
+    return outcome.code;
+  } catch (error) {
+    return exitCodeOf(error);
+  }
+}
+
+/** Defines the commands that this command line can need; all of them for an empty one. A command leaves its exit code in `outcome`. */
+export async function defineProgram(argv: readonly string[], outcome: { code: number }): Promise<Command> {
   const program = new Command('millrace')
     .description('Millrace: a BPMN broker that speaks the Zeebe protocol, and its command-line tools')
     .version(brokerVersion)
@@ -45,13 +57,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   addBench(program);
   addClients(program, outcome, await loadClientCommands(argv));
   groupHelp(program);
-  for (const command of [program, ...program.commands, ...program.commands.flatMap(({ commands }) => commands)]) command.exitOverride();
-  try {
-    await program.parseAsync(argv[0] === 'help' && argv.length > 1 ? [...argv.slice(1), '--help'] : [...argv], { from: 'user' });
-    return outcome.code;
-  } catch (error) {
-    return exitCodeOf(error);
-  }
+  return program;
 }
 
 /** The commands that call a gateway. */

@@ -1,10 +1,11 @@
 /** Configures the site. Its pages are adapted copies, so that the originals need no syntax that a git host cannot show. */
+import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, posix, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { slug } from 'github-slugger';
 import { defineConfig, type MarkdownRenderer } from 'vitepress';
-import { findDeadAnchors, sidebarOf, sitePath, withLanguageTabs } from '../pages.ts';
+import { findDeadAnchors, sidebarOf, sitePath, withGenerated, withLanguageTabs } from '../pages.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const srcDir = join(root, 'tools/site/.cache/pages');
@@ -18,11 +19,17 @@ const manual = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf
 const files = new Set(['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', ...sdks.map(({ path }) => path), ...manual]);
 const rendered = new Map<string, string>();
 
+const GENERATED_BYTES_MAX = 16 * 1024 * 1024;
+const generator = ['--import', './tools/scripts/typescript.mjs', 'tools/reference/print.ts'];
+const generated: Record<string, string> = JSON.parse(
+  execFileSync(process.execPath, generator, { cwd: root, encoding: 'utf8', maxBuffer: GENERATED_BYTES_MAX }),
+);
+
 rmSync(srcDir, { recursive: true, force: true });
 for (const path of files) {
   const copy = join(srcDir, sitePath(path));
   cpSync(join(root, path), copy);
-  if (path.endsWith('.md')) writeFileSync(copy, withLanguageTabs(path, read, slug));
+  if (path.endsWith('.md')) writeFileSync(copy, withGenerated(withLanguageTabs(path, read, slug), generated[path]));
 }
 
 /** Points links to files outside the site at the git host. Without one, such a link is text with the path as its tooltip. */
