@@ -99,7 +99,8 @@ test.each(runnable)('%s runs', { timeout: 120_000 }, async (_, { code, story }) 
   const log = (...parts: unknown[]) => void printed.push(format(...parts));
 
   const ran = evaluate(local, { ...standIns, console: { log, warn: log, error: log } }, boundTo(broker));
-  await (story.throws === undefined ? ran : expect(ran).rejects.toThrow(story.throws));
+  if (story.throws === undefined) await ran;
+  else await expect(ran).rejects.toThrow(story.throws);
   for (const [type, input, result] of story.jobs ?? []) {
     const run = await broker.client.enqueue(type, input);
     if (/ctx\.(sleep|receive)/.test(code)) await broker.advance('365d', { timeout: '1m' });

@@ -2,4 +2,5 @@
 import { callsReference } from './calls.ts';
 import { commandsReference } from './commands.ts';
 
-console.log(JSON.stringify({ 'docs/reference/calls.md': callsReference(), 'docs/reference/commands.md': await commandsReference() }));
+const parts = { 'docs/reference/calls.md': callsReference(), 'docs/reference/commands.md': await commandsReference() };
+process.stdout.write(JSON.stringify(parts));

@@ -8,7 +8,7 @@ import { closed, setUpWorker } from './testing/worker-setup.ts';
 
 async function failures(options: TaskOptions<object, object>, { attempt = 1, error = new Error('down') } = {}) {
   const { timing, gateway, declare } = setUpWorker();
-  const handler = vi.fn(() => Promise.reject(error));
+  const handler = vi.fn<() => Promise<never>>(() => Promise.reject(error));
   const running = declare().task('work', options, handler).run();
   gateway.add('work', { retries: 5, headersJson: JSON.stringify({ 'millrace:attempt': String(attempt) }) });
   await timing.advance(5_000);
@@ -40,7 +40,7 @@ test('an error keeps its own retries and wait', async () => {
 });
 
 test('interceptors still repeat the handler, and recognize the last attempt', async () => {
-  const sink = vi.fn();
+  const sink = vi.fn<() => void>();
   const { handler } = await failures({ attempts: 1, backoff: {}, use: [retry({ attempts: 2 }), deadLetter({ sink })] });
   expect([handler.mock.calls.length, sink.mock.calls.length]).toEqual([2, 1]);
 });
