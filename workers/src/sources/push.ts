@@ -137,7 +137,7 @@ class PushSource {
   #onJob(job: RawJob): void {
     this.#context.cluster.health.succeeded();
     this.#isFenced = job.leaseToken !== undefined;
-    if (this.#context.stop.aborted) this.#reclaim(this.#jobsExpected);
+    if (this.#context.stop.aborted) this.#credits.cancelRequested(this.#reclaim(this.#jobsExpected));
     if (this.#jobsExpected < 1) return this.#context.onSurplus(job);
     this.#reclaim(1);
     this.#credits.received(1);
