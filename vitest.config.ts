@@ -40,6 +40,8 @@ export default defineConfig({
     server: { deps: { inline: [/node_modules\/(ai|@ai-sdk|@modelcontextprotocol\/client|eventsource|eventsource-parser)\//] } },
     testTimeout: 60_000,
     hookTimeout: 60_000,
+    // Vitest's default of one second is too short for a busy machine.
+    expect: { poll: { timeout: 5_000 } },
     // One more than two cores, because tests also wait for timers and disks.
     maxWorkers: 3,
     projects: TIERS.flatMap(projectsOf),

@@ -9,6 +9,7 @@ export default defineConfig({
     include: ['test/page/*.browser.ts'],
     testTimeout: 120_000,
     hookTimeout: 60_000,
+    expect: { ...shared.test?.expect },
     maxWorkers: 2,
     ...sharedProcess,
   },

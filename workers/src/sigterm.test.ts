@@ -55,7 +55,7 @@ test.each([
   const running = { drain: async (options: unknown) => (asked.push(options), report) } as unknown as RunningWorker;
   drainOnSignal(running, { signals: [signal] });
   emit();
-  await vi.waitFor(() => expect(exit).toHaveBeenCalledWith(code));
+  await vi.waitFor(() => expect(exit).toHaveBeenCalledWith(code), 5_000);
   // The worker has a deadline of its own.
   expect(asked).toEqual([{}]);
 });
@@ -80,10 +80,10 @@ test('with passOn, the listener of a server gets the signal after the drain, and
   process.emit(signal, signal);
   expect(server).not.toHaveBeenCalled();
   end({ clean: true, left: [], tookMs: 1 });
-  await vi.waitFor(() => expect(server.mock.calls).toEqual([[signal]]));
+  await vi.waitFor(() => expect(server.mock.calls).toEqual([[signal]]), 5_000);
   expect([exit.mock.calls, process.listeners(signal)]).toEqual([[], []]);
   // Nobody else listens any more.
   drainOnSignal([], { signals: [signal], passOn: true });
   process.emit(signal, signal);
-  await vi.waitFor(() => expect(exit).toHaveBeenCalledWith(0));
+  await vi.waitFor(() => expect(exit).toHaveBeenCalledWith(0), 5_000);
 });

@@ -150,7 +150,7 @@ describe('deadlines and signals', () => {
     const early = new AbortController();
     const asked = made.completeJob({ jobKey: key('1') }, { signal: early.signal });
     const waiting = made.topology({ signal: early.signal });
-    await vi.waitFor(() => expect(gateway.calls.get('topology')).toBe(1));
+    await vi.waitFor(() => expect(gateway.calls.get('topology')).toBe(1), 5_000);
     early.abort();
     await expect(asked).rejects.toMatchObject({ code: 'CANCELLED' });
     await expect(waiting).rejects.toMatchObject({ code: 'CANCELLED' });
@@ -175,7 +175,7 @@ describe('deadlines and signals', () => {
       stop.abort();
     }
     expect(seen).toEqual(['charge']);
-    await vi.waitFor(() => expect(cancelled).toBe(true));
+    await vi.waitFor(() => expect(cancelled).toBe(true), 5_000);
   });
 
   it('cancels the call at the gateway when the loop is left', async () => {
@@ -192,7 +192,7 @@ describe('deadlines and signals', () => {
       expect(job.type).toBe('charge');
       break;
     }
-    await vi.waitFor(() => expect(cancelled).toBe(true));
+    await vi.waitFor(() => expect(cancelled).toBe(true), 5_000);
   });
 
   it('tells when a stream breaks, and ends quietly when it ends with OK', async () => {
@@ -256,7 +256,7 @@ describe('several gateways', () => {
     await vi.waitFor(async () => {
       await ask();
       expect(gateways.every(({ calls }) => (calls.get('topology') ?? 0) > 1)).toBe(true);
-    });
+    }, 5_000);
   });
 
   it('leaves a gateway that is connected and refuses', async () => {
@@ -414,7 +414,7 @@ describe('close', () => {
     const stream = made.streamActivatedJobs({ type: 'a', lease: 1 }).batches().next();
     const poll = made.activateJobs({ type: 'a', lease: 1, max: 1 }).batches().next();
     const ends = Promise.allSettled([command, stream, poll]);
-    await vi.waitFor(() => expect(gateway.calls.size).toBe(3));
+    await vi.waitFor(() => expect(gateway.calls.size).toBe(3), 5_000);
     await made.close({ grace: '20ms' });
     await made.close();
     const [ended, ...sources] = await ends;
@@ -428,7 +428,7 @@ describe('close', () => {
     const gateway = await stub({ unary: { topology: () => new Promise((resolve) => setTimeout(() => resolve(topology), 30)) } });
     const made = client({ address: gateway.address });
     const command = made.topology();
-    await vi.waitFor(() => expect(gateway.calls.get('topology')).toBe(1));
+    await vi.waitFor(() => expect(gateway.calls.get('topology')).toBe(1), 5_000);
     await made.close({ grace: '10s' });
     await expect(command).resolves.toMatchObject({ clusterSize: 1 });
   });
@@ -453,7 +453,7 @@ describe('close', () => {
     const gateway = await stub({ unary: { topology: () => Promise.reject(fault('UNAVAILABLE')) } });
     const waiting = client({ address: gateway.address, retry: { backoffMin: '1h', backoffMax: '1h' } });
     const ended = Promise.allSettled([waiting.topology()]);
-    await vi.waitFor(() => expect(gateway.calls.get('topology')).toBe(1));
+    await vi.waitFor(() => expect(gateway.calls.get('topology')).toBe(1), 5_000);
     await waiting.close();
     expect(await ended).toMatchObject([{ reason: { code: 'CLOSED' } }]);
   });

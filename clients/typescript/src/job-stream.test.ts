@@ -89,9 +89,9 @@ describe('job stream', () => {
     });
     expect(subscription).toMatchObject({ type: 'charge', creditsMax: 64 });
     calls[0]?.write({ jobs: { subscription: 1, sequence: 1n, jobs: [wireJob({ key: 1n }), wireJob({ key: 2n })], waiting: 7 } });
-    await vi.waitFor(() => expect(keys).toEqual(['1', '2']));
+    await vi.waitFor(() => expect(keys).toEqual(['1', '2']), 5_000);
     subscription.addCredits(2);
-    await vi.waitFor(() => expect(frames).toHaveLength(3));
+    await vi.waitFor(() => expect(frames).toHaveLength(3), 5_000);
     expect(frames[0]?.subscribe).toMatchObject({
       type: 'charge',
       worker: 'w',
@@ -209,7 +209,7 @@ describe('job stream', () => {
     await subscribed(stream);
     calls[0]?.write({ revoked: { jobKeys: [7n], reason: 2 } });
     calls[0]?.write({ drain: { graceMs: 5_000n, reason: 'stop' } });
-    await vi.waitFor(() => expect(onDrain).toHaveBeenCalledWith(5_000, 'stop'));
+    await vi.waitFor(() => expect(onDrain).toHaveBeenCalledWith(5_000, 'stop'), 5_000);
     expect(onRevoked).toHaveBeenCalledWith(['7'], 'timedOut');
   });
 
@@ -219,7 +219,7 @@ describe('job stream', () => {
     });
     const subscription = await subscribed(stream);
     const ends = Promise.allSettled([stream.report({ kind: 'complete', jobKey }), subscription.takeCredits(1), subscription.unsubscribe()]);
-    await vi.waitFor(() => expect(stream.pendingOutcomes).toBe(1));
+    await vi.waitFor(() => expect(stream.pendingOutcomes).toBe(1), 5_000);
     calls[0]?.emit('error', fault('UNAVAILABLE', 'leaving'));
     await expect(stream.closed).resolves.toMatchObject({ code: 'UNAVAILABLE', retryable: true });
     expect(await ends).toMatchObject([
@@ -244,7 +244,7 @@ describe('job stream', () => {
     const { stream } = await start((call, frame) => (release = () => obliging(call, frame)));
     const report = stream.report({ kind: 'complete', jobKey });
     const ended = stream.end();
-    await vi.waitFor(() => expect(release).toBeDefined());
+    await vi.waitFor(() => expect(release).toBeDefined(), 5_000);
     await expect(stream.report({ kind: 'complete', jobKey })).rejects.toMatchObject({ code: 'UNAVAILABLE' });
     release?.();
     await expect(report).resolves.toMatchObject({ positions: [{ position: '5' }] });

@@ -72,7 +72,7 @@ describe('oauth', () => {
     expect(outside.fetch).toHaveBeenCalledTimes(1);
     outside.now += 2_000;
     expect(oauth.authorization()).toBe('Bearer a');
-    await vi.waitFor(() => expect(oauth.authorization()).toBe('Bearer b'));
+    await vi.waitFor(() => expect(oauth.authorization()).toBe('Bearer b'), 5_000);
     expect(outside.fetch).toHaveBeenCalledTimes(2);
   });
 
@@ -142,7 +142,7 @@ describe('oauth', () => {
     await oauth.authorization();
     outside.now += 299_000;
     expect(oauth.authorization()).toBe('Bearer a');
-    await vi.waitFor(() => expect(outside.fetch).toHaveBeenCalledTimes(2));
+    await vi.waitFor(() => expect(outside.fetch).toHaveBeenCalledTimes(2), 5_000);
     outside.now += 2_000;
     await expect(oauth.authorization()).rejects.toMatchObject({ code: 'UNAVAILABLE' });
   });

@@ -29,7 +29,7 @@ beforeAll(async () => {
     await client.takeBackup();
     keys.waiting = await create(client, 'waiting');
     timeMs = Date.now();
-    await vi.waitUntil(() => Date.now() > timeMs);
+    await vi.waitUntil(() => Date.now() > timeMs, 5_000);
     for (const { key } of await takeJobs(client, 1)) await client.completeJob({ jobKey: key });
     keys.lost = await create(client, 'lost');
     keys.lostJob = (await takeJobs(client, 1))[0]?.key ?? '';

@@ -218,7 +218,7 @@ test('a result that comes too late is DEADLINE_EXCEEDED, the partition stops wai
   );
   await unary(client, client.completeJob, CompleteJobRequest.create({ jobKey: wireKey(1, 5) }));
   expect((await late)?.code).toBe(status.DEADLINE_EXCEEDED);
-  await vi.waitFor(() => expect(forgotten).toBe(true));
+  await vi.waitFor(() => expect(forgotten).toBe(true), 5_000);
 });
 
 test('a result is answered with its variables', async () => {

@@ -63,7 +63,7 @@ test('fail-over does not return to the dead partition, whatever other calls do m
   const refusal = laterAnswer();
   const dead = vi.spyOn(fake.partition, 'submit').mockReturnValue(refusal.promise);
   const first = create(fake);
-  await vi.waitFor(() => expect(dead).toHaveBeenCalled());
+  await vi.waitFor(() => expect(dead).toHaveBeenCalled(), 5_000);
   // After this call, the dead partition is the next in turn.
   expect(await create(fake)).toBeUndefined();
   refusal.resolve(NO_LEADER);
