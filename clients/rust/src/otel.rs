@@ -83,7 +83,7 @@ pub async fn trace_job(job: Job<String>, next: Next) -> Result<String, JobError>
 }
 
 /// Runs a command, with its retries, in a client span.
-pub(crate) async fn command<A>(service: &str, method: &str, call: impl Future<Output = Result<A, Error>>) -> Result<A, Error> {
+pub(crate) async fn command<A>((service, method): (&str, &str), call: impl Future<Output = Result<A, Error>>) -> Result<A, Error> {
     let name = format!("{service}/{method}");
     let attributes = vec![KeyValue::new("rpc.system.name", "grpc"), KeyValue::new("rpc.method", name.clone())];
     let context = start(name, SpanKind::Client, attributes, &Context::current());

@@ -2,17 +2,14 @@
 import type { Call, Emitter, Field } from '../model.ts';
 import { GENERATED, prefixed, snake } from '../text.ts';
 import { conversions } from './rust/conversions.ts';
-import { block, docOf, identifier, itemType, wireType } from './rust/syntax.ts';
+import { constantOf, rpcOf } from './rust/rpcs.ts';
+import { block, docOf, identifier, itemType } from './rust/syntax.ts';
 import { enumOf, structOf } from './rust/types.ts';
-
-/** The calls that start or continue instances, whose variables take the trace to the workers. */
-const CARRIES_TRACE = /^(CreateProcessInstance|PublishMessage|CorrelateMessage|BroadcastSignal|EnqueueJob)/;
 
 export const emitter: Emitter = {
   methodName: (call) => snake(call.name),
   emit(model) {
     const methods = model.calls.flatMap((call) => [...methodOf(call), ...pagerOf(call)]);
-    const wire = ['use super::types::*;', 'use crate::{Error, contract};'];
     return [
       file('types', [
         'use std::time::{Duration, SystemTime};',
@@ -23,10 +20,18 @@ export const emitter: Emitter = {
       file('conversions', [
         'use super::parts::{Parts, Visit};',
         'use super::wire::{FromWire, IntoWire, one_of};',
-        ...wire,
+        'use super::types::*;',
+        'use crate::{Error, contract};',
         ...conversions(model),
       ]),
-      file('calls', ['use super::{Api, Items};', 'use crate::client::Rpc;', ...wire, '', ...block("impl<'a> Api<'a>", methods.slice(1))]),
+      file('rpcs', ['use crate::client::Rpc;', 'use crate::contract;', ...model.calls.flatMap(rpcOf)]),
+      file('calls', [
+        'use super::types::*;',
+        'use super::{Api, Items, rpcs};',
+        'use crate::Error;',
+        '',
+        ...block("impl<'a> Api<'a>", methods.slice(1)),
+      ]),
     ];
   },
 };
@@ -39,11 +44,9 @@ function file(name: string, lines: readonly string[]) {
 function methodOf(call: Call): string[] {
   const { request, response, requestId, batch, wait } = call;
   const rpc = [
-    `Rpc::new("${call.path}")`,
-    call.idempotent ? '.idempotent()' : '',
-    CARRIES_TRACE.test(call.name) ? '.carrying_trace()' : '',
+    `rpcs::${constantOf(call)}`,
     requestId ? withId('request', requestId) : '',
-    wait ? `.waiting(request.${identifier(wait.field.name)}, ${wait.defaultMs})` : '',
+    wait ? `.waiting_or(request.${identifier(wait.field.name)}, ${wait.defaultMs})` : '',
   ];
   const parameter = `${requestId || batch ? 'mut ' : ''}request: ${request.name}`;
   return [
@@ -54,7 +57,7 @@ function methodOf(call: Call): string[] {
       ...(batch
         ? [`let rpc = request.${identifier(batch.items.name)}.iter_mut().fold(rpc, |rpc, item| rpc${withId('item', batch.requestId)});`]
         : []),
-      `self.send::<${wireType(request.wire)}, ${wireType(response.wire)}, _>(rpc, request).await`,
+      'self.send(rpc, request).await',
     ]),
   ];
 }

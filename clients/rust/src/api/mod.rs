@@ -25,12 +25,14 @@ mod items;
 mod json;
 mod parts;
 #[rustfmt::skip]
+#[path = "generated/rpcs.rs"]
+pub(crate) mod rpcs;
+#[rustfmt::skip]
 #[path = "generated/types.rs"]
 mod types;
 mod wire;
 
 use prost::Message;
-use tonic::Code;
 
 use crate::client::Rpc;
 use crate::{Client, Error};
@@ -53,16 +55,13 @@ impl Client {
 }
 
 impl Api<'_> {
-    async fn send<Q: Message, A: Message + Default, Out: FromWire<A> + Visit>(
+    async fn send<Q: Message + Clone, A: Message + Default, Out: FromWire<A> + Visit>(
         self,
-        rpc: Rpc,
+        rpc: Rpc<Q, A>,
         mut request: impl IntoWire<Q> + Visit,
     ) -> Result<Out, Error> {
-        Parts::of(&mut request, self.0.tenant_id()).encode(self.0, rpc.carries_trace).await?;
-        let bytes = request.into_wire()?.encode_to_vec();
-        let answer = Box::pin(self.0.unary(&rpc, bytes.into())).await?;
-        let unreadable = |error| Error::new(Code::Internal, rpc.method, format!("expected an answer of the contract, but {error}"));
-        let mut response = Out::from_wire(A::decode(answer).map_err(unreadable)?);
+        Parts::of(&mut request, self.0.tenant_id()).encode(self.0).await?;
+        let mut response = Out::from_wire(self.0.send(rpc, request.into_wire()?).await?);
         Parts::of(&mut response, "").decode(self.0).await;
         Ok(response)
     }

@@ -63,17 +63,12 @@ impl<'a> Parts<'a> {
         self.items
     }
 
-    #[cfg_attr(not(feature = "opentelemetry"), expect(unused_variables, reason = "there is no trace to carry"))]
-    pub(super) async fn encode(self, client: &Client, carries_trace: bool) -> Result<(), Error> {
+    pub(super) async fn encode(self, client: &Client) -> Result<(), Error> {
         for Group { tenant_id, keys, variables } in self.groups() {
             for json in variables {
                 json.text()?;
                 let plain = as_object(std::mem::take(&mut json.text)).map_err(Error::invalid)?;
                 json.text = client.encode_for(tenant_id, plain, &keys).await?;
-                #[cfg(feature = "opentelemetry")]
-                if carries_trace {
-                    json.text = crate::otel::with_trace(std::mem::take(&mut json.text));
-                }
             }
         }
         Ok(())

@@ -36,11 +36,11 @@ impl Client {
     /// Makes one short attempt, because a write waits for it.
     #[cfg(feature = "codec")]
     pub(crate) async fn cluster_identity(&self) -> Option<String> {
-        use crate::contract::millrace::v1::latest::{GetClusterIdentityRequest, admin_client::AdminClient};
+        use crate::contract::millrace::v1::latest::{GetClusterIdentityRequest, GetClusterIdentityResponse};
         const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 
-        let send = |request| async move { AdminClient::new(self.commands.clone()).get_cluster_identity(request).await };
-        let asking = self.attempt("GetClusterIdentity", GetClusterIdentityRequest {}, &send);
+        let rpc = super::Rpc::<_, GetClusterIdentityResponse>::new("/millrace.v1.Admin/GetClusterIdentity");
+        let asking = self.once(rpc, GetClusterIdentityRequest {});
         Some(tokio::time::timeout(TIMEOUT, asking).await.ok()?.ok()?.identity)
     }
 

@@ -6,8 +6,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tonic::Code;
 
-use super::{Client, GatewayClient, Variables};
-use crate::contract::gateway_protocol as gateway;
+use super::{Client, JobDefinition, Variables};
+use crate::api::rpcs;
+use crate::contract::gateway_protocol::{self as gateway, latest};
+use crate::json::run_result_text;
 use crate::{Error, api};
 
 /// A message for process instances.
@@ -70,7 +72,7 @@ impl Client {
         let is_repeatable = !message.id.is_empty() && !message.time_to_live.is_zero();
         let keys: [&str; 3] = [&message.name, &message.correlation_key, &message.id];
         let variables = self.encode_for(&self.tenant_id, message.variables.text()?, &keys).await?;
-        let request = gateway::PublishMessageRequest {
+        let request = latest::PublishMessageRequest {
             name: message.name,
             correlation_key: message.correlation_key,
             time_to_live: message.time_to_live.as_millis() as i64,
@@ -78,25 +80,29 @@ impl Client {
             variables,
             tenant_id: self.tenant_id.clone(),
         };
-        let publish = |mut gateway: GatewayClient<_>, request| async move { gateway.publish_message(request).await };
-        let policy = self.policy("PublishMessage", is_repeatable);
-        Ok(self.repeat_carrying(policy, request, |wire| Some(&mut wire.variables), |request| publish(self.gateway(), request)).await?.key)
+        Ok(self.send(rpcs::PUBLISH_MESSAGE.idempotent(is_repeatable), request).await?.key)
     }
 
     /// Sends a signal to all elements that wait for it, and returns its key.
     pub async fn broadcast_signal(&self, name: impl Into<String>, variables: &impl Serialize) -> Result<i64, Error> {
-        let (signal_name, variables) = (name.into(), Variables::of(variables).text()?);
-        let variables = self.encode_for(&self.tenant_id, variables, &[&signal_name]).await?;
-        let request = gateway::BroadcastSignalRequest { signal_name, variables, tenant_id: self.tenant_id.clone() };
-        let broadcast = |mut gateway: GatewayClient<_>, request| async move { gateway.broadcast_signal(request).await };
-        let policy = self.policy("BroadcastSignal", false);
-        Ok(self.repeat_carrying(policy, request, |wire| Some(&mut wire.variables), |request| broadcast(self.gateway(), request)).await?.key)
+        Ok(self.api().broadcast_signal(api::BroadcastSignalRequest::new(name).variables(variables)).await?.key)
     }
 
     /// Completes a job, for example one that a person or another system has worked on. Jobs of a worker are
-    /// completed when their handler returns.
+    /// completed when their handler returns. The result is a JSON object; [`complete_job_of`](Self::complete_job_of) takes others.
     pub async fn complete_job(&self, job_key: i64, result: &impl Serialize) -> Result<(), Error> {
         self.api().complete_job(api::CompleteJobRequest::new(job_key).variables(result)).await.map(drop)
+    }
+
+    /// Completes an enqueued job as its handler would. The result has the type of the job's definition, and need not be an object.
+    pub async fn complete_job_of<In, Out: Serialize>(
+        &self,
+        _definition: JobDefinition<In, Out>,
+        job_key: i64,
+        result: &Out,
+    ) -> Result<(), Error> {
+        let variables = self.encode_for(&self.tenant_id, run_result_text(result).map_err(Error::invalid)?, &[]).await?;
+        self.send(rpcs::COMPLETE_JOB, latest::CompleteJobRequest { job_key, variables, ..Default::default() }).await.map(drop)
     }
 
     /// Reports that an attempt failed.
@@ -118,10 +124,10 @@ impl Client {
     /// Deploys files with processes, decisions and forms, all or none. A file is its name, which ends
     /// with `.bpmn`, `.dmn` or `.form`, and its content.
     pub async fn deploy(&self, files: &[(&str, &[u8])]) -> Result<gateway::DeployResourceResponse, Error> {
-        let resources = files.iter().map(|(name, content)| gateway::Resource { name: (*name).to_owned(), content: content.to_vec() });
-        let request = gateway::DeployResourceRequest { resources: resources.collect(), tenant_id: self.tenant_id.clone() };
-        let deploy = |mut gateway: GatewayClient<_>, request| async move { gateway.deploy_resource(request).await };
-        self.call("DeployResource", request, deploy).await
+        let resources = files.iter().map(|(name, content)| latest::Resource { name: (*name).to_owned(), content: content.to_vec() });
+        let request =
+            latest::DeployResourceRequest { resources: resources.collect(), tenant_id: self.tenant_id.clone(), ..Default::default() };
+        self.send(rpcs::DEPLOY_RESOURCE.with_released_answer(), request).await
     }
 
     /// Deletes a process definition, a decision requirements graph or a form.
@@ -131,14 +137,13 @@ impl Client {
 
     /// Evaluates the latest version of a decision. The result is `null` when no rule matched.
     pub async fn evaluate_decision<T: DeserializeOwned>(&self, decision_id: &str, variables: &impl Serialize) -> Result<T, Error> {
-        let request = gateway::EvaluateDecisionRequest {
+        let request = latest::EvaluateDecisionRequest {
             decision_id: decision_id.to_owned(),
             variables: Variables::of(variables).text()?,
             tenant_id: self.tenant_id.clone(),
             ..Default::default()
         };
-        let evaluate = |mut gateway: GatewayClient<_>, request| async move { gateway.evaluate_decision(request).await };
-        let answer = self.call("EvaluateDecision", request, evaluate).await?;
+        let answer = self.send(rpcs::EVALUATE_DECISION, request).await?;
         if !answer.failed_decision_id.is_empty() {
             let problem = format!("expected a result, but decision {} failed: {}", answer.failed_decision_id, answer.failure_message);
             return Err(Error::new(Code::FailedPrecondition, "EvaluateDecision", problem));
@@ -149,7 +154,6 @@ impl Client {
 
     /// Returns the brokers and partitions of the cluster.
     pub async fn topology(&self) -> Result<gateway::TopologyResponse, Error> {
-        let topology = |mut gateway: GatewayClient<_>, request| async move { gateway.topology(request).await };
-        self.call("Topology", gateway::TopologyRequest {}, topology).await
+        self.send(rpcs::TOPOLOGY.with_released_answer(), latest::TopologyRequest {}).await
     }
 }

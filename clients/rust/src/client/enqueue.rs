@@ -3,13 +3,12 @@
 use std::marker::PhantomData;
 use std::sync::Mutex;
 
-use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 
-use super::{ANSWER_BYTES_MAX, Client, NewJob, Policy};
+use super::{Client, NewJob};
 use crate::Error;
+use crate::api::rpcs;
 use crate::contract::millrace::v1::latest as wire;
-use crate::contract::millrace::v1::latest::jobs_client::JobsClient;
 use crate::random::random_id;
 use crate::refusal::Refusal;
 
@@ -91,8 +90,7 @@ impl Client {
                 (item.request_id, item.request_part) = (request_id.clone(), item.request_part + part);
             }
             let request = wire::EnqueueJobsRequest { items };
-            let send = |request| async move { self.jobs().enqueue_jobs(request).await };
-            match self.send_group(request.clone(), send).await {
+            match self.send(rpcs::ENQUEUE_JOBS, request.clone()).await {
                 Ok(answer) => {
                     for (item, result) in request.items.into_iter().zip(answer.results) {
                         runs.push(self.run_of(item, result, &mut outage).await);
@@ -105,20 +103,6 @@ impl Client {
             }
         }
         runs
-    }
-
-    async fn send_group<F, Fut>(&self, request: wire::EnqueueJobsRequest, send: F) -> Result<wire::EnqueueJobsResponse, Error>
-    where
-        F: Fn(Request<wire::EnqueueJobsRequest>) -> Fut,
-        Fut: Future<Output = Result<tonic::Response<wire::EnqueueJobsResponse>, Status>>,
-    {
-        #[cfg(feature = "opentelemetry")]
-        let request = {
-            let traced =
-                |job: wire::EnqueueJobRequest| wire::EnqueueJobRequest { variables: crate::otel::with_trace(job.variables), ..job };
-            wire::EnqueueJobsRequest { items: request.items.into_iter().map(traced).collect() }
-        };
-        self.repeat(self.jobs_policy("EnqueueJobs"), request, send).await
     }
 
     /// Repeats an item alone if that can help, until one such repeat has failed as well.
@@ -148,7 +132,7 @@ impl Client {
         let send = |mut request: Request<wire::EnqueueJobRequest>| async move {
             let is_new = bound_id().is_none();
             request.get_mut().request_id = bound_id().get_or_insert_with(random_id).clone();
-            let answer = self.jobs().enqueue_job(request).await;
+            let answer = self.transmit(&rpcs::ENQUEUE_JOB, request).await;
             let refusal = answer.as_ref().err().and_then(|status| Refusal::of(status.code(), status.message(), status.details()));
             if is_new && refusal.is_some_and(|refusal| refusal.reason == "NOT_WRITTEN") {
                 *bound_id() = None;
@@ -156,16 +140,8 @@ impl Client {
             answer
         };
         let ids = wire::EnqueueJobRequest { id: job.id.clone(), if_exists: job.if_exists, ..Default::default() };
-        let answer = self.repeat_carrying(self.jobs_policy("EnqueueJob"), job, |job| Some(&mut job.variables), send).await;
+        let answer = self.repeat(&rpcs::ENQUEUE_JOB, job, send).await;
         answer.map_err(|error| if bound_id().is_some() { last_error(error, &ids) } else { error })
-    }
-
-    fn jobs(&self) -> JobsClient<Channel> {
-        JobsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    pub(super) fn jobs_policy(&self, method: &'static str) -> Policy {
-        Policy { service: "millrace.v1.Jobs", ..self.policy(method, true) }
     }
 }
 

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use prost::Message;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Client, Policy, Variables};
-use crate::contract::gateway_protocol as gateway;
-use crate::contract::millrace::v1 as millrace;
+use super::{Client, Variables};
+use crate::api::rpcs;
+use crate::contract::gateway_protocol::{self as released, latest as gateway};
+use crate::contract::millrace::v1::latest as millrace;
 use crate::{Error, api};
 
 /// The process to start.
@@ -110,15 +112,7 @@ impl Client {
         if !instance.request_id.is_empty() {
             return Ok(self.create_once(wire, &instance, None).await?.0);
         }
-        let create = |mut gateway: super::GatewayClient<_>, request| async move { gateway.create_process_instance(request).await };
-        let answer = self
-            .repeat_carrying(
-                self.policy("CreateProcessInstance", false),
-                wire,
-                |wire| Some(&mut wire.variables),
-                |request| create(self.gateway(), request),
-            )
-            .await?;
+        let answer = self.send(rpcs::CREATE_PROCESS_INSTANCE, wire).await?;
         Ok(Instance {
             key: answer.process_instance_key,
             process_id: answer.bpmn_process_id,
@@ -138,18 +132,7 @@ impl Client {
                 request_timeout: timeout.as_millis() as i64,
                 ..Default::default()
             };
-            let gateway = self.stream_gateway();
-            let policy = self.awaited("CreateProcessInstanceWithResult", false, timeout);
-            let answer = self.repeat_carrying(
-                policy,
-                request,
-                |wire| Some(&mut wire.request.as_mut()?.variables),
-                |request| {
-                    let mut gateway = gateway.clone();
-                    async move { gateway.create_process_instance_with_result(request).await }
-                },
-            );
-            answer.await?.variables
+            self.send(rpcs::CREATE_PROCESS_INSTANCE_WITH_RESULT.waiting(Some(timeout)), request).await?.variables
         } else {
             self.create_once(wire, &instance, Some(timeout)).await?.1
         };
@@ -160,12 +143,6 @@ impl Client {
         })
     }
 
-    /// The gateway answers at the end of its time. The answer needs a moment more.
-    fn awaited(&self, method: &'static str, is_repeatable: bool, wait: Duration) -> Policy {
-        let policy = self.policy(method, is_repeatable);
-        Policy { timeout: policy.timeout + wait, is_awaited: true, ..policy }
-    }
-
     /// Starts an instance with a request id. `wait` is for its result.
     async fn create_once(
         &self,
@@ -173,6 +150,7 @@ impl Client {
         instance: &NewInstance,
         wait: Option<Duration>,
     ) -> Result<(Instance, String), Error> {
+        let wire = released::CreateProcessInstanceRequest::decode(&*wire.encode_to_vec()).expect("both forms are the same on the wire");
         let request = millrace::CreateProcessInstanceRequest {
             instance: Some(wire),
             request_id: instance.request_id.clone(),
@@ -180,22 +158,7 @@ impl Client {
             request_timeout_ms: wait.unwrap_or_default().as_millis() as i64,
             ..Default::default()
         };
-        let commands = self.stream_commands();
-        let policy = match wait {
-            Some(wait) => self.awaited("CreateProcessInstance", true, wait),
-            None => self.policy("CreateProcessInstance", true),
-        };
-        let policy = Policy { service: "millrace.v1.Commands", ..policy };
-        let answer = self.repeat_carrying(
-            policy,
-            request,
-            |wire| Some(&mut wire.instance.as_mut()?.variables),
-            |request| {
-                let mut commands = commands.clone();
-                async move { commands.create_process_instance(request).await }
-            },
-        );
-        let answer = answer.await?;
+        let answer = self.send(rpcs::CREATE_PROCESS_INSTANCE_ONCE.waiting(wait), request).await?;
         let instance = Instance {
             key: answer.process_instance_key,
             process_id: answer.bpmn_process_id,

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use super::{ANSWER_BYTES_MAX, Client, Policy};
+use super::Client;
+use crate::api::rpcs;
 use crate::contract::millrace::v1::latest as wire;
-use crate::contract::millrace::v1::latest::limits_client::LimitsClient;
 use crate::{Error, api};
 
 /// How many jobs of a type may run, and how fast they may start, over all workers and tenants of the cluster. It
@@ -109,8 +109,7 @@ impl Client {
     /// Millrace has limits, from feature level 2.
     pub async fn set_job_limit(&self, limit: JobLimit) -> Result<(), Error> {
         let request = wire::SetJobLimitRequest { limit: Some(limit.into_wire()?) };
-        let set = |request| async move { self.limits().set_job_limit(request).await };
-        self.repeat(self.limits_policy("SetJobLimit"), request, set).await.map(drop)
+        self.send(rpcs::SET_JOB_LIMIT, request).await.map(drop)
     }
 
     /// Removes the limit of a job type, and returns whether it had one.
@@ -121,8 +120,7 @@ impl Client {
     /// Lists all limits with their use, or that of one job type with its keys.
     pub async fn list_job_limits(&self, job_type: Option<&str>) -> Result<JobLimits, Error> {
         let request = wire::ListJobLimitsRequest { r#type: job_type.unwrap_or_default().to_owned() };
-        let list = |request| async move { self.limits().list_job_limits(request).await };
-        let answer = self.repeat(self.limits_policy("ListJobLimits"), request, list).await?;
+        let answer = self.send(rpcs::LIST_JOB_LIMITS, request).await?;
         let limits = answer.limits.into_iter().map(|one| JobLimitUse {
             limit: JobLimit::from_wire(one.limit.unwrap_or_default()),
             running: one.running.unsigned_abs(),
@@ -132,13 +130,5 @@ impl Client {
             differs_between_clusters: one.differs_between_clusters,
         });
         Ok(JobLimits { limits: limits.collect(), is_incomplete: answer.is_incomplete })
-    }
-
-    fn limits(&self) -> LimitsClient<tonic::transport::Channel> {
-        LimitsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    fn limits_policy(&self, method: &'static str) -> Policy {
-        Policy { service: "millrace.v1.Limits", ..self.policy(method, true) }
     }
 }

@@ -7,6 +7,7 @@ mod instances;
 mod limits;
 mod new_job;
 mod results;
+mod rpc;
 mod runs;
 mod schedule;
 mod schedules;
@@ -24,10 +25,6 @@ use tonic::{Code, Request, Response, Status};
 use crate::LatestGateway;
 use crate::coding::Coding;
 use crate::contract::gateway_protocol::gateway_client::GatewayClient;
-use crate::contract::millrace::v1::commands_client::CommandsClient;
-use crate::contract::millrace::v1::latest::journal_client::JournalClient;
-use crate::contract::millrace::v1::latest::progress_client::ProgressClient;
-use crate::contract::worker::millrace::v1::attempts_client::AttemptsClient;
 use crate::contract::worker::millrace::v1::job_stream_client::JobStreamClient;
 use crate::random::random_part;
 use crate::{Auth, Error, environment};
@@ -37,11 +34,13 @@ pub use instances::{Instance, NewInstance};
 pub use limits::{JobLimit, JobLimitUse, JobLimits};
 pub use new_job::{IfExists, JobDefinition, NewJob, OnExhausted};
 pub use results::ResultError;
+use rpc::Policy;
+pub(crate) use rpc::Rpc;
+pub(crate) use runs::READ_OUTCOMES;
 pub use runs::RunRef;
 pub(crate) use schedule::time_of;
 pub use schedule::{Missed, NewSchedule, Overlap, RunState, Schedule, ScheduleRun};
 pub use schedules::{ScheduleList, Schedules};
-pub(crate) use unary::Rpc;
 
 /// Brokers show it in their list of workers.
 const USER_AGENT: &str = "millrace-rust/0.5.0";
@@ -170,19 +169,6 @@ pub struct Client {
     timeout: Option<Duration>,
 }
 
-/// How a command is repeated.
-struct Policy {
-    #[cfg_attr(not(feature = "opentelemetry"), expect(dead_code, reason = "only spans name the service"))]
-    service: &'static str,
-    method: &'static str,
-    /// A second command can do no harm, although the first one may have been written.
-    is_repeatable: bool,
-    /// For one attempt.
-    timeout: Duration,
-    /// The gateway waits on purpose. When that time is over, the caller has waited as long as it wanted.
-    is_awaited: bool,
-}
-
 impl Client {
     /// A client with settings of its own.
     pub fn builder() -> ClientBuilder {
@@ -214,7 +200,9 @@ impl Client {
             "BroadcastSignal",
             "EvaluateConditional",
         ];
-        self.call_with(self.policy(method, !starts_something.contains(&method)), message, send).await
+        let gateway = GatewayClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
+        let rpc = Rpc::new(method).idempotent(!starts_something.contains(&method));
+        self.repeat(&rpc, message, |request| send(gateway.clone(), request)).await
     }
 
     /// Like [`call`](Self::call), for the messages and methods of [`latest`](crate::contract::gateway_protocol::latest).
@@ -224,49 +212,13 @@ impl Client {
         F: Fn(LatestGateway, Request<Q>) -> Fut,
         Fut: Future<Output = Result<Response<A>, Status>>,
     {
-        let gateway = self.latest_gateway();
+        let gateway = LatestGateway::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
         self.call(method, message, |_, request| send(gateway.clone(), request)).await
     }
 
-    fn policy(&self, method: &'static str, is_repeatable: bool) -> Policy {
-        Policy {
-            service: "gateway_protocol.Gateway",
-            method,
-            is_repeatable,
-            timeout: self.timeout.unwrap_or(ATTEMPT_TIMEOUT),
-            is_awaited: false,
-        }
-    }
-
-    async fn call_with<Q, A, F, Fut>(&self, policy: Policy, message: Q, send: F) -> Result<A, Error>
-    where
-        Q: Clone,
-        F: Fn(GatewayClient<Channel>, Request<Q>) -> Fut,
-        Fut: Future<Output = Result<Response<A>, Status>>,
-    {
-        let gateway = self.gateway();
-        self.repeat(policy, message, |request| send(gateway.clone(), request)).await
-    }
-
-    /// Sends a command, and repeats it where that is safe.
-    async fn repeat<Q, A, F, Fut>(&self, policy: Policy, message: Q, send: F) -> Result<A, Error>
-    where
-        Q: Clone,
-        F: Fn(Request<Q>) -> Fut,
-        Fut: Future<Output = Result<Response<A>, Status>>,
-    {
-        self.repeat_carrying(policy, message, |_| None, send).await
-    }
-
-    /// The same for a command that starts or continues instances: its `variables` carry the trace.
-    #[cfg_attr(not(feature = "opentelemetry"), expect(unused_variables, unused_mut, reason = "there is no trace to carry"))]
-    async fn repeat_carrying<Q, A, F, Fut>(
-        &self,
-        policy: Policy,
-        mut message: Q,
-        variables: fn(&mut Q) -> Option<&mut String>,
-        send: F,
-    ) -> Result<A, Error>
+    /// Makes the attempts of a command with `send`, within its span.
+    #[cfg_attr(not(feature = "opentelemetry"), expect(unused_mut, reason = "there is no trace to carry"))]
+    async fn repeat<Q, A, F, Fut>(&self, rpc: &Rpc<Q, A>, mut message: Q, send: F) -> Result<A, Error>
     where
         Q: Clone,
         F: Fn(Request<Q>) -> Fut,
@@ -274,13 +226,13 @@ impl Client {
     {
         let attempts = async {
             #[cfg(feature = "opentelemetry")]
-            if let Some(text) = variables(&mut message) {
+            for text in (rpc.traced)(&mut message) {
                 *text = crate::otel::with_trace(std::mem::take(text));
             }
-            self.attempts(&policy, message, send).await
+            self.attempts(&rpc.policy, message, send).await
         };
         #[cfg(feature = "opentelemetry")]
-        let attempts = crate::otel::command(policy.service, policy.method, attempts);
+        let attempts = crate::otel::command(rpc.policy.service_and_method(), attempts);
         attempts.await
     }
 
@@ -290,11 +242,12 @@ impl Client {
         F: Fn(Request<Q>) -> Fut,
         Fut: Future<Output = Result<Response<A>, Status>>,
     {
-        let began_at = Instant::now();
+        let (method, began_at) = (policy.method(), Instant::now());
+        let limit = self.timeout.unwrap_or(ATTEMPT_TIMEOUT).saturating_add(policy.wait.unwrap_or_default());
         let (mut sent, mut is_maybe_written) = (0, false);
         for attempt in 0.. {
-            let limited = timeout(policy.timeout, self.attempt(policy.method, message.clone(), &send));
-            let late = || Error::new(Code::DeadlineExceeded, policy.method, "expected an answer in time, but none came");
+            let limited = timeout(limit, self.attempt(method, message.clone(), &send));
+            let late = || Error::new(Code::DeadlineExceeded, method, "expected an answer in time, but none came");
             let mut error = match limited.await.unwrap_or_else(|_| Err(late())) {
                 Ok(answer) => return Ok(answer),
                 Err(error) => error,
@@ -307,7 +260,7 @@ impl Client {
             let bound = if error.is_unsent() { UNSENT_BACKOFF_MAX } else { BACKOFF_MAX };
             let wait = retry_after.unwrap_or_default() + random_part(bound.min(BACKOFF_MIN * 2u32.pow(attempt.min(10))));
             // While no gateway is reached, the time of one attempt is the limit.
-            let budget = if error.is_unsent() { policy.timeout } else { BUDGET };
+            let budget = if error.is_unsent() { limit } else { BUDGET };
             if !error.is_retryable() || sent >= ATTEMPTS_MAX || began_at.elapsed() + wait >= budget {
                 return Err(error);
             }
@@ -336,16 +289,6 @@ impl Client {
         .map_err(|status| Error::from_status(status, method))
     }
 
-    /// Sends a command once.
-    pub(crate) async fn once<Q, A, F, Fut>(&self, method: &'static str, message: Q, send: F) -> Result<A, Error>
-    where
-        Q: Clone,
-        F: Fn(LatestGateway, Request<Q>) -> Fut,
-        Fut: Future<Output = Result<Response<A>, Status>>,
-    {
-        self.attempt(method, message, &|request| send(self.latest_gateway(), request)).await
-    }
-
     /// A request with the headers of this client.
     pub(crate) async fn request<Q>(&self, message: Q) -> Result<Request<Q>, Error> {
         let mut request = Request::new(message);
@@ -365,47 +308,14 @@ impl Client {
         Error::from_status(status, method)
     }
 
-    fn gateway(&self) -> GatewayClient<Channel> {
-        GatewayClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    fn latest_gateway(&self) -> LatestGateway {
-        LatestGateway::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
     /// For polls and push streams.
     pub(crate) fn worker_gateway(&self) -> LatestGateway {
         LatestGateway::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
-    /// For checkpoints.
-    pub(crate) fn attempt_commands(&self) -> AttemptsClient<Channel> {
-        AttemptsClient::new(self.commands.clone())
-    }
-
-    /// For durable steps.
-    pub(crate) fn journal(&self) -> JournalClient<Channel> {
-        JournalClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    /// For the progress and the logs of jobs.
-    pub(crate) fn progress(&self) -> ProgressClient<Channel> {
-        ProgressClient::new(self.commands.clone())
-    }
-
-    /// For long calls.
-    pub(crate) fn stream_gateway(&self) -> GatewayClient<Channel> {
-        GatewayClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
     /// For outcomes and jobs.
     pub(crate) fn job_streams(&self) -> JobStreamClient<Channel> {
         JobStreamClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    /// For long calls that only Millrace has.
-    pub(crate) fn stream_commands(&self) -> CommandsClient<Channel> {
-        CommandsClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
     pub(crate) fn tenant_ids(&self) -> Vec<String> {
@@ -480,8 +390,8 @@ mod tests {
                 let is_first = calls.fetch_add(1, Ordering::Relaxed) == 0;
                 async move { if is_first { Err(Status::deadline_exceeded("")) } else { Ok(Response::new(())) } }
             };
-            let policy = Policy { is_awaited, ..client.policy("CreateProcessInstance", true) };
-            let result = client.repeat(policy, (), answer).await;
+            let rpc = Rpc::new("CreateProcessInstance").idempotent(true).waiting(is_awaited.then_some(Duration::ZERO));
+            let result = client.repeat(&rpc, (), answer).await;
             assert_eq!(result.map_err(|error| error.is_retryable()), if is_awaited { Err(false) } else { Ok(()) });
             assert_eq!(calls.into_inner(), expected);
         }
@@ -495,7 +405,7 @@ mod tests {
             let millis = if calls.fetch_add(1, Ordering::Relaxed) < 8 { 1 } else { 61_000 };
             async move { Err::<Response<()>, _>(Status::resource_exhausted(format!("retry after {millis} ms"))) }
         };
-        let error = client.repeat(client.policy("CreateProcessInstance", false), (), answer).await.unwrap_err();
+        let error = client.repeat(&Rpc::new("CreateProcessInstance"), (), answer).await.unwrap_err();
         // The last wait would exceed the budget, and the others do not count as attempts.
         assert_eq!((error.retry_after(), calls.into_inner()), (Some(Duration::from_secs(61)), 9));
     }

@@ -6,9 +6,9 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
-use super::{ANSWER_BYTES_MAX, Client, JobRun, Policy, millis};
+use super::{Client, JobRun, millis};
 use crate::Error;
-use crate::contract::millrace::v1::latest::jobs_client::JobsClient;
+use crate::api::rpcs;
 use crate::contract::millrace::v1::latest::{GetResultRequest, ResultState};
 
 /// The longest wait of one call.
@@ -68,17 +68,14 @@ impl Client {
     pub async fn result<T: DeserializeOwned>(&self, mut key: i64, timeout: Duration) -> Result<T, ResultError> {
         let began_at = Instant::now();
         let left = || timeout.saturating_sub(began_at.elapsed());
-        let send = |mut request: tonic::Request<GetResultRequest>| async move {
-            request.get_mut().wait_ms = millis(left().min(WAIT_MAX));
-            JobsClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX).get_result(request).await
-        };
         loop {
-            let policy = self.jobs_policy("GetResult");
-            let policy = Policy { timeout: policy.timeout + left().min(WAIT_MAX), ..policy };
-            let answer = match self
-                .repeat(policy, GetResultRequest { process_instance_key: key, accepts_failed: Some(true), ..Default::default() }, send)
-                .await
-            {
+            let rpc = rpcs::GET_RESULT.polling(left().min(WAIT_MAX));
+            let send = |mut request: tonic::Request<GetResultRequest>| {
+                request.get_mut().wait_ms = millis(left().min(WAIT_MAX));
+                self.transmit(&rpc, request)
+            };
+            let request = GetResultRequest { process_instance_key: key, accepts_failed: Some(true), ..Default::default() };
+            let answer = match self.repeat(&rpc, request, send).await {
                 Ok(answer) => answer,
                 // A wait can outlast the retries of one call.
                 Err(error) if error.is_retryable() && !left().is_zero() => {

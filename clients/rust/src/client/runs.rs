@@ -1,15 +1,17 @@
 //! Sends messages to runs, and reads what a replay of them needs. It takes feature level 4.
 
 use serde::Serialize;
-use tonic::transport::Channel;
 
-use super::enqueue::last_error;
-use super::{ANSWER_BYTES_MAX, Client, JobRun, NewJob, Policy, Variables};
+use super::{Client, JobRun, NewJob, Rpc, Variables};
 use crate::Error;
+use crate::api::rpcs;
 use crate::contract::millrace::v1::latest as wire;
-use crate::contract::millrace::v1::latest::fan_outs_client::FanOutsClient;
-use crate::contract::millrace::v1::latest::runs_client::RunsClient;
-use crate::random::random_id;
+
+// Only workers make these calls, so the generator leaves them out.
+pub(crate) const READ_OUTCOMES: Rpc<wire::ReadOutcomesRequest, wire::ReadOutcomesResponse> =
+    Rpc::new("/millrace.v1.FanOuts/ReadOutcomes").idempotent(true);
+const GET_RUN_JOURNAL: Rpc<wire::GetRunJournalRequest, wire::GetRunJournalResponse> =
+    Rpc::new("/millrace.v1.Runs/GetRunJournal").idempotent(true);
 
 /// Names a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,34 +61,18 @@ impl Client {
         or_enqueue: Option<wire::EnqueueJobRequest>,
     ) -> Result<wire::SendToRunResponse, Error> {
         let data = self.encode_for(&run.tenant_id, data.text()?, &[name, &run.id]).await?;
-        let request = wire::SendToRunRequest { r#ref: Some(run), name: name.to_owned(), data, request_id: random_id(), or_enqueue };
-        let send = |request| async move { self.runs().send_to_run(request).await };
-        let policy = self.runs_policy("SendToRun");
-        let sent = self.repeat_carrying(policy, request, |request| Some(&mut request.or_enqueue.as_mut()?.variables), send).await;
-        sent.map_err(|error| last_error(error, &wire::EnqueueJobRequest::default()))
+        let mut request = wire::SendToRunRequest { r#ref: Some(run), name: name.to_owned(), data, request_id: String::new(), or_enqueue };
+        self.send(rpcs::SEND_TO_RUN.with_id(&mut request.request_id), request).await
     }
 
     pub(crate) async fn run_journal(&self, key: i64) -> Result<wire::GetRunJournalResponse, Error> {
         let request = wire::GetRunJournalRequest { r#ref: Some(RunRef::key(key).0) };
-        self.repeat(self.runs_policy("GetRunJournal"), request, |request| async move { self.runs().get_run_journal(request).await }).await
+        self.send(GET_RUN_JOURNAL, request).await
     }
 
     /// For a reader that has no lease.
     pub(crate) async fn outcomes_page(&self, job_key: i64, fan_out: u32, offset: u32) -> Result<Vec<wire::JournalEntry>, Error> {
         let request = wire::ReadOutcomesRequest { job_key, fan_out, offset, ..Default::default() };
-        let policy = Policy { service: "millrace.v1.FanOuts", ..self.policy("ReadOutcomes", true) };
-        Ok(self.repeat(policy, request, |request| async move { self.fan_outs().read_outcomes(request).await }).await?.outcomes)
-    }
-
-    pub(crate) fn fan_outs(&self) -> FanOutsClient<Channel> {
-        FanOutsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    fn runs(&self) -> RunsClient<Channel> {
-        RunsClient::new(self.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    fn runs_policy(&self, method: &'static str) -> Policy {
-        Policy { service: "millrace.v1.Runs", ..self.policy(method, true) }
+        Ok(self.send(READ_OUTCOMES, request).await?.outcomes)
     }
 }

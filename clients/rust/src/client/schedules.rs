@@ -2,12 +2,10 @@
 
 use std::time::SystemTime;
 
-use tonic::transport::Channel;
-
 use super::schedule::time_of;
-use super::{ANSWER_BYTES_MAX, Client, NewSchedule, Policy, RunState, Schedule, ScheduleRun};
+use super::{Client, NewSchedule, RunState, Schedule, ScheduleRun};
+use crate::api::rpcs;
 use crate::contract::millrace::v1::latest as wire;
-use crate::contract::millrace::v1::latest::schedules_client::SchedulesClient;
 use crate::random::random_id;
 use crate::{Error, api};
 
@@ -49,29 +47,26 @@ impl Schedules<'_> {
 
     /// Creates a schedule, or replaces its settings. The same settings change nothing, so a service may set them at each start.
     pub async fn set<Out>(&self, schedule: NewSchedule<Out>) -> Result<Schedule, Error> {
-        let send = |request| async move { self.service().set_schedule(request).await };
         let mut request = schedule.wire(&self.tenant_id)?;
         if let Some(settings) = &mut request.settings {
             settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables), &[&request.id]).await?;
         }
-        let answer = self.client.repeat(self.policy("SetSchedule"), request, send).await?;
+        let answer = self.client.send(rpcs::SET_SCHEDULE, request).await?;
         Ok(Schedule::of(answer.schedule.unwrap_or_default()))
     }
 
     /// Returns a schedule.
     pub async fn get(&self, id: &str) -> Result<Schedule, Error> {
         let request = wire::GetScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone() };
-        let send = |request| async move { self.service().get_schedule(request).await };
-        Ok(Schedule::of(self.client.repeat(self.policy("GetSchedule"), request, send).await?.schedule.unwrap_or_default()))
+        Ok(Schedule::of(self.client.send(rpcs::GET_SCHEDULE, request).await?.schedule.unwrap_or_default()))
     }
 
     /// Lists the schedules of the tenant; without one, those of all tenants.
     pub async fn list(&self) -> Result<ScheduleList, Error> {
         let mut request = wire::ListSchedulesRequest { tenant_id: self.tenant_id.clone(), page_size: PAGE_SIZE, ..Default::default() };
-        let send = |request| async move { self.service().list_schedules(request).await };
         let mut list = ScheduleList::default();
         loop {
-            let page = self.client.repeat(self.policy("ListSchedules"), request.clone(), send).await?;
+            let page = self.client.send(rpcs::LIST_SCHEDULES, request.clone()).await?;
             list.schedules.extend(page.schedules.into_iter().map(Schedule::of));
             list.gaps.extend(page.gaps);
             if page.next_page_token.is_empty() {
@@ -96,8 +91,7 @@ impl Schedules<'_> {
     /// Starts a run now, also in a pause. Fails with `FailedPrecondition` if it cannot start, or its overlap skips it.
     pub async fn run(&self, id: &str) -> Result<ScheduleRun, Error> {
         let request = wire::RunScheduleRequest { id: id.to_owned(), tenant_id: self.tenant_id.clone(), request_id: random_id() };
-        let send = |request| async move { self.service().run_schedule(request).await };
-        let run = self.client.repeat(self.policy("RunSchedule"), request, send).await?;
+        let run = self.client.send(rpcs::RUN_SCHEDULE, request).await?;
         let state = if run.process_instance_key.is_some() { RunState::Running } else { RunState::Waiting };
         Ok(ScheduleRun { scheduled_at: time_of(run.scheduled_at_ms), key: run.process_instance_key, state, error: None })
     }
@@ -115,13 +109,5 @@ impl Schedules<'_> {
     /// An empty tenant must not fall back to that of the client.
     fn of_tenant(&self) -> Client {
         Client { tenant_id: self.tenant_id.clone(), ..self.client.clone() }
-    }
-
-    fn service(&self) -> SchedulesClient<Channel> {
-        SchedulesClient::new(self.client.commands.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
-    }
-
-    fn policy(&self, method: &'static str) -> Policy {
-        Policy { service: "millrace.v1.Schedules", ..self.client.policy(method, true) }
     }
 }

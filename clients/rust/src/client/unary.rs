@@ -1,75 +1,46 @@
-//! Sends the generated calls. They share one function on bytes, so that a further call adds little to the time of a build.
+//! Sends unary calls. They share one function on bytes, so that a further call adds little to the time of a build.
 
-use std::time::Duration;
-
+use prost::Message;
 use prost::bytes::{Buf, BufMut, Bytes};
-use tonic::Status;
 use tonic::client::Grpc;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::codegen::http::uri::PathAndQuery;
+use tonic::{Request, Response, Status};
 
 use super::enqueue::last_error;
-use super::{ANSWER_BYTES_MAX, Client, Policy};
+use super::{ANSWER_BYTES_MAX, Client, Policy, Rpc};
 use crate::Error;
-use crate::random::random_id;
-
-/// How a call is made.
-#[derive(Default)]
-pub(crate) struct Rpc {
-    path: &'static str,
-    service: &'static str,
-    pub(crate) method: &'static str,
-    pub(crate) carries_trace: bool,
-    is_idempotent: bool,
-    /// A repeat by the caller would have another one.
-    has_random_id: bool,
-    wait: Duration,
-}
-
-impl Rpc {
-    pub(crate) fn new(path: &'static str) -> Self {
-        let (service, method) = path[1..].split_once('/').unwrap_or_default();
-        Self { path, service, method, ..Self::default() }
-    }
-
-    pub(crate) fn idempotent(self) -> Self {
-        Self { is_idempotent: true, ..self }
-    }
-
-    pub(crate) fn carrying_trace(self) -> Self {
-        Self { carries_trace: true, ..self }
-    }
-
-    pub(crate) fn with_id(self, request_id: &mut String) -> Self {
-        let has_random_id = request_id.is_empty();
-        if has_random_id {
-            *request_id = random_id();
-        }
-        Self { has_random_id: self.has_random_id || has_random_id, ..self }
-    }
-
-    pub(crate) fn waiting(self, wait: impl Into<Option<Duration>>, default_ms: u64) -> Self {
-        Self { wait: wait.into().filter(|wait| !wait.is_zero()).unwrap_or(Duration::from_millis(default_ms)), ..self }
-    }
-}
 
 impl Client {
     pub(crate) fn tenant_id(&self) -> &str {
         &self.tenant_id
     }
 
-    pub(crate) async fn unary(&self, rpc: &Rpc, message: Bytes) -> Result<Bytes, Error> {
-        let (policy, is_awaited) = (self.policy(rpc.method, rpc.is_idempotent), !rpc.wait.is_zero());
-        let policy = Policy { service: rpc.service, timeout: policy.timeout.saturating_add(rpc.wait), is_awaited, ..policy };
-        let channel = if is_awaited { &self.streams } else { &self.commands };
-        let send = |request| async move {
-            let mut grpc = Grpc::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
-            grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
-            grpc.unary(request, PathAndQuery::from_static(rpc.path), Verbatim).await
-        };
-        self.repeat(policy, message, send)
-            .await
-            .map_err(|error| if rpc.has_random_id { last_error(error, &Default::default()) } else { error })
+    /// Sends a command, and repeats it where that is safe.
+    pub(crate) async fn send<Q: Message + Clone, A: Message + Default>(&self, rpc: Rpc<Q, A>, message: Q) -> Result<A, Error> {
+        let answer = Box::pin(self.repeat(&rpc, message, |request| self.transmit(&rpc, request))).await;
+        answer.map_err(|error| if rpc.policy.has_random_id { last_error(error, &Default::default()) } else { error })
+    }
+
+    /// Sends a command once, without a time limit.
+    pub(crate) async fn once<Q: Message + Clone, A: Message + Default>(&self, rpc: Rpc<Q, A>, message: Q) -> Result<A, Error> {
+        self.attempt(rpc.policy.method(), message, &|request| self.transmit(&rpc, request)).await
+    }
+
+    pub(super) async fn transmit<Q: Message, A: Message + Default>(
+        &self,
+        rpc: &Rpc<Q, A>,
+        request: Request<Q>,
+    ) -> Result<Response<A>, Status> {
+        let answer = Box::pin(self.unary(rpc.policy, request.map(|message| message.encode_to_vec().into()))).await?;
+        A::decode(answer.into_inner()).map(Response::new).map_err(|error| Status::internal(error.to_string()))
+    }
+
+    async fn unary(&self, policy: Policy, request: Request<Bytes>) -> Result<Response<Bytes>, Status> {
+        let channel = if policy.wait.is_some() { &self.streams } else { &self.commands };
+        let mut grpc = Grpc::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
+        grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
+        grpc.unary(request, PathAndQuery::from_static(policy.path), Verbatim).await
     }
 }
 

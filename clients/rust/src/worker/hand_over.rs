@@ -7,7 +7,8 @@ use tokio::time::timeout;
 use tracing::debug;
 
 use super::report::late;
-use crate::contract::worker::millrace::v1::HandOverJobRequest;
+use crate::api::rpcs;
+use crate::contract::millrace::v1::latest::HandOverJobRequest;
 use crate::{Job, JobError, StopReason};
 
 /// One short try is enough: without it, the end of the lease only counts as one lost lease.
@@ -26,8 +27,7 @@ impl<T> Job<T> {
             let Some(session) = claim.session.upgrade() else { return pending().await };
             let (client, token) = (&session.client, session.lock().claimed(&claim).and_then(|held| held.token.clone()));
             if let Some(lease_token) = token {
-                let send = |_, request| async move { client.attempt_commands().hand_over_job(request).await };
-                let call = Box::pin(client.once("HandOverJob", HandOverJobRequest { job_key: claim.key, lease_token }, send));
+                let call = Box::pin(client.once(rpcs::HAND_OVER_JOB, HandOverJobRequest { job_key: claim.key, lease_token }));
                 if let Err(error) = timeout(HAND_OVER_TIMEOUT, call).await.unwrap_or_else(|_| Err(late())) {
                     debug!(job_key = claim.key, %error, "job not handed over");
                 }

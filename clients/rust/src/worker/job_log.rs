@@ -12,6 +12,7 @@ use tracing::{debug, error, info, warn};
 use super::held::Claim;
 use super::job::Job;
 use super::session::Session;
+use crate::api::rpcs;
 use crate::contract::millrace::v1::latest as wire;
 
 /// Lines that wait to be sent. Older ones are dropped, and counted.
@@ -202,8 +203,7 @@ impl Claim {
         let Some(lease_token) = session.lock().claimed(self).and_then(|held| held.token.clone()) else { return };
         let count = dropped_lines.saturating_add(lines.len() as u32);
         let request = wire::ReportProgressRequest { job_key: self.key, lease_token, progress, lines, dropped_lines };
-        let client = &session.client;
-        let call = client.once("ReportProgress", request, |_, request| async move { client.progress().report_progress(request).await });
+        let call = session.client.once(rpcs::REPORT_PROGRESS, request);
         let code = match timeout(SEND_TIMEOUT, call).await {
             Ok(Ok(_)) => return,
             Ok(Err(error)) => error.code(),

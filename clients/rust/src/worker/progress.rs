@@ -16,10 +16,11 @@ use super::held::{Claim, Phase};
 use super::job::{Job, JobError, result_text};
 use super::session::Session;
 use super::signal::StopReason;
+use crate::Error;
+use crate::api::rpcs;
 use crate::client::object_text;
 use crate::contract::gateway_protocol::latest::SetVariablesRequest;
-use crate::contract::worker::millrace::v1::SaveCheckpointRequest;
-use crate::{Error, LatestGateway};
+use crate::contract::millrace::v1::latest::SaveCheckpointRequest;
 
 /// Longest time to write one checkpoint.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -169,8 +170,7 @@ impl Session {
         let variables = claim.coding.encode(object_text(members)?).await.map_err(|error| error.to_string())?;
         while let Some(lease_token) = self.token_to_write(claim)? {
             let request = SaveCheckpointRequest { job_key: claim.key, lease_token: lease_token.clone(), variables: variables.clone() };
-            let save = |_, request| async move { self.client.attempt_commands().save_checkpoint(request).await };
-            let saved = self.client.once("SaveCheckpoint", request, save).await;
+            let saved = self.client.once(rpcs::SAVE_CHECKPOINT, request).await;
             match saved.as_ref().map_err(Error::code) {
                 Err(Code::Unimplemented) => break,
                 Err(Code::NotFound) => match self.lock().claimed(claim) {
@@ -185,8 +185,7 @@ impl Session {
         }
         let request =
             SetVariablesRequest { element_instance_key: claim.element_instance_key, variables, local: true, ..Default::default() };
-        let set = |mut gateway: LatestGateway, request| async move { gateway.set_variables(request).await };
-        self.client.once("SetVariables", request, set).await.map(drop).map_err(|error| error.to_string())
+        self.client.once(rpcs::SET_VARIABLES, request).await.map(drop).map_err(|error| error.to_string())
     }
 
     /// The lease token, if the job has one. It fails when another worker may have the job, and newer checkpoints.

@@ -15,6 +15,7 @@ use super::session::{Session, State};
 use super::signal::StopReason;
 use super::stream::{Pending, Recipient};
 use crate::Error;
+use crate::api::rpcs;
 use crate::contract::gateway_protocol::latest as gateway;
 use crate::contract::gateway_protocol::latest::ActivatedJob;
 use crate::contract::worker::millrace::v1::outcome::Kind;
@@ -225,10 +226,7 @@ impl Session {
             Kind::Complete(complete) => {
                 let request =
                     gateway::CompleteJobRequest { job_key, variables: complete.variables, result: complete.result, job_lease_token };
-                client
-                    .once("CompleteJob", request, |mut gateway, request| async move { gateway.complete_job(request).await })
-                    .await
-                    .map(drop)
+                client.once(rpcs::COMPLETE_JOB, request).await.map(drop)
             }
             Kind::Fail(fail) => {
                 let request = gateway::FailJobRequest {
@@ -239,23 +237,21 @@ impl Session {
                     variables: fail.variables,
                     job_lease_token,
                 };
-                client.once("FailJob", request, |mut gateway, request| async move { gateway.fail_job(request).await }).await.map(drop)
+                client.once(rpcs::FAIL_JOB, request).await.map(drop)
             }
             Kind::ThrowError(error) => {
                 let (error_code, error_message, variables) = (error.code, error.message, error.variables);
                 let request = gateway::ThrowErrorRequest { job_key, error_code, error_message, variables, job_lease_token };
-                client.once("ThrowError", request, |mut gateway, request| async move { gateway.throw_error(request).await }).await.map(drop)
+                client.once(rpcs::THROW_ERROR, request).await.map(drop)
             }
             Kind::GiveBack(_) => {
                 let error_message = "given back by the worker".to_owned();
                 let request = gateway::FailJobRequest { job_key, retries, error_message, job_lease_token, ..Default::default() };
-                client.once("FailJob", request, |mut gateway, request| async move { gateway.fail_job(request).await }).await.map(drop)
+                client.once(rpcs::FAIL_JOB, request).await.map(drop)
             }
             Kind::ExtendLease(extend) => {
                 let request = gateway::UpdateJobTimeoutRequest { job_key, timeout: extend.lease_ms, job_lease_token, ..Default::default() };
-                let call = client
-                    .once("UpdateJobTimeout", request, |mut gateway, request| async move { gateway.update_job_timeout(request).await });
-                call.await.map(drop)
+                client.once(rpcs::UPDATE_JOB_TIMEOUT, request).await.map(drop)
             }
         }
     }

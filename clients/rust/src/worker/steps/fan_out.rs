@@ -16,7 +16,7 @@ use super::names::entry_of;
 use super::replay::{Replay, Stage};
 use super::requests::Check;
 use super::uses::{Use, decode};
-use crate::client::object_text;
+use crate::client::{READ_OUTCOMES, object_text};
 use crate::contract::millrace::v1::latest::{CallAllEntry, EntryKind, FanOut, JournalEntry, NewEntry, ReadOutcomesRequest};
 use crate::json::read_run_result;
 use crate::worker::health::backoff_after;
@@ -130,8 +130,7 @@ impl Session {
         let mut failures = 0;
         while let Some(token) = self.token_of_attempt(claim) {
             let request = ReadOutcomesRequest { job_key: claim.key, lease_token: token.clone(), fan_out, offset };
-            let read = |_, request| async move { self.client.fan_outs().read_outcomes(request).await };
-            match timeout(WRITE_TIMEOUT, self.client.once("ReadOutcomes", request, read)).await.unwrap_or_else(|_| Err(late())) {
+            match timeout(WRITE_TIMEOUT, self.client.once(READ_OUTCOMES, request)).await.unwrap_or_else(|_| Err(late())) {
                 Ok(page) => return Ok(page.outcomes),
                 Err(error) if error.code() == Code::NotFound => _ = self.stop_holder(claim, &token, StopReason::Gone),
                 Err(error) if error.code() == Code::Unimplemented || is_refusal(&error) => return Err(error),

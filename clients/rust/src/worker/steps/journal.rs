@@ -16,6 +16,7 @@ use super::names::{EntryId, UNDO, id_of};
 use super::replay::Replay;
 use super::waiting::AWAITS_NO_STEP;
 use crate::Error;
+use crate::client::Rpc;
 use crate::contract::millrace::v1::latest::{JournalEntry, JournalState, NewEntry, WriteJournalRequest, WriteJournalResponse};
 use crate::worker::health::{backoff_after, concerns_one_call};
 use crate::worker::held::{Claim, Phase};
@@ -283,8 +284,7 @@ impl Session {
 
     async fn call_journal(&self, request: WriteJournalRequest) -> Result<WriteJournalResponse, Error> {
         let limit = WRITE_TIMEOUT + Duration::from_millis(request.stay_ms().into());
-        let call =
-            self.client.once("WriteJournal", request, |_, request| async move { self.client.journal().write_journal(request).await });
+        let call = self.client.once(Rpc::new("/millrace.v1.Journal/WriteJournal"), request);
         timeout(limit, call).await.unwrap_or_else(|_| Err(late()))
     }
 
