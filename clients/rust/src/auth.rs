@@ -1,6 +1,7 @@
 //! How calls authenticate.
 
 use std::fmt;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -25,6 +26,8 @@ const REFRESH_AHEAD: Duration = Duration::from_secs(30);
 const REFUSED_AGE_MIN: Duration = Duration::from_secs(10);
 /// Counts for a token without `expires_in`.
 const TOKEN_LIFE: Duration = Duration::from_secs(300);
+/// A longer life counts as this one, which the clock can add.
+const TOKEN_LIFE_MAX: Duration = Duration::from_secs(365 * 86_400);
 /// How long calls are refused after a first failure of the endpoint. It doubles with each further one.
 const FAILURE_MEMORY: Duration = Duration::from_secs(1);
 const FAILURE_MEMORY_MAX: Duration = Duration::from_secs(10);
@@ -33,6 +36,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 
 type Header = MetadataValue<Ascii>;
+type Fetching = Pin<Box<dyn Future<Output = Result<Token, (Code, String)>> + Send>>;
 
 /// How calls authenticate. Without one, the environment variables decide.
 #[derive(Clone)]
@@ -74,7 +78,31 @@ impl Auth {
 
     /// The same with further settings: a resource, the way in which the secret is sent, authorities to trust.
     pub fn oauth_with(config: OAuth, options: TokenOptions) -> Self {
-        Self(Kind::OAuth(Arc::new(Tokens::new(config, options))))
+        let endpoint = Arc::new(Endpoint::new(config, options));
+        Self::fetching(move || Box::pin(endpoint.clone().fetch()))
+    }
+
+    /// Gets bearer tokens from your own code, such as a client of the crate `oauth2`. `fetch` returns a token and its lifetime, where
+    /// `None` means 5 minutes. Tokens are shared and renewed as with [`oauth`](Self::oauth), and TLS is the default as well.
+    ///
+    /// An error, a panic, or no answer within 10 s counts as `Unavailable`, so calls try again until their timeout.
+    pub fn token_source<F, Fut, E>(fetch: F) -> Self
+    where
+        F: Fn() -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<(String, Option<Duration>), E>> + Send + 'static,
+        E: fmt::Display,
+    {
+        Self::fetching(move || {
+            let fetched = fetch();
+            Box::pin(async move {
+                let (text, life) = fetched.await.map_err(source_failure)?;
+                Token::new(&text, life).ok_or_else(|| (Code::Unauthenticated, "expected a token that can be sent as a header".to_owned()))
+            })
+        })
+    }
+
+    fn fetching(fetch: impl Fn() -> Fetching + Send + Sync + 'static) -> Self {
+        Self(Kind::OAuth(Arc::new(Tokens { fetch: Box::new(fetch), state: Mutex::default(), fetched: watch::Sender::new(()) })))
     }
 
     pub(crate) fn is_oauth(&self) -> bool {
@@ -147,6 +175,15 @@ struct Token {
     ends_at: Instant,
 }
 
+impl Token {
+    /// `None` if the text cannot be sent as a header.
+    fn new(text: &str, life: Option<Duration>) -> Option<Self> {
+        let header = secret(format!("Bearer {text}").parse().ok()?);
+        let (now, life) = (Instant::now(), life.filter(|life| !life.is_zero()).unwrap_or(TOKEN_LIFE).min(TOKEN_LIFE_MAX));
+        Some(Self { header, fetched_at: now, refresh_at: now + life - REFRESH_AHEAD.min(life / 2), ends_at: now + life })
+    }
+}
+
 #[derive(Default)]
 struct State {
     token: Option<Token>,
@@ -158,24 +195,13 @@ struct State {
 }
 
 struct Tokens {
-    config: OAuth,
-    resource: Option<String>,
-    /// The way that was chosen, or has worked.
-    client_auth: OnceLock<ClientAuth>,
-    http: HttpClient<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    fetch: Box<dyn Fn() -> Fetching + Send + Sync>,
     state: Mutex<State>,
     /// Gets a value when a request has ended.
     fetched: watch::Sender<()>,
 }
 
 impl Tokens {
-    fn new(config: OAuth, options: TokenOptions) -> Self {
-        let builder = HttpsConnectorBuilder::new().with_tls_config(options.tls());
-        let client_auth = options.client_auth.map(OnceLock::from).unwrap_or_default();
-        let http = HttpClient::builder(TokioExecutor::new()).build(builder.https_or_http().enable_http1().build());
-        Self { config, resource: options.resource, client_auth, http, state: Mutex::default(), fetched: watch::Sender::new(()) }
-    }
-
     async fn header(self: Arc<Self>) -> Result<Header, Error> {
         loop {
             let mut fetched = self.fetched.subscribe();
@@ -215,9 +241,11 @@ impl Tokens {
     }
 
     async fn renew(self: Arc<Self>) {
-        let answer = tokio::time::timeout(ANSWER_TIMEOUT, self.fetch()).await;
+        // A panic in this task would leave all calls waiting.
+        let tokens = self.clone();
+        let answer = tokio::spawn(async move { tokio::time::timeout(ANSWER_TIMEOUT, (tokens.fetch)()).await }).await;
         let late = || (Code::Unavailable, "expected the token endpoint to answer within 10 s, but it did not".to_owned());
-        let result = answer.unwrap_or_else(|_| Err(late()));
+        let result = answer.map_err(source_failure).and_then(|answer| answer.unwrap_or_else(|_| Err(late())));
         let mut state = self.state.lock().expect("no call panics here");
         match result {
             Ok(token) => *state = State { token: Some(token), ..State::default() },
@@ -231,8 +259,29 @@ impl Tokens {
         drop(state);
         self.fetched.send_replace(());
     }
+}
 
-    async fn fetch(&self) -> Result<Token, (Code, String)> {
+fn source_failure(error: impl fmt::Display) -> (Code, String) {
+    (Code::Unavailable, format!("expected a token, but its source failed: {error:#}"))
+}
+
+struct Endpoint {
+    config: OAuth,
+    resource: Option<String>,
+    /// The way that was chosen, or has worked.
+    client_auth: OnceLock<ClientAuth>,
+    http: HttpClient<HttpsConnector<HttpConnector>, Full<Bytes>>,
+}
+
+impl Endpoint {
+    fn new(config: OAuth, options: TokenOptions) -> Self {
+        let builder = HttpsConnectorBuilder::new().with_tls_config(options.tls());
+        let client_auth = options.client_auth.map(OnceLock::from).unwrap_or_default();
+        let http = HttpClient::builder(TokioExecutor::new()).build(builder.https_or_http().enable_http1().build());
+        Self { config, resource: options.resource, client_auth, http }
+    }
+
+    async fn fetch(self: Arc<Self>) -> Result<Token, (Code, String)> {
         let known = self.client_auth.get().copied();
         let is_refused = |status| status == StatusCode::BAD_REQUEST || status == StatusCode::UNAUTHORIZED;
         let (mut status, mut body) = self.post(known.unwrap_or(ClientAuth::Post)).await?;
@@ -283,11 +332,9 @@ fn read_token(body: &[u8]) -> Result<Token, String> {
     }
     let problem = "expected the token endpoint to answer with access_token, but it did not";
     let answer: Answer = serde_json::from_slice(body).map_err(|_| problem)?;
-    let header = format!("Bearer {}", answer.access_token).parse().map(secret).map_err(|_| problem)?;
     let seconds = answer.expires_in.and_then(|value| value.as_f64().or_else(|| value.as_str()?.parse().ok()));
-    let life = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()).filter(|life| !life.is_zero()).unwrap_or(TOKEN_LIFE);
-    let now = Instant::now();
-    Ok(Token { header, fetched_at: now, refresh_at: now + life - REFRESH_AHEAD.min(life / 2), ends_at: now + life })
+    let life = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    Ok(Token::new(&answer.access_token, life).ok_or(problem)?)
 }
 
 /// Keeps a header out of debug output, and out of the tables of HTTP/2.
@@ -315,6 +362,24 @@ mod tests {
         let short = read_token(br#"{"access_token":"a","expires_in":10}"#).unwrap();
         assert_eq!(short.ends_at - short.refresh_at, Duration::from_secs(5));
         assert!(read_token(b"{}").is_err());
+    }
+
+    #[tokio::test]
+    async fn calls_share_the_token_of_a_source() {
+        let auth = Auth::token_source(async || Ok::<_, fmt::Error>((crate::random::random_id(), Some(Duration::MAX))));
+        let (first, second) = tokio::try_join!(auth.header(), auth.header()).unwrap();
+        assert_eq!([&second, &auth.header().await.unwrap()], [&first; 2]);
+        assert!(first.unwrap().to_str().unwrap().starts_with("Bearer "));
+    }
+
+    #[tokio::test]
+    async fn a_source_that_fails_or_panics_fails_the_call() {
+        for panics in [false, true] {
+            let auth =
+                Auth::token_source(move || if panics { panic!("the vault is sealed") } else { async { Err("the vault is sealed") } });
+            let error = auth.header().await.unwrap_err();
+            assert!(error.is_unsent() && error.is_retryable() && error.message().contains("the vault is sealed"), "{error}");
+        }
     }
 
     #[tokio::test]
