@@ -1,9 +1,10 @@
 //! Whether the worker takes jobs of a type: not while that is paused, or its circuit is open.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
 use super::circuit_breaker::Circuit;
@@ -76,9 +77,14 @@ impl Session {
         self.distribute(state);
     }
 
-    pub(super) async fn until_shut(&self, task: usize) {
+    /// Waits until the gate has been shut for so long without a break.
+    pub(super) async fn until_shut_for(&self, task: usize, time: Duration) {
         let mut shut = self.lock().gates[task].shut.subscribe();
-        let _ = shut.wait_for(|is_shut| *is_shut).await;
+        while shut.wait_for(|is_shut| *is_shut).await.is_ok() {
+            if timeout(time, shut.wait_for(|is_shut| !is_shut)).await.is_err() {
+                return;
+            }
+        }
     }
 
     /// The handler of this job begins.

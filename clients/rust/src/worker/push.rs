@@ -26,6 +26,8 @@ const UNBUFFERED: Duration = Duration::from_millis(1);
 const BUFFERED_JOBS_MAX: usize = 100_000;
 /// How long a poll waits before it takes the last credit of its job type from the stream, which reads its buffer meanwhile.
 const STREAM_TURN: Duration = Duration::from_millis(50);
+/// A stream stays open in a shorter pause. A job that is pushed as it closes is leased to nobody until its lease ends.
+const SHORT_PAUSE: Duration = Duration::from_secs(1);
 /// Longest wait for unread jobs to be back at the broker, before the polls for them.
 const RETURN_WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -112,7 +114,7 @@ impl Session {
     async fn push_once(self: &Arc<Self>, slot: Slot, stop: &CancellationToken, backlog: &Backlog) -> Option<Result<(), Error>> {
         let (call, mut stream) = (self.calls.begin(stop), None);
         let stopped = async {
-            stop.run_until_cancelled(self.until_shut(slot.task())).await;
+            stop.run_until_cancelled(self.until_shut_for(slot.task(), SHORT_PAUSE)).await;
             stop.cancel();
             call.grace_over().await;
         };
