@@ -18,6 +18,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
@@ -25,7 +26,10 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::{sleep, timeout};
 
-use crate::api::{AdvanceClockRequest, GetRunRequest, IdleWait, RunRef, RunState};
+use crate::api::{GetRunRequest, RunRef, RunState, rpcs};
+use crate::client::millis;
+use crate::contract::millrace::v1::latest::{AdvanceClockRequest, IdleWait};
+use crate::worker::Activity;
 pub use crate::worker::TestRun;
 use crate::{Auth, Client, Error};
 
@@ -34,11 +38,11 @@ const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a run may take until it sleeps, and how often its state is read meanwhile.
 const ASLEEP_TIMEOUT: Duration = Duration::from_secs(90);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// How long `advance` waits for busy workers. A test may hold a handler on purpose.
-const BUSY_WAIT_MAX: Duration = Duration::from_secs(3);
+/// How long `advance` waits for workers that never run out of work.
+const BUSY_WAIT_MAX: Duration = Duration::from_secs(10);
+/// After so many looks without progress, the handlers count as blocked on purpose. Unlike a time, a count stretches on a busy machine.
+const BLOCKED_AFTER_LOOKS: u32 = 15;
 const IDLE_WAIT_MAX: Duration = Duration::from_secs(60);
-/// Longest time for a move of the clock, with all its waits.
-const ADVANCE_TIMEOUT: Duration = Duration::from_secs(600);
 /// How long the broker may take to end after it was killed.
 const KILL_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -49,6 +53,8 @@ pub struct Broker {
     address: String,
     folder: PathBuf,
     client: Client,
+    /// What the workers did when they were last found blocked.
+    blocked: Mutex<Option<Activity>>,
 }
 
 impl Broker {
@@ -59,7 +65,7 @@ impl Broker {
         let folder = std::env::temp_dir().join(name);
         let (process, address) = run(&folder, "0").await;
         let client = Client::builder().address(format!("grpc://{address}")).auth(Auth::none()).build();
-        Self { process, client: client.expect("the broker tells a right address"), address, folder }
+        Self { process, client: client.expect("the broker tells a right address"), address, folder, blocked: Mutex::default() }
     }
 
     /// Where clients find the broker: `host:port`.
@@ -72,23 +78,55 @@ impl Broker {
         self.client.clone()
     }
 
-    /// Waits up to 3 s until the workers are idle, and then moves the clock of the broker in one jump. Timers that are due by then fire.
+    /// Moves the clock of the broker in one jump. Timers that are due by then fire. Before and after the jump it waits until the workers
+    /// are idle, for up to 10 s each time.
+    ///
+    /// A test may block a handler on purpose, so the wait ends when no worker of this program has begun or ended a job or a step for
+    /// about 0.3 s. For slower handlers, and workers in other programs, use [`advance_when_idle`](Self::advance_when_idle).
     pub async fn advance(&self, duration: Duration) {
-        let _busy = self.move_clock(AdvanceClockRequest::new(Duration::ZERO).when_idle(IdleWait::new().timeout(BUSY_WAIT_MAX))).await;
-        self.move_clock(AdvanceClockRequest::new(duration)).await.expect("the broker moves its clock");
+        self.until_idle_or_blocked().await;
+        self.move_clock(duration, None).await.expect("the broker moves its clock");
+        self.until_idle_or_blocked().await;
+    }
+
+    async fn until_idle_or_blocked(&self) {
+        let blocked = || self.blocked.lock().expect("no call panics here");
+        let (began_at, mut looks) = (Instant::now(), 0);
+        let mut before = Activity::at(self.port());
+        while began_at.elapsed() < BUSY_WAIT_MAX {
+            let is_idle = self.move_clock(Duration::ZERO, Some(idle_wait(LOOK_EVERY, &before.job_types))).await.is_ok();
+            let now = Activity::at(self.port());
+            if now != before || now.awaits_broker {
+                (before, looks) = (now, 0);
+            } else if (is_idle && now.held == 0) || blocked().as_ref() == Some(&now) {
+                return;
+            } else if looks == BLOCKED_AFTER_LOOKS {
+                *blocked() = (now.held > 0).then_some(now);
+                return;
+            } else {
+                looks += 1;
+            }
+            // The broker has answered at once, because it does not see a worker between two polls.
+            if is_idle {
+                sleep(LOOK_EVERY).await;
+            }
+        }
     }
 
     /// Moves the clock from one due time to the next, and waits until the workers are idle before, at each, and after. So a sleep that
     /// begins on the way ends, too. Jobs of `job_types` are awaited even if their worker has not connected yet. It panics with what
     /// is busy if one wait exceeds 1 minute.
     pub async fn advance_when_idle(&self, duration: Duration, job_types: &[&str]) {
-        let idle = IdleWait::new().timeout(IDLE_WAIT_MAX).awaited_job_types(job_types.iter().copied());
-        self.move_clock(AdvanceClockRequest::new(duration).when_idle(idle)).await.unwrap_or_else(|error| panic!("{error}"));
+        self.move_clock(duration, Some(idle_wait(IDLE_WAIT_MAX, job_types))).await.unwrap_or_else(|error| panic!("{error}"));
     }
 
-    async fn move_clock(&self, request: AdvanceClockRequest) -> Result<(), Error> {
-        let patient = Client::builder().address(format!("grpc://{}", self.address)).auth(Auth::none()).timeout(ADVANCE_TIMEOUT).build()?;
-        patient.api().advance_clock(request).await.map(drop)
+    /// The broker limits each wait. A timeout here would pass at once in a test that has paused tokio's clock.
+    async fn move_clock(&self, duration: Duration, when_idle: Option<IdleWait>) -> Result<(), Error> {
+        self.client.once(rpcs::ADVANCE_CLOCK, AdvanceClockRequest { duration_ms: duration.as_millis() as i64, when_idle }).await.map(drop)
+    }
+
+    fn port(&self) -> &str {
+        self.address.rsplit(':').next().unwrap_or_default()
     }
 
     /// Waits up to 90 s until the run with this key only sleeps, waits or calls. A sleep that begins after
@@ -110,8 +148,7 @@ impl Broker {
     /// Kills the broker, as a crash does, and starts it again at the same address with its data.
     pub async fn restart(&mut self) {
         self.process.kill().await.expect("the broker can be killed");
-        let port = self.address.rsplit(':').next().unwrap_or_default().to_owned();
-        (self.process, self.address) = run(&self.folder, &port).await;
+        (self.process, self.address) = run(&self.folder, self.port()).await;
     }
 }
 
@@ -125,6 +162,10 @@ impl Drop for Broker {
         // A folder that is left does no harm.
         let _ = std::fs::remove_dir_all(&self.folder);
     }
+}
+
+fn idle_wait(limit: Duration, job_types: &[impl ToString]) -> IdleWait {
+    IdleWait { timeout_ms: millis(limit), awaited_job_types: job_types.iter().map(ToString::to_string).collect(), ..Default::default() }
 }
 
 fn words_of(command: &str) -> Vec<String> {

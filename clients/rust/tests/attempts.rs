@@ -268,7 +268,7 @@ async fn a_late_worker_cannot_fail_the_next_attempt() {
         create(&client, &name).await;
         let (late, late_may_end) = start_one(true);
         until(|| late.metrics().held == 1).await;
-        end_leases(&broker).await;
+        broker.advance(2 * HOUR).await;
         let (healthy, healthy_may_end) = start_one(false);
         until(|| healthy.metrics().held == 1).await;
         late_may_end.cancel();
@@ -301,7 +301,7 @@ async fn a_job_that_loses_its_leases_gets_an_incident() {
         let lose_leases = async {
             while !has_incident(key).await {
                 sleep(2 * SHORT).await;
-                end_leases(&broker).await;
+                broker.advance(2 * HOUR).await;
             }
         };
         timeout(WAIT_MAX, lose_leases).await.unwrap_or_else(|_| panic!("expected an incident with {source:?}"));
@@ -317,10 +317,4 @@ async fn a_number_that_json_lacks_is_refused() {
     let monitor = start(Worker::new(client.clone()).handle("odd", move |_: Job<()>| async move { Ok(odd()) }));
     create(&client, "odd").await;
     until(|| settled(&monitor, "odd").failed == 1).await;
-}
-
-/// `Broker::advance` would first wait for the handlers, which hang on purpose.
-async fn end_leases(broker: &millrace::testing::Broker) {
-    let patient = Client::builder().address(format!("grpc://{}", broker.address())).auth(millrace::Auth::none()).timeout(WAIT_MAX);
-    patient.build().unwrap().api().advance_clock(millrace::api::AdvanceClockRequest::new(2 * HOUR)).await.unwrap();
 }

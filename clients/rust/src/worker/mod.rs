@@ -1,5 +1,7 @@
 //! Job workers.
 
+#[cfg(feature = "testing")]
+mod activity;
 mod attempt;
 mod circuit_breaker;
 mod coded;
@@ -42,6 +44,8 @@ use serde::de::DeserializeOwned;
 use tokio::task::JoinSet;
 
 use crate::{Client, JobDefinition};
+#[cfg(feature = "testing")]
+pub(crate) use activity::Activity;
 pub use circuit_breaker::CircuitBreaker;
 pub use failure_hook::FailedAttempt;
 pub use job::{Job, JobError, RunInfo};
@@ -280,6 +284,8 @@ impl Worker {
         let tasks = self.tasks.into_iter().map(|task| task.fetching(coding.subject_name())).map(wrap).collect();
         let session = Session::new(self.client, self.settings, tasks);
         self.monitor.attach(&session);
+        #[cfg(feature = "testing")]
+        Activity::watch(&session);
         let mut tasks = JoinSet::new();
         tasks.spawn(session.clone().watch_leases());
         tasks.spawn(session.clone().run_sources());

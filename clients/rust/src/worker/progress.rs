@@ -82,13 +82,19 @@ impl<T> Job<T> {
         let (claim, text, signal) = (self.claim.clone(), object_text(variables), self.signal.clone());
         let (key, job_type) = (self.key, self.job_type.clone());
         async move {
-            let Some(claim) = claim else { return true };
             if let (Some(replay), Ok(text)) = (signal.replay().get(), &text)
                 && !signal.is_over()
                 && !replay.admit_checkpoint(text)
             {
                 return true;
             }
+            let Some(claim) = claim else {
+                #[cfg(feature = "testing")]
+                if let Some(effects) = super::steps::Effects::of(&signal) {
+                    return text.and_then(|text| effects.save_checkpoint(&text)).is_ok();
+                }
+                return true;
+            };
             let written = if signal.is_over() { Err(ENDED.to_owned()) } else { claim.save(text).await };
             if let Err(error) = &written {
                 // A handler may stop on `false`, so it counts as told.
@@ -100,7 +106,7 @@ impl<T> Job<T> {
     }
 }
 
-fn members(text: &str) -> Result<Members, String> {
+pub(super) fn members(text: &str) -> Result<Members, String> {
     if text.trim().is_empty() {
         return Ok(Members::new());
     }

@@ -1,10 +1,11 @@
 //! Handlers with steps, tested without a broker.
 
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use millrace::testing::TestRun;
-use millrace::{CallOptions, Job, JobDefinition, JobError, Wait};
+use millrace::{CallOptions, Job, JobDefinition, JobError, Tries, Wait, keyed};
 use serde::{Deserialize, Serialize};
 
 const DAY: Duration = Duration::from_secs(86_400);
@@ -61,4 +62,46 @@ async fn a_replay_that_takes_another_way_is_refused() {
     };
     let error = TestRun::new(handler, &()).attempt().await.unwrap_err().to_string();
     assert!(error.contains("pay-1"), "{error}");
+}
+
+#[tokio::test]
+async fn undos_run_backwards_and_go_on_after_a_failure() {
+    static UNDONE: Mutex<Vec<u32>> = Mutex::new(Vec::new());
+    let release = |seat: u32, _| async move {
+        let mut undone = UNDONE.lock().unwrap();
+        undone.push(seat);
+        if undone.len() == 2 { Err(JobError::retry_after(DAY, "busy")) } else { Ok(()) }
+    };
+    let handler = move |job: Job<()>| async move {
+        for seat in 1..=3 {
+            job.step_with_undo(keyed("seat", seat), Tries::new(1), |_| async move { Ok(seat) }, release).await?;
+        }
+        Ok(job.wait_for::<()>("paid", Wait::key("A-1")).await.is_some())
+    };
+    let mut run = TestRun::new(handler, &());
+    assert!(run.attempt().await.unwrap_err().to_string().contains("waits for ever"));
+    assert!(run.undo().await.unwrap_err().to_string().contains("The undo of the step 'seat[2]' has failed"));
+    run.undo().await.unwrap();
+    assert_eq!(*UNDONE.lock().unwrap(), [3, 2, 2, 1]);
+    assert!(run.attempt().await.unwrap_err().to_string().contains("has ended it"));
+}
+
+#[tokio::test]
+async fn checkpoints_and_enqueued_jobs_outlast_an_attempt() {
+    let handler = |job: Job<Count>| async move {
+        job.enqueue("tell", DOUBLE.job(&job.variables)).await?;
+        // A strict worker saves none between steps.
+        job.progress(&Count { n: 99 }).await;
+        let import = |_| async {
+            if job.variables.n == 1 && job.progress(&Count { n: 2 }).await {
+                return Err(JobError::retry_after(DAY, "busy"));
+            }
+            Ok(job.variables.n)
+        };
+        job.step("import", import).await
+    };
+    let mut run = TestRun::new(handler, &Count { n: 1 });
+    run.attempt().await.unwrap_err();
+    assert_eq!((run.attempt().await.unwrap(), run.variables::<Count>().n), (2, 2));
+    assert!(matches!(run.enqueued("double")[..], [Count { n: 1 }]) && run.enqueued::<Count>("other").is_empty());
 }

@@ -38,9 +38,11 @@ async fn a_service_operates_its_jobs() -> Result<()> {
     let broker = Broker::start().await;
     let client = broker.client();
     Box::pin(sleeps_that_begin_on_the_way_end(&broker)).await?;
+    Box::pin(advance_lets_the_workers_finish(&broker)).await?;
     Box::pin(failed_runs_are_listed_and_retried(&client)).await?;
     for source in [Source::JobStream, Source::Push, Source::Poll] {
         Box::pin(a_paused_type_waits(&client, source)).await?;
+        Box::pin(all_jobs_run_between_rapid_pauses(&client, source)).await?;
     }
     Box::pin(an_open_circuit_spares_jobs(&client)).await?;
     Box::pin(another_program_completes_a_job(&client)).await
@@ -126,6 +128,21 @@ async fn a_paused_type_waits(client: &Client, source: Source) -> Result<()> {
     Ok(())
 }
 
+async fn all_jobs_run_between_rapid_pauses(client: &Client, source: Source) -> Result<()> {
+    let name = format!("toggled-{source:?}");
+    // The lease brings back a job that was pushed as its stream closed.
+    let worker = Worker::new(client.clone()).source(source).backlog_poll(100 * MOMENT).lease(WAIT_MAX / 6).max_lost_leases(0);
+    let (monitor, mut runs) = (start(worker.max(4).handle(&name, nothing)), Vec::new());
+    for round in 0..20 {
+        runs.extend(client.enqueue_all([(); 3].map(|()| NewJob::of(&name).attempts(1))).await);
+        if round % 2 == 0 { monitor.pause(&name) } else { monitor.resume(&name) }?;
+    }
+    for run in runs {
+        client.result_of(&run?, 4 * WAIT_MAX).await?;
+    }
+    Ok(())
+}
+
 async fn an_open_circuit_spares_jobs(client: &Client) -> Result<()> {
     let flaky = |job: Job<()>| async move { if job.attempt() < 4 { Err(JobError::from(std::fmt::Error)) } else { Ok(()) } };
     let worker = |time| Worker::new(client.clone()).circuit_breaker(CircuitBreaker::new().volume(1).open_for(time)).handle("flaky", flaky);
@@ -147,8 +164,8 @@ async fn another_program_completes_a_job(client: &Client) -> Result<()> {
     }));
     let run = client.enqueue(NewJob::of("approve")).await?;
     until(|| monitor.metrics().types.get("approve").is_some_and(|figures| (figures.settled.later, figures.held) == (1, 0))).await;
-    client.complete_job(keys.try_recv()?, &Invoice { cents: 5 }).await?;
-    assert_eq!(client.result::<Invoice>(run.key, WAIT_MAX).await?.cents, 5);
+    client.complete_job_of(JobDefinition::<(), u64>::new("approve"), keys.try_recv()?, &5).await?;
+    assert_eq!(client.result::<u64>(run.key, WAIT_MAX).await?, 5);
     Ok(())
 }
 
@@ -161,6 +178,22 @@ async fn sleeps_that_begin_on_the_way_end(broker: &Broker) -> Result<()> {
     let run = broker.client().enqueue(NewJob::of("trial")).await?;
     broker.advance_when_idle(15 * DAY, &["trial"]).await;
     assert_eq!(broker.client().result::<String>(run.key, WAIT_MAX).await?, "over");
+    Ok(())
+}
+
+/// The worker has not connected at the first move, and the second sleep begins after it.
+async fn advance_lets_the_workers_finish(broker: &Broker) -> Result<()> {
+    let run = broker.client().enqueue(NewJob::of("dunning")).await?;
+    start(Worker::new(broker.client()).handle("dunning", |job: Job<()>| async move {
+        for name in ["remind", "warn"] {
+            job.step(name, |_| async { Ok(()) }).await?;
+            job.sleep(format!("after {name}"), DAY).await;
+        }
+        Ok(())
+    }));
+    broker.advance(DAY).await;
+    broker.advance(DAY).await;
+    broker.client().result_of(&run, WAIT_MAX).await?;
     Ok(())
 }
 

@@ -60,9 +60,15 @@ impl<T> Job<T> {
     pub fn enqueue<Out>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<JobRun<Out>, JobError>> {
         let (job, coding) = (job.wire(&self.tenant_id), self.coding());
         let client = self.claim.as_ref().and_then(|claim| claim.session.upgrade()).map(|session| session.client.clone());
+        #[cfg(feature = "testing")]
+        let effects = super::Effects::of(&self.signal);
         let enqueued = self.step(name.into(), |step: Step| async move {
-            let client = client.ok_or_else(|| JobError::permanent("job.enqueue needs a broker. Use millrace::testing"))?;
             let mut job = job.map_err(JobError::permanent)?;
+            #[cfg(feature = "testing")]
+            if let Some(effects) = effects {
+                return Ok(Enqueued { key: effects.enqueue(job).to_string() });
+            }
+            let client = client.ok_or_else(|| JobError::permanent("job.enqueue needs a broker. Use millrace::testing"))?;
             let variables = std::mem::take(&mut job.variables);
             job.variables = coding.encode_with(variables, &job.plain_keys()).await.map_err(|error| failure_of(&error))?;
             // A hash has a fixed length, and does not show the step's key.

@@ -74,6 +74,13 @@ pub(super) struct Entries {
 }
 
 impl Journal {
+    /// How many entries have settled, and whether a write is under way.
+    #[cfg(feature = "testing")]
+    pub(in crate::worker) fn progress(&self) -> (usize, bool) {
+        let entries = self.lock();
+        (entries.settled.len(), entries.is_writing)
+    }
+
     /// Takes the headers of a delivery that has a journal.
     pub(in crate::worker) fn deliver(&self, headers: String) {
         self.entries.lock().expect("no call panics here").headers = Some(headers);

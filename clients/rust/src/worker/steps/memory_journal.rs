@@ -48,6 +48,10 @@ pub(super) struct MemoryJournal {
 impl MemoryJournal {
     pub(super) fn restart(&mut self) {
         self.settled.clear();
+        self.close_open();
+    }
+
+    pub(super) fn close_open(&mut self) {
         self.open.clear();
     }
 

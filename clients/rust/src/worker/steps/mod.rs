@@ -11,6 +11,8 @@ mod checks;
 mod digest;
 mod driver;
 mod drops;
+#[cfg(feature = "testing")]
+mod effects;
 mod fan_out;
 mod journal;
 #[cfg(feature = "testing")]
@@ -46,6 +48,8 @@ pub use check_replay::{Departure, ReplayReport};
 pub(super) use checkpoint_watch::CheckpointWatch;
 pub(super) use checks::Rules;
 pub(super) use driver::drive;
+#[cfg(feature = "testing")]
+pub(super) use effects::Effects;
 pub(super) use journal::{JOURNAL_HEADER, Journal};
 pub(super) use names::id_of;
 pub use names::keyed;

@@ -164,6 +164,8 @@ pub(super) struct Run {
     pub(super) drops: Drops,
     pub(super) undos: Undos,
     pub(super) turn: Turn,
+    #[cfg(feature = "testing")]
+    pub(super) effects: Option<super::Effects>,
     pub(super) counters: HashMap<(EntryKind, String), Counter>,
     /// By their numbers, which rise.
     pub(super) requests: BTreeMap<u64, Request>,

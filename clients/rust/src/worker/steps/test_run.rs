@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::check_replay::Parked;
 use super::checkpoint_watch::CheckpointWatch;
 use super::checks::Rules;
+use super::effects::Effects;
 use super::journal::Write;
 use super::memory_journal::{Mail, MemoryJournal};
 use super::replay::{Action, Replay, Run, State};
@@ -30,7 +31,7 @@ const REPLAYS_MAX: u32 = 1_000;
 const ATTEMPTS: u32 = 20;
 
 /// Tests a handler with steps, sleeps, waits and calls, without a broker. It is replayed between any two steps, as by a strict
-/// worker, and sleeps and timeouts pass at once. Undos, checkpoints and `job.enqueue` need a [`Broker`](crate::testing::Broker).
+/// worker, and sleeps and timeouts pass at once.
 ///
 /// ```
 /// # use std::time::Duration;
@@ -48,6 +49,8 @@ pub struct TestRun<Out> {
     task: Task,
     job: Job<String>,
     journal: MemoryJournal,
+    effects: Effects,
+    is_undoing: bool,
     result: PhantomData<fn() -> Out>,
 }
 
@@ -62,8 +65,10 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         let run = RunInfo { id: None, enqueued_at: SystemTime::now(), attempts: ATTEMPTS, tags: Vec::new() };
         let mut journal = MemoryJournal::default();
         journal.started_at_ms = epoch_millis(run.enqueued_at);
-        let job = Job { run: Some(run), retries: ATTEMPTS as i32, ..Job::with_variables(object_of(input)) };
-        Self { task: Task::new("test", handler), job, journal, result: PhantomData }
+        let job = Job { run: Some(run), retries: ATTEMPTS as i32, ..Job::default() };
+        let effects = Effects::default();
+        effects.lock().variables = object_of(input);
+        Self { task: Task::new("test", handler), job, journal, effects, is_undoing: false, result: PhantomData }
     }
 
     /// Keeps a message for the next `wait_for` or `receive` of that name, whatever its key. It panics if the data is no JSON object.
@@ -92,6 +97,9 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
     /// Runs the handler until it returns. After an error, a further call goes on from the journal. It also fails if the worker would
     /// refuse the handler, if nothing can end its wait, and after 1,000 replays.
     pub async fn attempt(&mut self) -> Result<Out, JobError> {
+        if self.is_undoing {
+            return Err(JobError::permanent("expected an open run, but TestRun::undo has ended it. Make a new TestRun"));
+        }
         for _ in 0..REPLAYS_MAX {
             if let Some(result) = self.replay().await? {
                 (self.job.attempt, self.job.retries) = (Some(self.job.attempt() + 1), (self.job.retries - 1).max(1));
@@ -99,6 +107,27 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
             }
         }
         Err(JobError::permanent(format!("expected the handler to end within {REPLAYS_MAX} replays, but it goes on")))
+    }
+
+    /// Ends the run as a cancellation or a final failure does: it runs the [undos](Job::step_with_undo) of the steps so far, the last
+    /// first. It fails if an undo fails, or if the replay does not come to its step. A further call goes on with that undo.
+    pub async fn undo(&mut self) -> Result<(), JobError> {
+        self.is_undoing = true;
+        self.journal.close_open();
+        self.replay().await.map(drop)
+    }
+
+    /// The input with the [checkpoints](Job::progress) so far, as the next attempt gets it. It panics if that does not fit the type.
+    pub fn variables<V: DeserializeOwned>(&self) -> V {
+        read_object(&self.effects.lock().variables).expect("the variables fit the type")
+    }
+
+    /// The input of each [`Job::enqueue`] of this job type, in order. These jobs do not run, and their ids are not compared. It panics if
+    /// an input does not fit the type.
+    pub fn enqueued<In: DeserializeOwned>(&self, job_type: &str) -> Vec<In> {
+        let kept = self.effects.lock();
+        let jobs = kept.enqueued.iter().filter(|job| job.r#type == job_type);
+        jobs.map(|job| read_object(&job.variables).expect("the input fits the type")).collect()
     }
 
     /// The names of the steps, sleeps, waits and calls that have ended, in that order.
@@ -111,13 +140,17 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         self.journal.now
     }
 
-    /// Calls the handler once. Returns `None` if it must be replayed.
+    /// Calls the handler once. Returns `None` if it must be replayed, or was undone.
     async fn replay(&mut self) -> Result<Option<Result<String, JobError>>, JobError> {
         let (signal, rules) = (Signal::default(), Rules { is_strict: true, replays_each_step: true, ..Rules::default() });
         let replay = signal.replay().get_or_init(|| Replay::new(Arc::default(), Coding::default(), rules));
-        replay.journal.lock().add(self.journal.settled.clone());
-        replay.with(|run, journal| run.begin(journal, CheckpointWatch::default()));
-        let work = (self.task.handler)(Job { signal: signal.clone(), ..self.job.clone() });
+        replay.with(|run, journal| {
+            journal.add(self.journal.settled.clone());
+            (journal.is_undoing, run.effects) = (self.is_undoing, Some(self.effects.clone()));
+            run.begin(journal, CheckpointWatch::default());
+        });
+        let variables = self.effects.lock().variables.clone();
+        let work = (self.task.handler)(Job { variables, signal: signal.clone(), ..self.job.clone() });
         let mut handler = PolledHandler::new(Contained::new(work), &signal, replay);
         let _parked = Parked(&signal);
         let result = loop {
@@ -148,6 +181,10 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
                 Action::GiveBack => return Ok(None),
             }
         };
+        if self.is_undoing {
+            drop(handler);
+            return self.run_undos(replay, &signal, result.err()).await.map(|()| None);
+        }
         replay.lock().enter(State::Ending);
         let result = replay.with(|run, journal| run.outcome_of(journal, result));
         if let Some(write) = replay.with(Run::write_results) {
@@ -156,10 +193,18 @@ impl<Out: Serialize + DeserializeOwned> TestRun<Out> {
         Ok(Some(result))
     }
 
+    async fn run_undos(&mut self, replay: &Replay, signal: &Signal, of_handler: Option<JobError>) -> Result<(), JobError> {
+        for (position, undo) in replay.take_undos(of_handler)? {
+            let entry = replay.run_undo(signal, position, undo).await?;
+            self.journal.write(replay.with(|run, journal| run.write(journal, vec![entry])));
+        }
+        Ok(())
+    }
+
     /// Returns whether the handler goes on.
     fn write(&mut self, replay: &Replay, mut write: Write) -> Result<bool, JobError> {
         if let Some(restart) = write.entries.iter_mut().find_map(|entry| entry.restart.take()) {
-            (self.job.variables, self.job.key) = (restart.variables, self.job.key + 1);
+            (self.effects.lock().variables, self.job.key) = (restart.variables, self.job.key + 1);
             self.journal.restart();
             return Ok(false);
         }

@@ -10,12 +10,12 @@ use super::driver::Driver;
 use super::journal::Entries;
 use super::names::{EntryId, UNDO, UNDONE, entry_of, id_of, named, only_step, undo_of};
 use super::options::Step;
-use super::replay::{Action, Run, new_step};
+use super::replay::{Action, Replay, Run, new_step};
 use super::tries::run_limited;
 use super::waiting::Idle;
 use crate::client::millis;
-use crate::contract::millrace::v1::latest::{NewEntry, UndoEntry};
-use crate::worker::job::JobError;
+use crate::contract::millrace::v1::latest::{JournalEntry, NewEntry, UndoEntry};
+use crate::{JobError, Signal};
 
 pub(super) type UndoWork = Pin<Box<dyn Future<Output = Result<(), JobError>> + Send>>;
 /// It gets the JSON text of the step's result.
@@ -70,28 +70,43 @@ impl Run {
     }
 }
 
-impl Driver<'_> {
-    /// Runs the undos, the last first. After them the broker ends the run, and the worker drops this future.
-    pub(super) async fn undo(&self, of_handler: Option<JobError>) -> Result<String, JobError> {
-        let Undos { missing, noted } = std::mem::take(&mut self.replay.lock().undos);
-        let step_at = |position: usize| self.replay.journal.lock().settled[position].clone();
+impl Replay {
+    /// The undos that the replay has found, with their positions, the last first. It fails if one is missing.
+    pub(super) fn take_undos(&self, of_handler: Option<JobError>) -> Result<Vec<(usize, Undo)>, JobError> {
+        let Undos { missing, noted } = std::mem::take(&mut self.lock().undos);
         if let Some(position) = missing.first() {
             if let Some(error) = of_handler.filter(JobError::may_pass) {
                 return Err(error);
             }
-            let cause = self.replay.lock().refusal.take().unwrap_or_else(|| "the replay has not come to it with an undo".to_owned());
+            let cause = self.lock().refusal.take().unwrap_or_else(|| "the replay has not come to it with an undo".to_owned());
             let cure = "Deploy code that has it, and retry the run. Or cancel the run again, which ends it without undo";
-            return Err(JobError::stopped(&format!("the worker cannot undo the step '{}': {cause}. {cure}", step_at(*position).name)));
+            return Err(JobError::stopped(&format!("the worker cannot undo the step '{}': {cause}. {cure}", self.step_at(*position).name)));
         }
-        for (position, Undo { code, step_id, timeout }) in noted.into_iter().rev() {
+        Ok(noted.into_iter().rev().collect())
+    }
+
+    /// Returns the entry that marks the step as undone.
+    pub(super) async fn run_undo(&self, signal: &Signal, position: usize, undo: Undo) -> Result<NewEntry, JobError> {
+        let (Undo { code, step_id, timeout }, step, began_at) = (undo, self.step_at(position), Instant::now());
+        let undone = run_limited(signal, format!("{step_id}:undo"), timeout, |argument| code(&step.value, argument)).await;
+        undone.map_err(|error| error.into_failure().with_note(&format!("The undo of the step '{}' has failed", step.name)))?;
+        Ok(new_step(entry_of(undo_of(&step.name, position)), millis(began_at.elapsed())))
+    }
+
+    fn step_at(&self, position: usize) -> JournalEntry {
+        self.journal.lock().settled[position].clone()
+    }
+}
+
+impl Driver<'_> {
+    /// Runs the undos, the last first. After them the broker ends the run, and the worker drops this future.
+    pub(super) async fn undo(&self, of_handler: Option<JobError>) -> Result<String, JobError> {
+        for (position, undo) in self.replay.take_undos(of_handler)? {
             self.check_lease().await;
             if self.session.demand.is_cancelled() {
                 return self.give_back().await;
             }
-            let (step, began_at) = (step_at(position), Instant::now());
-            let undone = run_limited(self.signal, format!("{step_id}:undo"), timeout, |argument| code(&step.value, argument)).await;
-            undone.map_err(|error| error.into_failure().with_note(&format!("The undo of the step '{}' has failed", step.name)))?;
-            self.write_alone(new_step(entry_of(undo_of(&step.name, position)), millis(began_at.elapsed()))).await?;
+            self.write_alone(self.replay.run_undo(self.signal, position, undo).await?).await?;
         }
         self.claim.flush_log(false).await;
         self.write_alone(undo_entry(true)).await?;

@@ -1,0 +1,44 @@
+//! Keeps what the handler of a [`TestRun`](super::TestRun) sends to the broker besides its journal.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use crate::Signal;
+use crate::client::object_text;
+use crate::contract::millrace::v1::latest::EnqueueJobRequest;
+use crate::worker::progress::members;
+
+#[derive(Clone, Default)]
+pub(in crate::worker) struct Effects(Arc<Mutex<Kept>>);
+
+#[derive(Default)]
+pub(super) struct Kept {
+    /// The JSON text of the input, with the checkpoints.
+    pub(super) variables: String,
+    pub(super) enqueued: Vec<EnqueueJobRequest>,
+}
+
+impl Effects {
+    /// `None` outside a test run.
+    pub(in crate::worker) fn of(signal: &Signal) -> Option<Self> {
+        signal.replay().get()?.lock().effects.clone()
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, Kept> {
+        self.0.lock().expect("no call panics here")
+    }
+
+    pub(in crate::worker) fn save_checkpoint(&self, text: &str) -> Result<(), String> {
+        let mut kept = self.lock();
+        let mut all = members(&kept.variables)?;
+        all.extend(members(text)?);
+        kept.variables = object_text(&all)?;
+        Ok(())
+    }
+
+    /// Returns the key of its run.
+    pub(super) fn enqueue(&self, job: EnqueueJobRequest) -> usize {
+        let mut kept = self.lock();
+        kept.enqueued.push(job);
+        kept.enqueued.len()
+    }
+}
