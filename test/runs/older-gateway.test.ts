@@ -1,6 +1,7 @@
 /** Tests that a gateway below feature level 4 cannot drop the options of a run unnoticed. */
 import type { SetScheduleRequest } from '@millrace/proto/v1/schedules';
 import { expect, test } from 'vitest';
+import { createUncheckedApi } from '../../clients/typescript/src/api/create-api.ts';
 import { journalOutcome } from '../../clients/typescript/src/journal.ts';
 import { scheduleCalls } from '../../clients/typescript/src/schedule-calls.ts';
 import type { Transport } from '../../clients/typescript/src/transport.ts';
@@ -11,7 +12,8 @@ test.each([{ onExhausted: 'fail' }, { keep: { failed: 0 } }, { queue: 'library' 
     const unary = async (_method: unknown, { settings }: SetScheduleRequest) => ({
       schedule: { settings: { jobType: settings?.jobType, jobOptions: { attempts: 20 } } },
     });
-    const schedules = scheduleCalls({ unary } as unknown as Transport);
+    const transport = { unary } as unknown as Transport;
+    const schedules = scheduleCalls(transport, createUncheckedApi(transport));
     await expect(schedules.set({ id: 'a', job: 'a', every: '1h', ...options })).rejects.toThrow(`knows ${Object.keys(options).join()}`);
   },
 );
