@@ -1,8 +1,9 @@
 /** Writes the package dev.millrace.api. Its code calls the hand-written class ApiCalls. */
-import type { Call, Emitter, Field } from '../model.ts';
-import { accessor, block, javadoc, javaFile, memberName, spaced, wireClass } from './java/source.ts';
+import type { Call, Emitter } from '../model.ts';
+import { block, javadoc, javaFile, memberName, spaced } from './java/source.ts';
 import { enumClass, messageClass } from './java/types.ts';
 import { javaValue } from './java/values.ts';
+import { wireCallsClass } from './java/wire-calls.ts';
 
 const API_DOC = [
   'All calls of applications, with the retries, tenant and codec of the client. Many threads may use it.',
@@ -14,6 +15,7 @@ export const emitter: Emitter = {
   methodName: (call) => memberName(call.name),
   emit: ({ calls, messages, enums }) => [
     javaFile('MillraceApi', apiClass(calls)),
+    javaFile('WireCalls', wireCallsClass(calls)),
     javaFile('NotIdempotent', notIdempotent(calls), 'dev.millrace'),
     ...messages.map((message) => javaFile(message.name, messageClass(message))),
     ...enums.map((one) => javaFile(one.name, enumClass(one))),
@@ -22,10 +24,10 @@ export const emitter: Emitter = {
 
 function apiClass(calls: readonly Call[]): string[] {
   const members = [
-    ['private final ApiCalls calls;'],
+    ['private final ApiCalls calls;', 'private final WireCalls wire;'],
     [
       '/** Applications use {@link dev.millrace.MillraceClient#api()}. */',
-      ...block('public MillraceApi(ApiCalls calls)', ['this.calls = calls;']),
+      ...block('public MillraceApi(ApiCalls calls)', ['this.calls = calls;', 'this.wire = new WireCalls(calls);']),
     ],
     ...calls.flatMap(methods),
   ];
@@ -33,39 +35,17 @@ function apiClass(calls: readonly Call[]): string[] {
 }
 
 function methods(call: Call): string[][] {
-  const { requestId, batch, wait, pages, response } = call;
+  const { pages, response } = call;
   const name = memberName(call.name);
-  const prepare = [
-    `var method = ${wireClass(call.service)}Grpc.get${call.wireName}Method();`,
-    'var wire = request.toWire(calls);',
-    ...(requestId ? fillId('wire', requestId) : []),
-    ...(batch ? block(`for (var item : wire.get${accessor(batch.items)}BuilderList())`, fillId('item', batch.requestId)) : []),
-  ];
-  const sent = (wire: string): string =>
-    wait
-      ? `calls.await(method, ${wire}.build(), wire.get${accessor(wait.field)}(), ${wait.defaultMs}L)`
-      : `calls.send(method, ${wire}.build())`;
-  const single = overloads(call, `${response.name} ${name}`, call.doc, [
-    ...prepare,
-    `return new ${response.name}(${sent('wire')}, calls);`,
-  ]);
+  const single = overloads(call, `${response.name} ${name}`, call.doc, [`return new ${response.name}(wire.${name}(request), calls);`]);
   if (pages === undefined) return single;
   const doc = [`The items of all pages of \`${name}\`. A page is fetched when the stream reaches it.`];
   return [
     ...single,
     ...overloads(call, `Stream<${javaValue(pages.items.type).boxed}> ${name}All`, doc, [
-      ...prepare,
-      'return ApiCalls.items(',
-      `    wire.get${accessor(pages.token)}(),`,
-      `    token -> ${sent(`wire.set${accessor(pages.token)}(token)`)},`,
-      `    page -> page.get${accessor(pages.nextToken)}(),`,
-      `    page -> new ${response.name}(page, calls).${memberName(pages.items.name)}());`,
+      `return wire.${name}Pages(request).flatMap(page -> new ${response.name}(page, calls).${memberName(pages.items.name)}().stream());`,
     ]),
   ];
-}
-
-function fillId(holder: string, id: Field): string[] {
-  return block(`if (${holder}.get${accessor(id)}().isEmpty())`, [`${holder}.set${accessor(id)}(UUID.randomUUID().toString());`]);
 }
 
 /** `head`: the result's type and the method's name. */

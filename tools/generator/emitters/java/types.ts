@@ -4,7 +4,7 @@ import { accessor, block, javadoc, memberName, spaced, wireClass } from './sourc
 import { javaValue } from './values.ts';
 
 /** The broker matches these in plain, so the codec checks that they show no sealed value. */
-const MATCHED = new Set(['id', 'name', 'signal_name', 'correlation_key', 'message_id', 'business_id', 'error_code', 'sequence', 'tags']);
+const MATCHED = new Set('id name signal_name correlation_key message_id business_id request_id error_code sequence tags'.split(' '));
 
 const own = (field: Field): string => `this.${memberName(field.name)}`;
 const isOptional = (field: Field): boolean => (field.hasPresence || field.zeroIsAbsent) && !field.isRequired && !field.isList;
@@ -96,16 +96,27 @@ function setters(message: Message, field: Field): string[][] {
   return [setter(`${type} value`, 'value'), inPlace];
 }
 
+const isCoded = ({ type }: Field): boolean => type.kind === 'variables' || (type.kind === 'message' && type.message.hasVariables);
+
+/** Reads the matched texts from the wire, also those of parts such as `ref` and `tags`. `isAll`: the message itself is matched. */
+function matchedTexts({ fields }: Message, wire: string, isAll: boolean): string[] {
+  return fields.flatMap((field) => {
+    const value = `${wire}.get${accessor(field)}${field.isList ? 'List' : ''}()`;
+    const isMatched = isAll || MATCHED.has(field.name);
+    if (field.type.kind === 'message') return field.isList || isCoded(field) ? [] : matchedTexts(field.type.message, value, isMatched);
+    return isMatched && javaValue(field.type).type === 'String' ? [value] : [];
+  });
+}
+
 function toWire(message: Message): string[] {
   const { name, fields } = message;
   const tenant = fields.find((field) => field.isTenant);
-  const keys = fields
-    .filter((field) => MATCHED.has(field.name) && javaValue(field.type).type === 'String')
-    .map((field) => `, ${own(field)}`);
+  const keys = message.hasVariables ? matchedTexts(message, 'wire', false) : [];
   const writing = (field: Field): string[] => {
     const set = (value: string): string => `wire.${field.isList ? 'addAll' : 'set'}${wireAccessor(field)}(${value});`;
     if (field === tenant) return [`calls.tenant().ifPresent(wire::set${accessor(field)});`];
-    const statement = set(converting(field, own(field), (value) => javaValue(field.type).toWire(value, keys.join(''))));
+    const calls = isCoded(field) && keys.length > 0 ? 'coded' : 'calls';
+    const statement = set(converting(field, own(field), (value) => javaValue(field.type).toWire(value, calls)));
     if (field.isRequired) return [`ApiCalls.require(${own(field)}, "${memberName(field.name)} of ${name}");`, statement];
     if (field.defaultNumber) return [set(`${own(field)} == null ? ${field.defaultNumber} : ${own(field)}`)];
     if (field.isSentEmpty) return [set(`(${own(field)} == null ? new ${storedType(field)}() : ${own(field)}).toWire(calls).build()`)];
@@ -114,7 +125,9 @@ function toWire(message: Message): string[] {
   return block(`${wireClass(message.wire)}.Builder toWire(ApiCalls ${tenant ? 'outer' : 'calls'})`, [
     ...(tenant ? [`var calls = outer.forTenant(${own(tenant)});`] : []),
     `var wire = ${wireClass(message.wire)}.newBuilder();`,
-    ...fields.flatMap(writing),
+    ...fields.filter((field) => !isCoded(field)).flatMap(writing),
+    ...(keys.length > 0 ? [`var coded = calls.withKeys(${keys.join(', ')});`] : []),
+    ...fields.filter(isCoded).flatMap(writing),
     'return wire;',
   ]);
 }

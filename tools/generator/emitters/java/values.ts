@@ -7,8 +7,8 @@ export interface JavaValue {
   /** The value of a field that nobody has set. */
   readonly zero: string;
   fromWire(value: string): string;
-  /** `keys`: the arguments that name the plain texts beside a value of the codec. */
-  toWire(value: string, keys: string): string;
+  /** `calls`: the ApiCalls that knows the plain texts beside a value of the codec. */
+  toWire(value: string, calls: string): string;
 }
 
 const same = (value: string): string => value;
@@ -57,7 +57,7 @@ export function javaValue(type: FieldType): JavaValue {
         'Payload',
         'Payload.of(null)',
         (value) => `calls.readVariables(${value})`,
-        (value, keys) => `calls.writeVariables(${value}${keys})`,
+        (value, calls) => `${calls}.writeVariables(${value})`,
       );
     case 'duration':
       return converted(
@@ -85,7 +85,7 @@ export function javaValue(type: FieldType): JavaValue {
         type.message.name,
         'null',
         (value) => `new ${type.message.name}(${value}, calls)`,
-        (value) => `${value}.toWire(calls).build()`,
+        (value, calls) => `${value}.toWire(${calls}).build()`,
       );
   }
 }

@@ -1,5 +1,7 @@
 package dev.millrace;
 
+import dev.millrace.contract.v1.CreateProcessInstanceRequest;
+import dev.millrace.contract.v1.GetResultRequest;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.List;
@@ -22,16 +24,29 @@ public final class ApiCalls {
   private final MillraceClient client;
   private final String tenantId;
   private final Json json;
+  private final String[] keys;
 
-  ApiCalls(MillraceClient client, String tenantId, Json json) {
+  ApiCalls(MillraceClient client, String tenantId, Json json, String... keys) {
     this.client = client;
     this.tenantId = tenantId;
     this.json = json;
+    this.keys = keys.clone();
   }
 
   /** For a message that may name a tenant of its own. */
   public ApiCalls forTenant(String own) {
-    return own == null || own.isEmpty() ? this : new ApiCalls(client, own, json.forTenant(own));
+    return own == null || own.isEmpty()
+        ? this
+        : new ApiCalls(client, own, json.forTenant(own), keys);
+  }
+
+  /** Adds texts, or lists of texts, that go with the variables in plain. The codec checks them. */
+  public ApiCalls withKeys(Object... more) {
+    var texts =
+        Stream.of(more)
+            .flatMap(key -> key instanceof List<?> list ? list.stream() : Stream.of(key));
+    return new ApiCalls(
+        client, tenantId, json, Stream.concat(Stream.of(keys), texts).toArray(String[]::new));
   }
 
   public Optional<String> tenant() {
@@ -42,25 +57,27 @@ public final class ApiCalls {
     return client.call(method, request);
   }
 
-  /** Sends a call that the gateway may hold for {@code waitMs}, or for its default if that is 0. */
-  public <Q, A> A await(MethodDescriptor<Q, A> method, Q request, long waitMs, long defaultMs) {
-    var limit = client.timeout.plusMillis(waitMs > 0 ? waitMs : defaultMs);
-    return client.streams.await(method, request, limit, Repeatable.test(method, request));
+  /** Sends a call that the gateway may hold for {@code waitMs}. */
+  public <Q, A> A await(MethodDescriptor<Q, A> method, Q request, long waitMs) {
+    if (request instanceof CreateProcessInstanceRequest start && !start.getAwaitResult()) {
+      return send(method, request);
+    }
+    var limit = client.timeout.plusMillis(waitMs);
+    // This one is answered at the end of its wait, so a missed deadline is a fault that may pass.
+    return request instanceof GetResultRequest
+        ? client.streams.call(method, request, limit, true)
+        : client.streams.await(method, request, limit, Repeatable.test(method, request));
   }
 
-  /** The items of all pages. No page is fetched before its first item is needed. */
-  public static <P, T> Stream<T> items(
-      String firstToken,
-      Function<String, P> fetch,
-      Function<P, String> nextToken,
-      Function<P, List<T>> items) {
+  /** No page is fetched before it is needed. */
+  public static <P> Stream<P> pages(
+      String firstToken, Function<String, P> fetch, Function<P, String> nextToken) {
     UnaryOperator<P> next =
         page -> nextToken.apply(page).isEmpty() ? null : fetch.apply(nextToken.apply(page));
     return StreamSupport.stream(
-            () -> Stream.iterate(fetch.apply(firstToken), Objects::nonNull, next).spliterator(),
-            Spliterator.ORDERED,
-            false)
-        .flatMap(page -> items.apply(page).stream());
+        () -> Stream.iterate(fetch.apply(firstToken), Objects::nonNull, next).spliterator(),
+        Spliterator.ORDERED,
+        false);
   }
 
   public Payload readJson(String text) {
@@ -79,17 +96,12 @@ public final class ApiCalls {
     }
   }
 
-  /** Each key is a text that goes with the variables in plain, a list of such, or null. */
-  public String writeVariables(Payload value, Object... keys) {
+  public String writeVariables(Payload value) {
     // What has come without envelopes may still have to be sealed.
     if (value.text != null && !json.hasCodec()) {
       return value.text;
     }
-    var texts =
-        Stream.of(keys)
-            .flatMap(key -> key instanceof List<?> list ? list.stream() : Stream.ofNullable(key));
-    return json.writeForCall(
-        value.as(Object.class), true, texts.map(Object::toString).toArray(String[]::new));
+    return json.writeForCall(value.as(Object.class), true, keys);
   }
 
   /** For a field of 32 bits. */

@@ -1,12 +1,10 @@
 package dev.millrace;
 
+import dev.millrace.api.RunState;
 import dev.millrace.contract.gateway.ActivatedJob;
 import dev.millrace.contract.v1.GetRunJournalRequest;
 import dev.millrace.contract.v1.GetRunJournalResponse;
 import dev.millrace.contract.v1.JournalState;
-import dev.millrace.contract.v1.ListRunsRequest;
-import dev.millrace.contract.v1.RunFilter;
-import dev.millrace.contract.v1.RunState;
 import dev.millrace.contract.v1.RunsGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,12 +29,12 @@ final class DryReplays {
   /** A failed run is open while it has an incident. */
   private static final List<RunState> OPEN =
       List.of(
-          RunState.RUN_STATE_DELAYED,
-          RunState.RUN_STATE_WAITING,
-          RunState.RUN_STATE_RUNNING,
-          RunState.RUN_STATE_SLEEPING,
-          RunState.RUN_STATE_RETRYING,
-          RunState.RUN_STATE_FAILED);
+          RunState.DELAYED,
+          RunState.WAITING,
+          RunState.RUNNING,
+          RunState.SLEEPING,
+          RunState.RETRYING,
+          RunState.FAILED);
 
   private final Session session;
   private final List<ReplayReport.Departure> departures = new ArrayList<>();
@@ -71,27 +69,23 @@ final class DryReplays {
   }
 
   private ReplayReport checkAll(String type) throws InterruptedException {
-    var filter =
-        RunFilter.newBuilder()
-            .addTypes(type)
-            .addAllStates(OPEN)
-            .setTenantId(session.client.tenant(null));
-    var request = ListRunsRequest.newBuilder().setFilter(filter);
-    do {
-      var page = session.client.call(RunsGrpc.getListRunsMethod(), request.build());
-      for (var run : page.getRunsList()) {
-        var state = run.hasEndedAtMs() ? null : journalOf(run.getKey());
-        if (state != null && hasPast(state.getJournal())) {
-          checked++;
-          problemOf(jobOf(run, state))
-              .ifPresent(
-                  problem ->
-                      departures.add(
-                          new ReplayReport.Departure(run.getKey(), run.getId(), problem)));
-        }
+    var runs =
+        session
+            .client
+            .api()
+            .listRunsAll(list -> list.filter(open -> open.types(type).states(OPEN)))
+            .iterator();
+    while (runs.hasNext()) {
+      var run = runs.next();
+      var state = run.endedAt().isPresent() ? null : journalOf(run.key());
+      if (state != null && hasPast(state.getJournal())) {
+        checked++;
+        problemOf(jobOf(run, state))
+            .ifPresent(
+                problem ->
+                    departures.add(new ReplayReport.Departure(run.key(), run.id(), problem)));
       }
-      request.setPageToken(page.getNextPageToken());
-    } while (!request.getPageToken().isEmpty());
+    }
     return new ReplayReport(checked, List.copyOf(departures));
   }
 
@@ -115,18 +109,18 @@ final class DryReplays {
     }
   }
 
-  private static ActivatedJob jobOf(dev.millrace.contract.v1.Run run, GetRunJournalResponse state) {
+  private static ActivatedJob jobOf(dev.millrace.api.Run run, GetRunJournalResponse state) {
     var headers =
         Map.of(
             Journal.HEADER,
             Base64.getEncoder().encodeToString(state.getJournal().toByteArray()),
             "millrace:attempt",
-            Integer.toString(run.getAttempt()));
+            Integer.toString(run.attempt()));
     return ActivatedJob.newBuilder()
         .setKey(state.getJobKey())
-        .setType(run.getType())
-        .setProcessInstanceKey(run.getKey())
-        .setTenantId(run.getTenantId())
+        .setType(run.type())
+        .setProcessInstanceKey(run.key())
+        .setTenantId(run.tenantId())
         .setRetries(1)
         .setVariables(state.getVariables())
         .setCustomHeaders(Tree.text(headers))

@@ -5,7 +5,6 @@ import dev.millrace.contract.v1.EnqueueJobResponse;
 import dev.millrace.contract.v1.EnqueueJobsRequest;
 import dev.millrace.contract.v1.EnqueueJobsResult;
 import dev.millrace.contract.v1.GetResultRequest;
-import dev.millrace.contract.v1.JobsGrpc;
 import dev.millrace.contract.v1.ResultState;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -42,21 +41,20 @@ final class Enqueuer {
   }
 
   <O> JobRun<O> enqueue(NewJob<O> job) {
-    var request = requestOf(job).setRequestId(UUID.randomUUID().toString()).build();
-    return runOf(job, client.call(JobsGrpc.getEnqueueJobMethod(), request));
+    return runOf(job, client.wire().enqueueJob(requestOf(job)));
   }
 
   /** Enqueues for a step, which may run twice. Returns the key of the run. */
   long enqueueOnce(NewJob<?> job, Step step, Json json, String tenantId) {
     try {
-      var request = requestOf(job, json, tenantId).setRequestId(UUID.randomUUID().toString());
+      var request = requestOf(job, json, tenantId);
       if (request.hasSequence() || request.hasIfExists()) {
         // No id tells a repeat of these.
         request.setRequestId("step:" + hashOf(step.id()));
       } else if (request.getId().isEmpty() && request.getDebounceMs() == 0) {
         request.setId("step:" + hashOf(step.id())).clearKeepIdMs();
       }
-      return client.call(JobsGrpc.getEnqueueJobMethod(), request.build()).getProcessInstanceKey();
+      return client.wire().enqueueJob(request).getProcessInstanceKey();
     } catch (MillraceException e) {
       throw e.code() == ErrorCode.INVALID_ARGUMENT ? JobFailure.permanent(e) : e;
     }
@@ -148,11 +146,7 @@ final class Enqueuer {
       var request =
           EnqueueJobsRequest.newBuilder().addAllItems(open.stream().map(items::get).toList());
       try {
-        var answers =
-            client
-                .call(JobsGrpc.getEnqueueJobsMethod(), request.build())
-                .getResultsList()
-                .iterator();
+        var answers = client.wire().enqueueJobs(request).getResultsList().iterator();
         open.forEach(index -> results.set(index, resultOf(jobs.get(index), answers.next())));
       } catch (MillraceException e) {
         open.forEach(index -> results.set(index, new Enqueued<>(null, e)));
@@ -192,12 +186,7 @@ final class Enqueuer {
     var left = wait;
     do {
       var waitMs = Math.max(0, Math.min(WAIT_MAX_MS, left.toMillis()));
-      var answer =
-          client.streams.call(
-              JobsGrpc.getGetResultMethod(),
-              request.setWaitMs(waitMs).build(),
-              client.timeout.plusMillis(waitMs),
-              true);
+      var answer = client.wire().getResult(request.setWaitMs(waitMs));
       if (answer.getState() == ResultState.RESULT_STATE_COMPLETED) {
         return Void.class.equals(type)
             ? null

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Reads and writes variables. */
@@ -173,8 +174,12 @@ final class Json {
 
   /** Writes with the errors of the client. */
   String writeForCall(Object variables, boolean isCoded, String... keys) {
+    return forCall(() -> isCoded ? encode(variables, keys) : write(variables));
+  }
+
+  static String forCall(Supplier<String> writer) {
     try {
-      return isCoded ? encode(variables, keys) : write(variables);
+      return writer.get();
     } catch (IllegalArgumentException e) {
       throw new MillraceException(ErrorCode.INVALID_ARGUMENT, "", e.getMessage(), e);
     } catch (CodecException e) {

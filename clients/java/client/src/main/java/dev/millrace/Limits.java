@@ -1,8 +1,7 @@
 package dev.millrace;
 
+import dev.millrace.api.ListJobLimitsRequest;
 import dev.millrace.contract.v1.JobLimitUse;
-import dev.millrace.contract.v1.LimitsGrpc;
-import dev.millrace.contract.v1.ListJobLimitsRequest;
 import java.time.Duration;
 import java.util.List;
 
@@ -101,8 +100,7 @@ public final class Limits {
 
   /** Lists the limit of one job type, if it has one, with its busiest keys. */
   public Listing list(String jobType) {
-    var request = ListJobLimitsRequest.newBuilder().setType(jobType).build();
-    var answer = client.call(LimitsGrpc.getListJobLimitsMethod(), request);
+    var answer = client.wire().listJobLimits(new ListJobLimitsRequest().type(jobType));
     var limits = answer.getLimitsList().stream().map(Limits::useOf).toList();
     return new Listing(limits, answer.getIsIncomplete());
   }

@@ -3,17 +3,16 @@ package dev.millrace;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
+import dev.millrace.api.CreateProcessInstanceWithResultRequest;
+import dev.millrace.api.EvaluateDecisionRequest;
 import dev.millrace.api.MillraceApi;
-import dev.millrace.contract.gateway.CreateProcessInstanceRequest;
-import dev.millrace.contract.gateway.CreateProcessInstanceWithResultRequest;
+import dev.millrace.api.TopologyRequest;
+import dev.millrace.api.WireCalls;
+import dev.millrace.contract.gateway.CompleteJobRequest;
 import dev.millrace.contract.gateway.DeployResourceRequest;
 import dev.millrace.contract.gateway.DeployResourceResponse;
-import dev.millrace.contract.gateway.EvaluateDecisionRequest;
-import dev.millrace.contract.gateway.GatewayGrpc;
 import dev.millrace.contract.gateway.Resource;
-import dev.millrace.contract.gateway.TopologyRequest;
 import dev.millrace.contract.gateway.TopologyResponse;
-import dev.millrace.contract.v1.CommandsGrpc;
 import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -172,6 +171,17 @@ public final class MillraceClient implements AutoCloseable {
     return new MillraceApi(new ApiCalls(this, tenant(null), json));
   }
 
+  /** The generated calls below {@link #api()}, for methods that take or return protobuf's types. */
+  WireCalls wire() {
+    return new WireCalls(new ApiCalls(this, tenant(null), json));
+  }
+
+  /** An instance with an empty tenant gets the default one, not that of the client. */
+  private WireCalls wire(NewInstance instance) {
+    var tenant = tenant(instance.tenantId);
+    return new WireCalls(new ApiCalls(this, tenant, json.forTenant(tenant)));
+  }
+
   /**
    * Sends a command that {@link #api()} lacks, with the same retries and errors.
    *
@@ -209,7 +219,7 @@ public final class MillraceClient implements AutoCloseable {
   /** Deploys files from memory together, all or none. */
   public DeployResourceResponse deployAll(List<Resource> files) {
     var request = DeployResourceRequest.newBuilder().setTenantId(tenant(null));
-    return call(GatewayGrpc.getDeployResourceMethod(), request.addAllResources(files).build());
+    return wire().deployResource(request.addAllResources(files));
   }
 
   private static Resource resource(String name, byte[] content) {
@@ -224,8 +234,7 @@ public final class MillraceClient implements AutoCloseable {
   /** Starts an instance of a process. Returns when the instance has started. */
   public ProcessInstance createInstance(NewInstance instance) {
     if (!instance.requestId.isEmpty()) {
-      var answer =
-          call(CommandsGrpc.getCreateProcessInstanceMethod(), createOnce(instance).build());
+      var answer = wire(instance).createProcessInstanceOnce(instance.requestOnce());
       return new ProcessInstance(
           answer.getProcessInstanceKey(),
           answer.getBpmnProcessId(),
@@ -233,7 +242,7 @@ public final class MillraceClient implements AutoCloseable {
           answer.getVersion(),
           answer.getRepeated());
     }
-    var answer = call(GatewayGrpc.getCreateProcessInstanceMethod(), create(instance));
+    var answer = wire(instance).createProcessInstance(instance.request());
     return new ProcessInstance(
         answer.getProcessInstanceKey(),
         answer.getBpmnProcessId(),
@@ -252,22 +261,16 @@ public final class MillraceClient implements AutoCloseable {
    * takes longer than the timeout continues, and the error is {@link ErrorCode#DEADLINE_EXCEEDED}.
    */
   public <T> T runInstance(NewInstance instance, Class<T> resultType, Duration wait) {
-    // The gateway answers at the end of its time. The answer needs a moment more.
-    var limit = wait.plus(timeout);
     String variables;
     if (instance.requestId.isEmpty()) {
       var request =
-          CreateProcessInstanceWithResultRequest.newBuilder()
-              .setRequest(create(instance))
-              .setRequestTimeout(wait.toMillis())
-              .build();
-      var method = GatewayGrpc.getCreateProcessInstanceWithResultMethod();
-      variables = streams.await(method, request, limit, false).getVariables();
+          new CreateProcessInstanceWithResultRequest()
+              .request(instance.request())
+              .requestTimeout(wait);
+      variables = wire(instance).createProcessInstanceWithResult(request).getVariables();
     } else {
-      var request =
-          createOnce(instance).setAwaitResult(true).setRequestTimeoutMs(wait.toMillis()).build();
-      var method = CommandsGrpc.getCreateProcessInstanceMethod();
-      variables = streams.await(method, request, limit, true).getVariables();
+      var request = instance.requestOnce().awaitResult(true).requestTimeout(wait);
+      variables = wire(instance).createProcessInstanceOnce(request).getVariables();
     }
     return read(variables, Types.of(resultType), "runInstance");
   }
@@ -275,30 +278,6 @@ public final class MillraceClient implements AutoCloseable {
   /** The same for a generic type. */
   public <T> T runInstance(NewInstance instance, TypeReference<T> resultType, Duration wait) {
     return runInstance(instance, Types.tokenOf(resultType), wait);
-  }
-
-  private CreateProcessInstanceRequest create(NewInstance instance) {
-    var request =
-        CreateProcessInstanceRequest.newBuilder()
-            .setBpmnProcessId(instance.processId)
-            .setProcessDefinitionKey(instance.processDefinitionKey)
-            .setVersion(instance.version)
-            .setVariables(
-                json.forTenant(tenant(instance.tenantId))
-                    .writeForCall(instance.variables, true, instance.keys()))
-            .addAllTags(instance.tags)
-            .setTenantId(tenant(instance.tenantId));
-    if (instance.businessId != null) {
-      request.setBusinessId(instance.businessId);
-    }
-    return request.build();
-  }
-
-  private dev.millrace.contract.v1.CreateProcessInstanceRequest.Builder createOnce(
-      NewInstance instance) {
-    return dev.millrace.contract.v1.CreateProcessInstanceRequest.newBuilder()
-        .setInstance(create(instance))
-        .setRequestId(instance.requestId);
   }
 
   /**
@@ -356,10 +335,19 @@ public final class MillraceClient implements AutoCloseable {
 
   /**
    * Completes a job, for example one that a person or another system has worked on. Jobs of a
-   * worker are completed when their handler returns.
+   * worker are completed when their handler returns. For a result that is no JSON object, use
+   * {@link #completeJob(JobDefinition, long, Object)}.
    */
   public void completeJob(long jobKey, Object result) {
     api().completeJob(call -> call.jobKey(jobKey).variables(result));
+  }
+
+  /**
+   * Completes a job of a definition with what its handler could return, such as a list or a number.
+   */
+  public <O> void completeJob(JobDefinition<?, O> definition, long jobKey, O result) {
+    var text = Json.forCall(() -> json.encodeRunResult(result));
+    wire().completeJob(CompleteJobRequest.newBuilder().setJobKey(jobKey).setVariables(text));
   }
 
   /**
@@ -394,13 +382,11 @@ public final class MillraceClient implements AutoCloseable {
 
   /** Evaluates the latest version of a decision. The result is null when no rule matched. */
   public <T> T evaluateDecision(String decisionId, Object variables, Class<T> resultType) {
-    var request =
-        EvaluateDecisionRequest.newBuilder()
-            .setDecisionId(decisionId)
-            .setVariables(json.writeForCall(variables, false))
-            .setTenantId(tenant(null))
-            .build();
-    var answer = call(GatewayGrpc.getEvaluateDecisionMethod(), request);
+    var object = Payload.received(json.writeForCall(variables, false), false, json);
+    var answer =
+        wire()
+            .evaluateDecision(
+                new EvaluateDecisionRequest().decisionId(decisionId).variables(object));
     if (!answer.getFailedDecisionId().isEmpty()) {
       throw new MillraceException(
           ErrorCode.FAILED_PRECONDITION,
@@ -489,7 +475,7 @@ public final class MillraceClient implements AutoCloseable {
 
   /** Returns the brokers and partitions of the cluster. */
   public TopologyResponse topology() {
-    return call(GatewayGrpc.getTopologyMethod(), TopologyRequest.getDefaultInstance());
+    return wire().topology(new TopologyRequest());
   }
 
   String write(Object variables, String... keys) {

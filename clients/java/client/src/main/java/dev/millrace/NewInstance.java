@@ -1,7 +1,8 @@
 package dev.millrace;
 
+import dev.millrace.api.CreateProcessInstanceOnceRequest;
+import dev.millrace.api.CreateProcessInstanceRequest;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The process to start.
@@ -74,9 +75,17 @@ public final class NewInstance {
     return this;
   }
 
-  /** What the broker must match. */
-  String[] keys() {
-    var ids = Stream.of(businessId, requestId).flatMap(Stream::ofNullable);
-    return Stream.concat(ids, tags.stream()).toArray(String[]::new);
+  CreateProcessInstanceRequest request() {
+    return new CreateProcessInstanceRequest()
+        .bpmnProcessId(processId)
+        .processDefinitionKey(processDefinitionKey)
+        .version(version)
+        .variables(variables)
+        .tags(tags)
+        .businessId(businessId);
+  }
+
+  CreateProcessInstanceOnceRequest requestOnce() {
+    return new CreateProcessInstanceOnceRequest().instance(request()).requestId(requestId);
   }
 }

@@ -3,9 +3,7 @@ package dev.millrace;
 import dev.millrace.contract.v1.CancelRunRequest;
 import dev.millrace.contract.v1.RetryRunRequest;
 import dev.millrace.contract.v1.RunRef;
-import dev.millrace.contract.v1.RunsGrpc;
 import dev.millrace.contract.v1.SendToRunRequest;
-import java.util.UUID;
 
 /** Sends messages to runs, and cancels and retries them. It needs Millrace at feature level 4. */
 public final class Runs {
@@ -25,7 +23,7 @@ public final class Runs {
    *     exist, and {@link ErrorCode#FAILED_PRECONDITION} if its mailbox is full
    */
   public long send(RunAddress run, String name, Object data) {
-    return client.call(RunsGrpc.getSendToRunMethod(), message(run, name, data).build()).getKey();
+    return client.wire().sendToRun(message(run, name, data)).getKey();
   }
 
   /**
@@ -37,7 +35,7 @@ public final class Runs {
         message(RunAddress.of(job.request.getType(), job.request.getId()), name, data)
             .setOrEnqueue(new Enqueuer(client).requestOf(job));
     request.getRefBuilder().setTenantId(request.getOrEnqueue().getTenantId());
-    var answer = client.call(RunsGrpc.getSendToRunMethod(), request.build());
+    var answer = client.wire().sendToRun(request);
     return new JobRun<>(answer.getKey(), !answer.getEnqueued(), job.resultType);
   }
 
@@ -46,10 +44,7 @@ public final class Runs {
    * open run.
    */
   public boolean cancel(RunAddress run) {
-    return client
-        .call(
-            RunsGrpc.getCancelRunMethod(), CancelRunRequest.newBuilder().setRef(refOf(run)).build())
-        .hasRun();
+    return client.wire().cancelRun(CancelRunRequest.newBuilder().setRef(refOf(run))).hasRun();
   }
 
   /**
@@ -66,15 +61,14 @@ public final class Runs {
    */
   public long retry(RunAddress run, String fromStep) {
     var request = RetryRunRequest.newBuilder().setRef(refOf(run)).setFromStep(fromStep);
-    return client.call(RunsGrpc.getRetryRunMethod(), request.build()).getRun().getKey();
+    return client.wire().retryRun(request).getRun().getKey();
   }
 
   private SendToRunRequest.Builder message(RunAddress run, String name, Object data) {
     return SendToRunRequest.newBuilder()
         .setRef(refOf(run))
         .setName(name)
-        .setData(client.write(data, name, run.wire.getId()))
-        .setRequestId(UUID.randomUUID().toString());
+        .setData(client.write(data, name, run.wire.getId()));
   }
 
   private RunRef refOf(RunAddress run) {

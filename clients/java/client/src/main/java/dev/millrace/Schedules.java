@@ -1,17 +1,15 @@
 package dev.millrace;
 
-import dev.millrace.contract.v1.BackfillScheduleRequest;
+import dev.millrace.api.BackfillScheduleRequest;
+import dev.millrace.api.GetScheduleRequest;
+import dev.millrace.api.ListSchedulesRequest;
+import dev.millrace.api.RunScheduleRequest;
 import dev.millrace.contract.v1.BackfillScheduleResponse;
-import dev.millrace.contract.v1.GetScheduleRequest;
-import dev.millrace.contract.v1.ListSchedulesRequest;
 import dev.millrace.contract.v1.ListSchedulesResponse;
-import dev.millrace.contract.v1.RunScheduleRequest;
 import dev.millrace.contract.v1.RunScheduleResponse;
 import dev.millrace.contract.v1.Schedule;
-import dev.millrace.contract.v1.SchedulesGrpc;
 import dev.millrace.contract.v1.SetScheduleRequest;
 import java.time.Instant;
-import java.util.UUID;
 
 /**
  * Sets, controls and lists the schedules of the client's tenant. All calls are safe to repeat. For
@@ -22,25 +20,23 @@ public final class Schedules {
   private static final int PAGE_SIZE = 500;
 
   private final MillraceClient client;
-  private final String tenantId;
 
   Schedules(MillraceClient client) {
     this.client = client;
-    this.tenantId = client.tenant(null);
   }
 
   /** Creates a schedule, or replaces its settings. Returns false if it had these settings. */
   public boolean set(NewSchedule schedule) {
-    var request = SetScheduleRequest.newBuilder().setId(schedule.id).setTenantId(tenantId);
+    var request =
+        SetScheduleRequest.newBuilder().setId(schedule.id).setTenantId(client.tenant(null));
     request.setSettings(
         schedule.settings.clone().setVariables(client.write(schedule.variables, schedule.id)));
-    return client.call(SchedulesGrpc.getSetScheduleMethod(), request.build()).getChanged();
+    return client.wire().setSchedule(request).getChanged();
   }
 
   /** Returns a schedule with its next time and its last run. */
   public Schedule get(String id) {
-    var request = GetScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
-    return client.call(SchedulesGrpc.getGetScheduleMethod(), request.build()).getSchedule();
+    return client.wire().getSchedule(new GetScheduleRequest().id(id)).getSchedule();
   }
 
   /**
@@ -48,13 +44,11 @@ public final class Schedules {
    * partitions which have not answered. A client without a tenant gets those of all tenants.
    */
   public ListSchedulesResponse list() {
-    var request = ListSchedulesRequest.newBuilder().setTenantId(tenantId).setPageSize(PAGE_SIZE);
     var all = ListSchedulesResponse.newBuilder();
-    do {
-      var page = client.call(SchedulesGrpc.getListSchedulesMethod(), request.build());
-      all.mergeFrom(page);
-      request.setPageToken(page.getNextPageToken());
-    } while (!request.getPageToken().isEmpty());
+    client
+        .wire()
+        .listSchedulesPages(new ListSchedulesRequest().pageSize(PAGE_SIZE))
+        .forEach(all::mergeFrom);
     return all.clearNextPageToken().build();
   }
 
@@ -74,16 +68,12 @@ public final class Schedules {
    * @throws MillraceException with {@link ErrorCode#FAILED_PRECONDITION} if it would be skipped
    */
   public RunScheduleResponse run(String id) {
-    var request = RunScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
-    request.setRequestId(UUID.randomUUID().toString());
-    return client.call(SchedulesGrpc.getRunScheduleMethod(), request.build());
+    return client.wire().runSchedule(new RunScheduleRequest().id(id));
   }
 
   /** Starts the past times of a span, both ends included, that have not started: 1,000 at most. */
   public BackfillScheduleResponse backfill(String id, Instant from, Instant to) {
-    var request = BackfillScheduleRequest.newBuilder().setId(id).setTenantId(tenantId);
-    request.setFromMs(from.toEpochMilli()).setToMs(to.toEpochMilli());
-    return client.call(SchedulesGrpc.getBackfillScheduleMethod(), request.build());
+    return client.wire().backfillSchedule(new BackfillScheduleRequest().id(id).from(from).to(to));
   }
 
   /** Removes a schedule; runs go on. Returns false if there was none. */

@@ -52,11 +52,11 @@ public final class ActivateAdHocElementsRequest {
     var wire = dev.millrace.contract.v1.ActivateAdHocElementsRequest.newBuilder();
     ApiCalls.require(this.adHocSubProcessInstanceKey, "adHocSubProcessInstanceKey of ActivateAdHocElementsRequest");
     wire.setAdHocSubProcessInstanceKey(this.adHocSubProcessInstanceKey);
-    ApiCalls.require(this.elements, "elements of ActivateAdHocElementsRequest");
-    wire.addAllElements(this.elements.stream().map(each -> each.toWire(calls).build()).toList());
     if (this.cancelRemainingInstances != null) {
       wire.setCancelRemainingInstances(this.cancelRemainingInstances);
     }
+    ApiCalls.require(this.elements, "elements of ActivateAdHocElementsRequest");
+    wire.addAllElements(this.elements.stream().map(each -> each.toWire(calls).build()).toList());
     return wire;
   }
 

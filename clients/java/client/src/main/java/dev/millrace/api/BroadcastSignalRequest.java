@@ -40,10 +40,11 @@ public final class BroadcastSignalRequest {
     var wire = dev.millrace.contract.gateway.BroadcastSignalRequest.newBuilder();
     ApiCalls.require(this.signalName, "signalName of BroadcastSignalRequest");
     wire.setSignalName(this.signalName);
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables, this.signalName));
-    }
     calls.tenant().ifPresent(wire::setTenantId);
+    var coded = calls.withKeys(wire.getSignalName());
+    if (this.variables != null) {
+      wire.setVariables(coded.writeVariables(this.variables));
+    }
     return wire;
   }
 

@@ -57,14 +57,14 @@ public final class CompleteJobRequest {
     var wire = dev.millrace.contract.gateway.CompleteJobRequest.newBuilder();
     ApiCalls.require(this.jobKey, "jobKey of CompleteJobRequest");
     wire.setJobKey(this.jobKey);
+    if (this.jobLeaseToken != null) {
+      wire.setJobLeaseToken(this.jobLeaseToken);
+    }
     if (this.variables != null) {
       wire.setVariables(calls.writeVariables(this.variables));
     }
     if (this.result != null) {
       wire.setResult(this.result.toWire(calls).build());
-    }
-    if (this.jobLeaseToken != null) {
-      wire.setJobLeaseToken(this.jobLeaseToken);
     }
     return wire;
   }

@@ -39,11 +39,11 @@ public final class CompleteUserTaskRequest {
     var wire = dev.millrace.contract.v1.CompleteUserTaskRequest.newBuilder();
     ApiCalls.require(this.userTaskKey, "userTaskKey of CompleteUserTaskRequest");
     wire.setUserTaskKey(this.userTaskKey);
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables));
-    }
     if (this.action != null) {
       wire.setAction(this.action);
+    }
+    if (this.variables != null) {
+      wire.setVariables(calls.writeVariables(this.variables));
     }
     return wire;
   }

@@ -54,12 +54,13 @@ public final class CorrelateMessageRequest {
     if (this.correlationKey != null) {
       wire.setCorrelationKey(this.correlationKey);
     }
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables, this.name, this.correlationKey));
-    }
     calls.tenant().ifPresent(wire::setTenantId);
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
+    }
+    var coded = calls.withKeys(wire.getName(), wire.getCorrelationKey(), wire.getRequestId());
+    if (this.variables != null) {
+      wire.setVariables(coded.writeVariables(this.variables));
     }
     return wire;
   }

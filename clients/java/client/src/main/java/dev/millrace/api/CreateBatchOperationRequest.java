@@ -151,8 +151,9 @@ public final class CreateBatchOperationRequest {
     if (this.moveInstructions != null) {
       wire.addAllMoveInstructions(this.moveInstructions.stream().map(each -> each.toWire(calls).build()).toList());
     }
+    var coded = calls.withKeys(wire.getInstances().getBusinessId(), wire.getInstances().getTagsList());
     if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables));
+      wire.setVariables(coded.writeVariables(this.variables));
     }
     return wire;
   }

@@ -70,8 +70,6 @@ public final class CreateProcessInstanceOnceRequest {
 
   dev.millrace.contract.v1.CreateProcessInstanceRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.CreateProcessInstanceRequest.newBuilder();
-    ApiCalls.require(this.instance, "instance of CreateProcessInstanceOnceRequest");
-    wire.setInstance(this.instance.toWire(calls).build());
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
     }
@@ -84,6 +82,9 @@ public final class CreateProcessInstanceOnceRequest {
     if (this.fetchVariables != null) {
       wire.addAllFetchVariables(List.copyOf(this.fetchVariables));
     }
+    var coded = calls.withKeys(wire.getRequestId());
+    ApiCalls.require(this.instance, "instance of CreateProcessInstanceOnceRequest");
+    wire.setInstance(this.instance.toWire(coded).build());
     return wire;
   }
 

@@ -111,9 +111,6 @@ public final class CreateProcessInstanceRequest {
       wire.setBpmnProcessId(this.bpmnProcessId);
     }
     wire.setVersion(this.version == null ? -1 : this.version);
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables, this.tags, this.businessId));
-    }
     if (this.startInstructions != null) {
       wire.addAllStartInstructions(this.startInstructions.stream().map(each -> each.toWire(calls).build()).toList());
     }
@@ -129,6 +126,10 @@ public final class CreateProcessInstanceRequest {
     }
     if (this.businessId != null) {
       wire.setBusinessId(this.businessId);
+    }
+    var coded = calls.withKeys(wire.getTagsList(), wire.getBusinessId());
+    if (this.variables != null) {
+      wire.setVariables(coded.writeVariables(this.variables));
     }
     return wire;
   }

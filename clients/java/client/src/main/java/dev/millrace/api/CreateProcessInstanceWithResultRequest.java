@@ -50,14 +50,14 @@ public final class CreateProcessInstanceWithResultRequest {
 
   dev.millrace.contract.gateway.CreateProcessInstanceWithResultRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.gateway.CreateProcessInstanceWithResultRequest.newBuilder();
-    ApiCalls.require(this.request, "request of CreateProcessInstanceWithResultRequest");
-    wire.setRequest(this.request.toWire(calls).build());
     if (this.requestTimeout != null) {
       wire.setRequestTimeout(this.requestTimeout.toMillis());
     }
     if (this.fetchVariables != null) {
       wire.addAllFetchVariables(List.copyOf(this.fetchVariables));
     }
+    ApiCalls.require(this.request, "request of CreateProcessInstanceWithResultRequest");
+    wire.setRequest(this.request.toWire(calls).build());
     return wire;
   }
 

@@ -165,9 +165,6 @@ public final class EnqueueJobRequest {
     var wire = dev.millrace.contract.v1.EnqueueJobRequest.newBuilder();
     ApiCalls.require(this.type, "type of EnqueueJobRequest");
     wire.setType(this.type);
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables, this.id, this.sequence));
-    }
     calls.tenant().ifPresent(wire::setTenantId);
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
@@ -207,6 +204,10 @@ public final class EnqueueJobRequest {
     }
     if (this.queue != null) {
       wire.setQueue(this.queue);
+    }
+    var coded = calls.withKeys(wire.getRequestId(), wire.getId(), wire.getTags().getValuesList(), wire.getSequence());
+    if (this.variables != null) {
+      wire.setVariables(coded.writeVariables(this.variables));
     }
     return wire;
   }

@@ -34,11 +34,12 @@ public final class EvaluateConditionalOnceRequest {
 
   dev.millrace.contract.v1.EvaluateConditionalRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.EvaluateConditionalRequest.newBuilder();
-    ApiCalls.require(this.evaluation, "evaluation of EvaluateConditionalOnceRequest");
-    wire.setEvaluation(this.evaluation.toWire(calls).build());
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
     }
+    var coded = calls.withKeys(wire.getRequestId());
+    ApiCalls.require(this.evaluation, "evaluation of EvaluateConditionalOnceRequest");
+    wire.setEvaluation(this.evaluation.toWire(coded).build());
     return wire;
   }
 

@@ -75,11 +75,11 @@ public final class FailJobRequest {
     if (this.retryBackOff != null) {
       wire.setRetryBackOff(this.retryBackOff.toMillis());
     }
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables));
-    }
     if (this.jobLeaseToken != null) {
       wire.setJobLeaseToken(this.jobLeaseToken);
+    }
+    if (this.variables != null) {
+      wire.setVariables(calls.writeVariables(this.variables));
     }
     return wire;
   }

@@ -89,14 +89,14 @@ public final class JobResult {
     if (this.type != null) {
       wire.setType(this.type);
     }
-    if (this.activateElements != null) {
-      wire.addAllActivateElements(this.activateElements.stream().map(each -> each.toWire(calls).build()).toList());
-    }
     if (this.isCompletionConditionFulfilled != null) {
       wire.setIsCompletionConditionFulfilled(this.isCompletionConditionFulfilled);
     }
     if (this.isCancelRemainingInstances != null) {
       wire.setIsCancelRemainingInstances(this.isCancelRemainingInstances);
+    }
+    if (this.activateElements != null) {
+      wire.addAllActivateElements(this.activateElements.stream().map(each -> each.toWire(calls).build()).toList());
     }
     return wire;
   }

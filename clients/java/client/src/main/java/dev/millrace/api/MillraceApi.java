@@ -3,7 +3,6 @@ package dev.millrace.api;
 
 import dev.millrace.ApiCalls;
 import dev.millrace.MillraceException;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -14,10 +13,12 @@ import java.util.stream.Stream;
  */
 public final class MillraceApi {
   private final ApiCalls calls;
+  private final WireCalls wire;
 
   /** Applications use {@link dev.millrace.MillraceClient#api()}. */
   public MillraceApi(ApiCalls calls) {
     this.calls = calls;
+    this.wire = new WireCalls(calls);
   }
 
   /**
@@ -30,9 +31,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CancelProcessInstanceResponse cancelProcessInstance(CancelProcessInstanceRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getCancelProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    return new CancelProcessInstanceResponse(calls.send(method, wire.build()), calls);
+    return new CancelProcessInstanceResponse(wire.cancelProcessInstance(request), calls);
   }
 
   /**
@@ -60,9 +59,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CompleteJobResponse completeJob(CompleteJobRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getCompleteJobMethod();
-    var wire = request.toWire(calls);
-    return new CompleteJobResponse(calls.send(method, wire.build()), calls);
+    return new CompleteJobResponse(wire.completeJob(request), calls);
   }
 
   /**
@@ -92,9 +89,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CreateProcessInstanceResponse createProcessInstance(CreateProcessInstanceRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getCreateProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    return new CreateProcessInstanceResponse(calls.send(method, wire.build()), calls);
+    return new CreateProcessInstanceResponse(wire.createProcessInstance(request), calls);
   }
 
   /**
@@ -137,9 +132,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CreateProcessInstanceWithResultResponse createProcessInstanceWithResult(CreateProcessInstanceWithResultRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getCreateProcessInstanceWithResultMethod();
-    var wire = request.toWire(calls);
-    return new CreateProcessInstanceWithResultResponse(calls.await(method, wire.build(), wire.getRequestTimeout(), 15000L), calls);
+    return new CreateProcessInstanceWithResultResponse(wire.createProcessInstanceWithResult(request), calls);
   }
 
   /**
@@ -164,9 +157,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public EvaluateDecisionResponse evaluateDecision(EvaluateDecisionRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getEvaluateDecisionMethod();
-    var wire = request.toWire(calls);
-    return new EvaluateDecisionResponse(calls.send(method, wire.build()), calls);
+    return new EvaluateDecisionResponse(wire.evaluateDecision(request), calls);
   }
 
   /**
@@ -203,9 +194,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public EvaluateConditionalResponse evaluateConditional(EvaluateConditionalRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getEvaluateConditionalMethod();
-    var wire = request.toWire(calls);
-    return new EvaluateConditionalResponse(calls.send(method, wire.build()), calls);
+    return new EvaluateConditionalResponse(wire.evaluateConditional(request), calls);
   }
 
   /**
@@ -243,9 +232,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public DeployResourceResponse deployResource(DeployResourceRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getDeployResourceMethod();
-    var wire = request.toWire(calls);
-    return new DeployResourceResponse(calls.send(method, wire.build()), calls);
+    return new DeployResourceResponse(wire.deployResource(request), calls);
   }
 
   /**
@@ -273,9 +260,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public FailJobResponse failJob(FailJobRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getFailJobMethod();
-    var wire = request.toWire(calls);
-    return new FailJobResponse(calls.send(method, wire.build()), calls);
+    return new FailJobResponse(wire.failJob(request), calls);
   }
 
   /**
@@ -300,9 +285,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ThrowErrorResponse throwError(ThrowErrorRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getThrowErrorMethod();
-    var wire = request.toWire(calls);
-    return new ThrowErrorResponse(calls.send(method, wire.build()), calls);
+    return new ThrowErrorResponse(wire.throwError(request), calls);
   }
 
   /**
@@ -327,9 +310,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public PublishMessageResponse publishMessage(PublishMessageRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getPublishMessageMethod();
-    var wire = request.toWire(calls);
-    return new PublishMessageResponse(calls.send(method, wire.build()), calls);
+    return new PublishMessageResponse(wire.publishMessage(request), calls);
   }
 
   /**
@@ -356,9 +337,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ResolveIncidentResponse resolveIncident(ResolveIncidentRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getResolveIncidentMethod();
-    var wire = request.toWire(calls);
-    return new ResolveIncidentResponse(calls.send(method, wire.build()), calls);
+    return new ResolveIncidentResponse(wire.resolveIncident(request), calls);
   }
 
   /**
@@ -385,9 +364,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SetVariablesResponse setVariables(SetVariablesRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getSetVariablesMethod();
-    var wire = request.toWire(calls);
-    return new SetVariablesResponse(calls.send(method, wire.build()), calls);
+    return new SetVariablesResponse(wire.setVariables(request), calls);
   }
 
   /**
@@ -410,9 +387,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public TopologyResponse topology(TopologyRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getTopologyMethod();
-    var wire = request.toWire(calls);
-    return new TopologyResponse(calls.send(method, wire.build()), calls);
+    return new TopologyResponse(wire.topology(request), calls);
   }
 
   /**
@@ -432,9 +407,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public UpdateJobRetriesResponse updateJobRetries(UpdateJobRetriesRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getUpdateJobRetriesMethod();
-    var wire = request.toWire(calls);
-    return new UpdateJobRetriesResponse(calls.send(method, wire.build()), calls);
+    return new UpdateJobRetriesResponse(wire.updateJobRetries(request), calls);
   }
 
   /**
@@ -459,9 +432,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ModifyProcessInstanceResponse modifyProcessInstance(ModifyProcessInstanceRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getModifyProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    return new ModifyProcessInstanceResponse(calls.send(method, wire.build()), calls);
+    return new ModifyProcessInstanceResponse(wire.modifyProcessInstance(request), calls);
   }
 
   /**
@@ -487,9 +458,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public MigrateProcessInstanceResponse migrateProcessInstance(MigrateProcessInstanceRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getMigrateProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    return new MigrateProcessInstanceResponse(calls.send(method, wire.build()), calls);
+    return new MigrateProcessInstanceResponse(wire.migrateProcessInstance(request), calls);
   }
 
   /**
@@ -514,9 +483,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public UpdateJobTimeoutResponse updateJobTimeout(UpdateJobTimeoutRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getUpdateJobTimeoutMethod();
-    var wire = request.toWire(calls);
-    return new UpdateJobTimeoutResponse(calls.send(method, wire.build()), calls);
+    return new UpdateJobTimeoutResponse(wire.updateJobTimeout(request), calls);
   }
 
   /**
@@ -542,9 +509,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public DeleteResourceResponse deleteResource(DeleteResourceRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getDeleteResourceMethod();
-    var wire = request.toWire(calls);
-    return new DeleteResourceResponse(calls.send(method, wire.build()), calls);
+    return new DeleteResourceResponse(wire.deleteResource(request), calls);
   }
 
   /**
@@ -569,9 +534,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public BroadcastSignalResponse broadcastSignal(BroadcastSignalRequest request) {
-    var method = dev.millrace.contract.gateway.GatewayGrpc.getBroadcastSignalMethod();
-    var wire = request.toWire(calls);
-    return new BroadcastSignalResponse(calls.send(method, wire.build()), calls);
+    return new BroadcastSignalResponse(wire.broadcastSignal(request), calls);
   }
 
   /**
@@ -596,9 +559,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SaveCheckpointResponse saveCheckpoint(SaveCheckpointRequest request) {
-    var method = dev.millrace.contract.v1.AttemptsGrpc.getSaveCheckpointMethod();
-    var wire = request.toWire(calls);
-    return new SaveCheckpointResponse(calls.send(method, wire.build()), calls);
+    return new SaveCheckpointResponse(wire.saveCheckpoint(request), calls);
   }
 
   /**
@@ -626,9 +587,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public HandOverJobResponse handOverJob(HandOverJobRequest request) {
-    var method = dev.millrace.contract.v1.AttemptsGrpc.getHandOverJobMethod();
-    var wire = request.toWire(calls);
-    return new HandOverJobResponse(calls.send(method, wire.build()), calls);
+    return new HandOverJobResponse(wire.handOverJob(request), calls);
   }
 
   /**
@@ -655,9 +614,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CreateBatchOperationResponse createBatchOperation(CreateBatchOperationRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getCreateBatchOperationMethod();
-    var wire = request.toWire(calls);
-    return new CreateBatchOperationResponse(calls.send(method, wire.build()), calls);
+    return new CreateBatchOperationResponse(wire.createBatchOperation(request), calls);
   }
 
   /**
@@ -682,9 +639,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetBatchOperationResponse getBatchOperation(GetBatchOperationRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getGetBatchOperationMethod();
-    var wire = request.toWire(calls);
-    return new GetBatchOperationResponse(calls.send(method, wire.build()), calls);
+    return new GetBatchOperationResponse(wire.getBatchOperation(request), calls);
   }
 
   /**
@@ -708,9 +663,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CancelBatchOperationResponse cancelBatchOperation(CancelBatchOperationRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getCancelBatchOperationMethod();
-    var wire = request.toWire(calls);
-    return new CancelBatchOperationResponse(calls.send(method, wire.build()), calls);
+    return new CancelBatchOperationResponse(wire.cancelBatchOperation(request), calls);
   }
 
   /**
@@ -734,9 +687,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SuspendBatchOperationResponse suspendBatchOperation(SuspendBatchOperationRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getSuspendBatchOperationMethod();
-    var wire = request.toWire(calls);
-    return new SuspendBatchOperationResponse(calls.send(method, wire.build()), calls);
+    return new SuspendBatchOperationResponse(wire.suspendBatchOperation(request), calls);
   }
 
   /**
@@ -760,9 +711,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ResumeBatchOperationResponse resumeBatchOperation(ResumeBatchOperationRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getResumeBatchOperationMethod();
-    var wire = request.toWire(calls);
-    return new ResumeBatchOperationResponse(calls.send(method, wire.build()), calls);
+    return new ResumeBatchOperationResponse(wire.resumeBatchOperation(request), calls);
   }
 
   /**
@@ -784,9 +733,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchBatchOperationsResponse searchBatchOperations(SearchBatchOperationsRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getSearchBatchOperationsMethod();
-    var wire = request.toWire(calls);
-    return new SearchBatchOperationsResponse(calls.send(method, wire.build()), calls);
+    return new SearchBatchOperationsResponse(wire.searchBatchOperations(request), calls);
   }
 
   /**
@@ -815,13 +762,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<BatchOperationInfo> searchBatchOperationsAll(SearchBatchOperationsRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getSearchBatchOperationsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchBatchOperationsResponse(page, calls).items());
+    return wire.searchBatchOperationsPages(request).flatMap(page -> new SearchBatchOperationsResponse(page, calls).items().stream());
   }
 
   /**
@@ -850,9 +791,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchBatchOperationItemsResponse searchBatchOperationItems(SearchBatchOperationItemsRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getSearchBatchOperationItemsMethod();
-    var wire = request.toWire(calls);
-    return new SearchBatchOperationItemsResponse(calls.send(method, wire.build()), calls);
+    return new SearchBatchOperationItemsResponse(wire.searchBatchOperationItems(request), calls);
   }
 
   /**
@@ -881,13 +820,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<BatchItemInfo> searchBatchOperationItemsAll(SearchBatchOperationItemsRequest request) {
-    var method = dev.millrace.contract.v1.BatchOperationsGrpc.getSearchBatchOperationItemsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchBatchOperationItemsResponse(page, calls).items());
+    return wire.searchBatchOperationItemsPages(request).flatMap(page -> new SearchBatchOperationItemsResponse(page, calls).items().stream());
   }
 
   /**
@@ -920,12 +853,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CreateProcessInstanceOnceResponse createProcessInstanceOnce(CreateProcessInstanceOnceRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getCreateProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    if (wire.getRequestId().isEmpty()) {
-      wire.setRequestId(UUID.randomUUID().toString());
-    }
-    return new CreateProcessInstanceOnceResponse(calls.await(method, wire.build(), wire.getRequestTimeoutMs(), 15000L), calls);
+    return new CreateProcessInstanceOnceResponse(wire.createProcessInstanceOnce(request), calls);
   }
 
   /**
@@ -952,14 +880,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CreateProcessInstancesResponse createProcessInstances(CreateProcessInstancesRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getCreateProcessInstancesMethod();
-    var wire = request.toWire(calls);
-    for (var item : wire.getItemsBuilderList()) {
-      if (item.getRequestId().isEmpty()) {
-        item.setRequestId(UUID.randomUUID().toString());
-      }
-    }
-    return new CreateProcessInstancesResponse(calls.send(method, wire.build()), calls);
+    return new CreateProcessInstancesResponse(wire.createProcessInstances(request), calls);
   }
 
   /**
@@ -984,12 +905,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public PublishMessageOnceResponse publishMessageOnce(PublishMessageOnceRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getPublishMessageMethod();
-    var wire = request.toWire(calls);
-    if (wire.getRequestId().isEmpty()) {
-      wire.setRequestId(UUID.randomUUID().toString());
-    }
-    return new PublishMessageOnceResponse(calls.send(method, wire.build()), calls);
+    return new PublishMessageOnceResponse(wire.publishMessageOnce(request), calls);
   }
 
   /**
@@ -1013,12 +929,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CorrelateMessageResponse correlateMessage(CorrelateMessageRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getCorrelateMessageMethod();
-    var wire = request.toWire(calls);
-    if (wire.getRequestId().isEmpty()) {
-      wire.setRequestId(UUID.randomUUID().toString());
-    }
-    return new CorrelateMessageResponse(calls.send(method, wire.build()), calls);
+    return new CorrelateMessageResponse(wire.correlateMessage(request), calls);
   }
 
   /**
@@ -1043,9 +954,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CompleteUserTaskResponse completeUserTask(CompleteUserTaskRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getCompleteUserTaskMethod();
-    var wire = request.toWire(calls);
-    return new CompleteUserTaskResponse(calls.send(method, wire.build()), calls);
+    return new CompleteUserTaskResponse(wire.completeUserTask(request), calls);
   }
 
   /**
@@ -1071,9 +980,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public AssignUserTaskResponse assignUserTask(AssignUserTaskRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getAssignUserTaskMethod();
-    var wire = request.toWire(calls);
-    return new AssignUserTaskResponse(calls.send(method, wire.build()), calls);
+    return new AssignUserTaskResponse(wire.assignUserTask(request), calls);
   }
 
   /**
@@ -1099,9 +1006,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ClaimUserTaskResponse claimUserTask(ClaimUserTaskRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getClaimUserTaskMethod();
-    var wire = request.toWire(calls);
-    return new ClaimUserTaskResponse(calls.send(method, wire.build()), calls);
+    return new ClaimUserTaskResponse(wire.claimUserTask(request), calls);
   }
 
   /**
@@ -1127,9 +1032,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public UpdateUserTaskResponse updateUserTask(UpdateUserTaskRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getUpdateUserTaskMethod();
-    var wire = request.toWire(calls);
-    return new UpdateUserTaskResponse(calls.send(method, wire.build()), calls);
+    return new UpdateUserTaskResponse(wire.updateUserTask(request), calls);
   }
 
   /**
@@ -1154,12 +1057,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public EvaluateConditionalOnceResponse evaluateConditionalOnce(EvaluateConditionalOnceRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getEvaluateConditionalMethod();
-    var wire = request.toWire(calls);
-    if (wire.getRequestId().isEmpty()) {
-      wire.setRequestId(UUID.randomUUID().toString());
-    }
-    return new EvaluateConditionalOnceResponse(calls.send(method, wire.build()), calls);
+    return new EvaluateConditionalOnceResponse(wire.evaluateConditionalOnce(request), calls);
   }
 
   /**
@@ -1184,9 +1082,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ActivateAdHocElementsResponse activateAdHocElements(ActivateAdHocElementsRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getActivateAdHocElementsMethod();
-    var wire = request.toWire(calls);
-    return new ActivateAdHocElementsResponse(calls.send(method, wire.build()), calls);
+    return new ActivateAdHocElementsResponse(wire.activateAdHocElements(request), calls);
   }
 
   /**
@@ -1213,9 +1109,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public UpdateJobResponse updateJob(UpdateJobRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getUpdateJobMethod();
-    var wire = request.toWire(calls);
-    return new UpdateJobResponse(calls.send(method, wire.build()), calls);
+    return new UpdateJobResponse(wire.updateJob(request), calls);
   }
 
   /**
@@ -1242,9 +1136,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public PinClockResponse pinClock(PinClockRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getPinClockMethod();
-    var wire = request.toWire(calls);
-    return new PinClockResponse(calls.send(method, wire.build()), calls);
+    return new PinClockResponse(wire.pinClock(request), calls);
   }
 
   /**
@@ -1270,9 +1162,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public AdvanceClockResponse advanceClock(AdvanceClockRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getAdvanceClockMethod();
-    var wire = request.toWire(calls);
-    return new AdvanceClockResponse(calls.send(method, wire.build()), calls);
+    return new AdvanceClockResponse(wire.advanceClock(request), calls);
   }
 
   /**
@@ -1297,9 +1187,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ResetClockResponse resetClock(ResetClockRequest request) {
-    var method = dev.millrace.contract.v1.CommandsGrpc.getResetClockMethod();
-    var wire = request.toWire(calls);
-    return new ResetClockResponse(calls.send(method, wire.build()), calls);
+    return new ResetClockResponse(wire.resetClock(request), calls);
   }
 
   /**
@@ -1324,12 +1212,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public EnqueueJobResponse enqueueJob(EnqueueJobRequest request) {
-    var method = dev.millrace.contract.v1.JobsGrpc.getEnqueueJobMethod();
-    var wire = request.toWire(calls);
-    if (wire.getRequestId().isEmpty()) {
-      wire.setRequestId(UUID.randomUUID().toString());
-    }
-    return new EnqueueJobResponse(calls.send(method, wire.build()), calls);
+    return new EnqueueJobResponse(wire.enqueueJob(request), calls);
   }
 
   /**
@@ -1356,14 +1239,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public EnqueueJobsResponse enqueueJobs(EnqueueJobsRequest request) {
-    var method = dev.millrace.contract.v1.JobsGrpc.getEnqueueJobsMethod();
-    var wire = request.toWire(calls);
-    for (var item : wire.getItemsBuilderList()) {
-      if (item.getRequestId().isEmpty()) {
-        item.setRequestId(UUID.randomUUID().toString());
-      }
-    }
-    return new EnqueueJobsResponse(calls.send(method, wire.build()), calls);
+    return new EnqueueJobsResponse(wire.enqueueJobs(request), calls);
   }
 
   /**
@@ -1391,9 +1267,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetResultResponse getResult(GetResultRequest request) {
-    var method = dev.millrace.contract.v1.JobsGrpc.getGetResultMethod();
-    var wire = request.toWire(calls);
-    return new GetResultResponse(calls.await(method, wire.build(), wire.getWaitMs(), 15000L), calls);
+    return new GetResultResponse(wire.getResult(request), calls);
   }
 
   /**
@@ -1422,9 +1296,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SetJobLimitResponse setJobLimit(SetJobLimitRequest request) {
-    var method = dev.millrace.contract.v1.LimitsGrpc.getSetJobLimitMethod();
-    var wire = request.toWire(calls);
-    return new SetJobLimitResponse(calls.send(method, wire.build()), calls);
+    return new SetJobLimitResponse(wire.setJobLimit(request), calls);
   }
 
   /**
@@ -1447,9 +1319,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public RemoveJobLimitResponse removeJobLimit(RemoveJobLimitRequest request) {
-    var method = dev.millrace.contract.v1.LimitsGrpc.getRemoveJobLimitMethod();
-    var wire = request.toWire(calls);
-    return new RemoveJobLimitResponse(calls.send(method, wire.build()), calls);
+    return new RemoveJobLimitResponse(wire.removeJobLimit(request), calls);
   }
 
   /**
@@ -1471,9 +1341,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ListJobLimitsResponse listJobLimits(ListJobLimitsRequest request) {
-    var method = dev.millrace.contract.v1.LimitsGrpc.getListJobLimitsMethod();
-    var wire = request.toWire(calls);
-    return new ListJobLimitsResponse(calls.send(method, wire.build()), calls);
+    return new ListJobLimitsResponse(wire.listJobLimits(request), calls);
   }
 
   /**
@@ -1510,9 +1378,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ReportProgressResponse reportProgress(ReportProgressRequest request) {
-    var method = dev.millrace.contract.v1.ProgressGrpc.getReportProgressMethod();
-    var wire = request.toWire(calls);
-    return new ReportProgressResponse(calls.send(method, wire.build()), calls);
+    return new ReportProgressResponse(wire.reportProgress(request), calls);
   }
 
   /**
@@ -1536,9 +1402,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchDecisionDefinitionsResponse searchDecisionDefinitions(SearchDecisionDefinitionsRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionDefinitionsMethod();
-    var wire = request.toWire(calls);
-    return new SearchDecisionDefinitionsResponse(calls.send(method, wire.build()), calls);
+    return new SearchDecisionDefinitionsResponse(wire.searchDecisionDefinitions(request), calls);
   }
 
   /**
@@ -1567,13 +1431,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<DecisionDefinitionInfo> searchDecisionDefinitionsAll(SearchDecisionDefinitionsRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionDefinitionsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchDecisionDefinitionsResponse(page, calls).items());
+    return wire.searchDecisionDefinitionsPages(request).flatMap(page -> new SearchDecisionDefinitionsResponse(page, calls).items().stream());
   }
 
   /**
@@ -1602,9 +1460,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchDecisionRequirementsResponse searchDecisionRequirements(SearchDecisionRequirementsRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionRequirementsMethod();
-    var wire = request.toWire(calls);
-    return new SearchDecisionRequirementsResponse(calls.send(method, wire.build()), calls);
+    return new SearchDecisionRequirementsResponse(wire.searchDecisionRequirements(request), calls);
   }
 
   /**
@@ -1633,13 +1489,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<DecisionRequirementsInfo> searchDecisionRequirementsAll(SearchDecisionRequirementsRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchDecisionRequirementsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchDecisionRequirementsResponse(page, calls).items());
+    return wire.searchDecisionRequirementsPages(request).flatMap(page -> new SearchDecisionRequirementsResponse(page, calls).items().stream());
   }
 
   /**
@@ -1668,9 +1518,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchFormsResponse searchForms(SearchFormsRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchFormsMethod();
-    var wire = request.toWire(calls);
-    return new SearchFormsResponse(calls.send(method, wire.build()), calls);
+    return new SearchFormsResponse(wire.searchForms(request), calls);
   }
 
   /**
@@ -1699,13 +1547,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<FormInfo> searchFormsAll(SearchFormsRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchFormsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchFormsResponse(page, calls).items());
+    return wire.searchFormsPages(request).flatMap(page -> new SearchFormsResponse(page, calls).items().stream());
   }
 
   /**
@@ -1734,9 +1576,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchResourcesResponse searchResources(SearchResourcesRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchResourcesMethod();
-    var wire = request.toWire(calls);
-    return new SearchResourcesResponse(calls.send(method, wire.build()), calls);
+    return new SearchResourcesResponse(wire.searchResources(request), calls);
   }
 
   /**
@@ -1765,13 +1605,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<ResourceInfo> searchResourcesAll(SearchResourcesRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getSearchResourcesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchResourcesResponse(page, calls).items());
+    return wire.searchResourcesPages(request).flatMap(page -> new SearchResourcesResponse(page, calls).items().stream());
   }
 
   /**
@@ -1802,9 +1636,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetResourceContentResponse getResourceContent(GetResourceContentRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getGetResourceContentMethod();
-    var wire = request.toWire(calls);
-    return new GetResourceContentResponse(calls.send(method, wire.build()), calls);
+    return new GetResourceContentResponse(wire.getResourceContent(request), calls);
   }
 
   /**
@@ -1828,9 +1660,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetStartProcessFormResponse getStartProcessForm(GetStartProcessFormRequest request) {
-    var method = dev.millrace.contract.v1.ResourcesGrpc.getGetStartProcessFormMethod();
-    var wire = request.toWire(calls);
-    return new GetStartProcessFormResponse(calls.send(method, wire.build()), calls);
+    return new GetStartProcessFormResponse(wire.getStartProcessForm(request), calls);
   }
 
   /**
@@ -1852,9 +1682,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetRunResponse getRun(GetRunRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getGetRunMethod();
-    var wire = request.toWire(calls);
-    return new GetRunResponse(calls.send(method, wire.build()), calls);
+    return new GetRunResponse(wire.getRun(request), calls);
   }
 
   /**
@@ -1875,9 +1703,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CancelRunResponse cancelRun(CancelRunRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getCancelRunMethod();
-    var wire = request.toWire(calls);
-    return new CancelRunResponse(calls.send(method, wire.build()), calls);
+    return new CancelRunResponse(wire.cancelRun(request), calls);
   }
 
   /**
@@ -1903,9 +1729,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public RetryRunResponse retryRun(RetryRunRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getRetryRunMethod();
-    var wire = request.toWire(calls);
-    return new RetryRunResponse(calls.send(method, wire.build()), calls);
+    return new RetryRunResponse(wire.retryRun(request), calls);
   }
 
   /**
@@ -1930,9 +1754,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ListRunsResponse listRuns(ListRunsRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getListRunsMethod();
-    var wire = request.toWire(calls);
-    return new ListRunsResponse(calls.send(method, wire.build()), calls);
+    return new ListRunsResponse(wire.listRuns(request), calls);
   }
 
   /**
@@ -1961,13 +1783,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<Run> listRunsAll(ListRunsRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getListRunsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new ListRunsResponse(page, calls).runs());
+    return wire.listRunsPages(request).flatMap(page -> new ListRunsResponse(page, calls).runs().stream());
   }
 
   /**
@@ -1996,9 +1812,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountRunsResponse countRuns(CountRunsRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getCountRunsMethod();
-    var wire = request.toWire(calls);
-    return new CountRunsResponse(calls.send(method, wire.build()), calls);
+    return new CountRunsResponse(wire.countRuns(request), calls);
   }
 
   /**
@@ -2029,9 +1843,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CancelRunsResponse cancelRuns(CancelRunsRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getCancelRunsMethod();
-    var wire = request.toWire(calls);
-    return new CancelRunsResponse(calls.send(method, wire.build()), calls);
+    return new CancelRunsResponse(wire.cancelRuns(request), calls);
   }
 
   /**
@@ -2053,9 +1865,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public RetryRunsResponse retryRuns(RetryRunsRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getRetryRunsMethod();
-    var wire = request.toWire(calls);
-    return new RetryRunsResponse(calls.send(method, wire.build()), calls);
+    return new RetryRunsResponse(wire.retryRuns(request), calls);
   }
 
   /**
@@ -2088,12 +1898,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SendToRunResponse sendToRun(SendToRunRequest request) {
-    var method = dev.millrace.contract.v1.RunsGrpc.getSendToRunMethod();
-    var wire = request.toWire(calls);
-    if (wire.getRequestId().isEmpty()) {
-      wire.setRequestId(UUID.randomUUID().toString());
-    }
-    return new SendToRunResponse(calls.send(method, wire.build()), calls);
+    return new SendToRunResponse(wire.sendToRun(request), calls);
   }
 
   /**
@@ -2121,9 +1926,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SetScheduleResponse setSchedule(SetScheduleRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getSetScheduleMethod();
-    var wire = request.toWire(calls);
-    return new SetScheduleResponse(calls.send(method, wire.build()), calls);
+    return new SetScheduleResponse(wire.setSchedule(request), calls);
   }
 
   /**
@@ -2147,9 +1950,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetScheduleResponse getSchedule(GetScheduleRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getGetScheduleMethod();
-    var wire = request.toWire(calls);
-    return new GetScheduleResponse(calls.send(method, wire.build()), calls);
+    return new GetScheduleResponse(wire.getSchedule(request), calls);
   }
 
   /**
@@ -2169,9 +1970,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ListSchedulesResponse listSchedules(ListSchedulesRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getListSchedulesMethod();
-    var wire = request.toWire(calls);
-    return new ListSchedulesResponse(calls.send(method, wire.build()), calls);
+    return new ListSchedulesResponse(wire.listSchedules(request), calls);
   }
 
   /**
@@ -2200,13 +1999,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<Schedule> listSchedulesAll(ListSchedulesRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getListSchedulesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new ListSchedulesResponse(page, calls).schedules());
+    return wire.listSchedulesPages(request).flatMap(page -> new ListSchedulesResponse(page, calls).schedules().stream());
   }
 
   /**
@@ -2235,9 +2028,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public PauseScheduleResponse pauseSchedule(PauseScheduleRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getPauseScheduleMethod();
-    var wire = request.toWire(calls);
-    return new PauseScheduleResponse(calls.send(method, wire.build()), calls);
+    return new PauseScheduleResponse(wire.pauseSchedule(request), calls);
   }
 
   /**
@@ -2257,9 +2048,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ResumeScheduleResponse resumeSchedule(ResumeScheduleRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getResumeScheduleMethod();
-    var wire = request.toWire(calls);
-    return new ResumeScheduleResponse(calls.send(method, wire.build()), calls);
+    return new ResumeScheduleResponse(wire.resumeSchedule(request), calls);
   }
 
   /**
@@ -2281,12 +2070,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public RunScheduleResponse runSchedule(RunScheduleRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getRunScheduleMethod();
-    var wire = request.toWire(calls);
-    if (wire.getRequestId().isEmpty()) {
-      wire.setRequestId(UUID.randomUUID().toString());
-    }
-    return new RunScheduleResponse(calls.send(method, wire.build()), calls);
+    return new RunScheduleResponse(wire.runSchedule(request), calls);
   }
 
   /**
@@ -2312,9 +2096,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public BackfillScheduleResponse backfillSchedule(BackfillScheduleRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getBackfillScheduleMethod();
-    var wire = request.toWire(calls);
-    return new BackfillScheduleResponse(calls.send(method, wire.build()), calls);
+    return new BackfillScheduleResponse(wire.backfillSchedule(request), calls);
   }
 
   /**
@@ -2338,9 +2120,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public RemoveScheduleResponse removeSchedule(RemoveScheduleRequest request) {
-    var method = dev.millrace.contract.v1.SchedulesGrpc.getRemoveScheduleMethod();
-    var wire = request.toWire(calls);
-    return new RemoveScheduleResponse(calls.send(method, wire.build()), calls);
+    return new RemoveScheduleResponse(wire.removeSchedule(request), calls);
   }
 
   /**
@@ -2360,9 +2140,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchProcessInstancesResponse searchProcessInstances(SearchProcessInstancesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchProcessInstancesMethod();
-    var wire = request.toWire(calls);
-    return new SearchProcessInstancesResponse(calls.send(method, wire.build()), calls);
+    return new SearchProcessInstancesResponse(wire.searchProcessInstances(request), calls);
   }
 
   /**
@@ -2391,13 +2169,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<ProcessInstanceInfo> searchProcessInstancesAll(SearchProcessInstancesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchProcessInstancesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchProcessInstancesResponse(page, calls).items());
+    return wire.searchProcessInstancesPages(request).flatMap(page -> new SearchProcessInstancesResponse(page, calls).items().stream());
   }
 
   /**
@@ -2428,9 +2200,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetProcessInstanceResponse getProcessInstance(GetProcessInstanceRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getGetProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    return new GetProcessInstanceResponse(calls.send(method, wire.build()), calls);
+    return new GetProcessInstanceResponse(wire.getProcessInstance(request), calls);
   }
 
   /**
@@ -2452,9 +2222,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchElementInstancesResponse searchElementInstances(SearchElementInstancesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchElementInstancesMethod();
-    var wire = request.toWire(calls);
-    return new SearchElementInstancesResponse(calls.send(method, wire.build()), calls);
+    return new SearchElementInstancesResponse(wire.searchElementInstances(request), calls);
   }
 
   /**
@@ -2483,13 +2251,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<ElementInstanceInfo> searchElementInstancesAll(SearchElementInstancesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchElementInstancesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchElementInstancesResponse(page, calls).items());
+    return wire.searchElementInstancesPages(request).flatMap(page -> new SearchElementInstancesResponse(page, calls).items().stream());
   }
 
   /**
@@ -2521,9 +2283,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetVariablesResponse getVariables(GetVariablesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getGetVariablesMethod();
-    var wire = request.toWire(calls);
-    return new GetVariablesResponse(calls.send(method, wire.build()), calls);
+    return new GetVariablesResponse(wire.getVariables(request), calls);
   }
 
   /**
@@ -2546,9 +2306,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchIncidentsResponse searchIncidents(SearchIncidentsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchIncidentsMethod();
-    var wire = request.toWire(calls);
-    return new SearchIncidentsResponse(calls.send(method, wire.build()), calls);
+    return new SearchIncidentsResponse(wire.searchIncidents(request), calls);
   }
 
   /**
@@ -2577,13 +2335,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<IncidentInfo> searchIncidentsAll(SearchIncidentsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchIncidentsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchIncidentsResponse(page, calls).items());
+    return wire.searchIncidentsPages(request).flatMap(page -> new SearchIncidentsResponse(page, calls).items().stream());
   }
 
   /**
@@ -2612,9 +2364,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchJobsResponse searchJobs(SearchJobsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJobsMethod();
-    var wire = request.toWire(calls);
-    return new SearchJobsResponse(calls.send(method, wire.build()), calls);
+    return new SearchJobsResponse(wire.searchJobs(request), calls);
   }
 
   /**
@@ -2643,13 +2393,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<JobInfo> searchJobsAll(SearchJobsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJobsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchJobsResponse(page, calls).items());
+    return wire.searchJobsPages(request).flatMap(page -> new SearchJobsResponse(page, calls).items().stream());
   }
 
   /**
@@ -2678,9 +2422,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchJobProgressResponse searchJobProgress(SearchJobProgressRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJobProgressMethod();
-    var wire = request.toWire(calls);
-    return new SearchJobProgressResponse(calls.send(method, wire.build()), calls);
+    return new SearchJobProgressResponse(wire.searchJobProgress(request), calls);
   }
 
   /**
@@ -2709,13 +2451,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<JobProgressInfo> searchJobProgressAll(SearchJobProgressRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJobProgressMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchJobProgressResponse(page, calls).items());
+    return wire.searchJobProgressPages(request).flatMap(page -> new SearchJobProgressResponse(page, calls).items().stream());
   }
 
   /**
@@ -2744,9 +2480,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchJobLogsResponse searchJobLogs(SearchJobLogsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJobLogsMethod();
-    var wire = request.toWire(calls);
-    return new SearchJobLogsResponse(calls.send(method, wire.build()), calls);
+    return new SearchJobLogsResponse(wire.searchJobLogs(request), calls);
   }
 
   /**
@@ -2775,13 +2509,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<JobLogInfo> searchJobLogsAll(SearchJobLogsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJobLogsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchJobLogsResponse(page, calls).items());
+    return wire.searchJobLogsPages(request).flatMap(page -> new SearchJobLogsResponse(page, calls).items().stream());
   }
 
   /**
@@ -2810,9 +2538,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchJournalEntriesResponse searchJournalEntries(SearchJournalEntriesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJournalEntriesMethod();
-    var wire = request.toWire(calls);
-    return new SearchJournalEntriesResponse(calls.send(method, wire.build()), calls);
+    return new SearchJournalEntriesResponse(wire.searchJournalEntries(request), calls);
   }
 
   /**
@@ -2841,13 +2567,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<JournalEntryInfo> searchJournalEntriesAll(SearchJournalEntriesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchJournalEntriesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchJournalEntriesResponse(page, calls).items());
+    return wire.searchJournalEntriesPages(request).flatMap(page -> new SearchJournalEntriesResponse(page, calls).items().stream());
   }
 
   /**
@@ -2876,9 +2596,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchUserTasksResponse searchUserTasks(SearchUserTasksRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchUserTasksMethod();
-    var wire = request.toWire(calls);
-    return new SearchUserTasksResponse(calls.send(method, wire.build()), calls);
+    return new SearchUserTasksResponse(wire.searchUserTasks(request), calls);
   }
 
   /**
@@ -2907,13 +2625,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<UserTaskInfo> searchUserTasksAll(SearchUserTasksRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchUserTasksMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchUserTasksResponse(page, calls).items());
+    return wire.searchUserTasksPages(request).flatMap(page -> new SearchUserTasksResponse(page, calls).items().stream());
   }
 
   /**
@@ -2944,9 +2656,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetUserTaskResponse getUserTask(GetUserTaskRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getGetUserTaskMethod();
-    var wire = request.toWire(calls);
-    return new GetUserTaskResponse(calls.send(method, wire.build()), calls);
+    return new GetUserTaskResponse(wire.getUserTask(request), calls);
   }
 
   /**
@@ -2968,9 +2678,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchProcessDefinitionsResponse searchProcessDefinitions(SearchProcessDefinitionsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchProcessDefinitionsMethod();
-    var wire = request.toWire(calls);
-    return new SearchProcessDefinitionsResponse(calls.send(method, wire.build()), calls);
+    return new SearchProcessDefinitionsResponse(wire.searchProcessDefinitions(request), calls);
   }
 
   /**
@@ -2999,13 +2707,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<ProcessDefinitionInfo> searchProcessDefinitionsAll(SearchProcessDefinitionsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchProcessDefinitionsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchProcessDefinitionsResponse(page, calls).items());
+    return wire.searchProcessDefinitionsPages(request).flatMap(page -> new SearchProcessDefinitionsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3034,9 +2736,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchVariablesResponse searchVariables(SearchVariablesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchVariablesMethod();
-    var wire = request.toWire(calls);
-    return new SearchVariablesResponse(calls.send(method, wire.build()), calls);
+    return new SearchVariablesResponse(wire.searchVariables(request), calls);
   }
 
   /**
@@ -3065,13 +2765,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<VariableInfo> searchVariablesAll(SearchVariablesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchVariablesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchVariablesResponse(page, calls).items());
+    return wire.searchVariablesPages(request).flatMap(page -> new SearchVariablesResponse(page, calls).items().stream());
   }
 
   /**
@@ -3102,9 +2796,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public EvaluateExpressionResponse evaluateExpression(EvaluateExpressionRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getEvaluateExpressionMethod();
-    var wire = request.toWire(calls);
-    return new EvaluateExpressionResponse(calls.send(method, wire.build()), calls);
+    return new EvaluateExpressionResponse(wire.evaluateExpression(request), calls);
   }
 
   /**
@@ -3126,9 +2818,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchSequenceFlowsResponse searchSequenceFlows(SearchSequenceFlowsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchSequenceFlowsMethod();
-    var wire = request.toWire(calls);
-    return new SearchSequenceFlowsResponse(calls.send(method, wire.build()), calls);
+    return new SearchSequenceFlowsResponse(wire.searchSequenceFlows(request), calls);
   }
 
   /**
@@ -3157,13 +2847,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<SequenceFlowInfo> searchSequenceFlowsAll(SearchSequenceFlowsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchSequenceFlowsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchSequenceFlowsResponse(page, calls).items());
+    return wire.searchSequenceFlowsPages(request).flatMap(page -> new SearchSequenceFlowsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3194,9 +2878,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetProcessInstanceCallHierarchyResponse getProcessInstanceCallHierarchy(GetProcessInstanceCallHierarchyRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getGetProcessInstanceCallHierarchyMethod();
-    var wire = request.toWire(calls);
-    return new GetProcessInstanceCallHierarchyResponse(calls.send(method, wire.build()), calls);
+    return new GetProcessInstanceCallHierarchyResponse(wire.getProcessInstanceCallHierarchy(request), calls);
   }
 
   /**
@@ -3219,9 +2901,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchMessagesResponse searchMessages(SearchMessagesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessagesMethod();
-    var wire = request.toWire(calls);
-    return new SearchMessagesResponse(calls.send(method, wire.build()), calls);
+    return new SearchMessagesResponse(wire.searchMessages(request), calls);
   }
 
   /**
@@ -3252,13 +2932,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<MessageInfo> searchMessagesAll(SearchMessagesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessagesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchMessagesResponse(page, calls).items());
+    return wire.searchMessagesPages(request).flatMap(page -> new SearchMessagesResponse(page, calls).items().stream());
   }
 
   /**
@@ -3287,9 +2961,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchMessageSubscriptionsResponse searchMessageSubscriptions(SearchMessageSubscriptionsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessageSubscriptionsMethod();
-    var wire = request.toWire(calls);
-    return new SearchMessageSubscriptionsResponse(calls.send(method, wire.build()), calls);
+    return new SearchMessageSubscriptionsResponse(wire.searchMessageSubscriptions(request), calls);
   }
 
   /**
@@ -3318,13 +2990,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<MessageSubscriptionInfo> searchMessageSubscriptionsAll(SearchMessageSubscriptionsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchMessageSubscriptionsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchMessageSubscriptionsResponse(page, calls).items());
+    return wire.searchMessageSubscriptionsPages(request).flatMap(page -> new SearchMessageSubscriptionsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3353,9 +3019,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchCorrelatedMessageSubscriptionsResponse searchCorrelatedMessageSubscriptions(SearchCorrelatedMessageSubscriptionsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchCorrelatedMessageSubscriptionsMethod();
-    var wire = request.toWire(calls);
-    return new SearchCorrelatedMessageSubscriptionsResponse(calls.send(method, wire.build()), calls);
+    return new SearchCorrelatedMessageSubscriptionsResponse(wire.searchCorrelatedMessageSubscriptions(request), calls);
   }
 
   /**
@@ -3384,13 +3048,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<CorrelationInfo> searchCorrelatedMessageSubscriptionsAll(SearchCorrelatedMessageSubscriptionsRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchCorrelatedMessageSubscriptionsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchCorrelatedMessageSubscriptionsResponse(page, calls).items());
+    return wire.searchCorrelatedMessageSubscriptionsPages(request).flatMap(page -> new SearchCorrelatedMessageSubscriptionsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3419,9 +3077,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchTimersResponse searchTimers(SearchTimersRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchTimersMethod();
-    var wire = request.toWire(calls);
-    return new SearchTimersResponse(calls.send(method, wire.build()), calls);
+    return new SearchTimersResponse(wire.searchTimers(request), calls);
   }
 
   /**
@@ -3450,13 +3106,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<TimerInfo> searchTimersAll(SearchTimersRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchTimersMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchTimersResponse(page, calls).items());
+    return wire.searchTimersPages(request).flatMap(page -> new SearchTimersResponse(page, calls).items().stream());
   }
 
   /**
@@ -3485,9 +3135,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SearchDecisionInstancesResponse searchDecisionInstances(SearchDecisionInstancesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchDecisionInstancesMethod();
-    var wire = request.toWire(calls);
-    return new SearchDecisionInstancesResponse(calls.send(method, wire.build()), calls);
+    return new SearchDecisionInstancesResponse(wire.searchDecisionInstances(request), calls);
   }
 
   /**
@@ -3516,13 +3164,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<DecisionInstanceInfo> searchDecisionInstancesAll(SearchDecisionInstancesRequest request) {
-    var method = dev.millrace.contract.v1.SearchesGrpc.getSearchDecisionInstancesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new SearchDecisionInstancesResponse(page, calls).items());
+    return wire.searchDecisionInstancesPages(request).flatMap(page -> new SearchDecisionInstancesResponse(page, calls).items().stream());
   }
 
   /**
@@ -3551,9 +3193,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountProcessInstancesResponse countProcessInstances(CountProcessInstancesRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountProcessInstancesMethod();
-    var wire = request.toWire(calls);
-    return new CountProcessInstancesResponse(calls.send(method, wire.build()), calls);
+    return new CountProcessInstancesResponse(wire.countProcessInstances(request), calls);
   }
 
   /**
@@ -3582,13 +3222,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<ProcessInstanceCounts> countProcessInstancesAll(CountProcessInstancesRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountProcessInstancesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new CountProcessInstancesResponse(page, calls).items());
+    return wire.countProcessInstancesPages(request).flatMap(page -> new CountProcessInstancesResponse(page, calls).items().stream());
   }
 
   /**
@@ -3619,9 +3253,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountElementInstancesResponse countElementInstances(CountElementInstancesRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountElementInstancesMethod();
-    var wire = request.toWire(calls);
-    return new CountElementInstancesResponse(calls.send(method, wire.build()), calls);
+    return new CountElementInstancesResponse(wire.countElementInstances(request), calls);
   }
 
   /**
@@ -3654,13 +3286,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<ElementCounts> countElementInstancesAll(CountElementInstancesRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountElementInstancesMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new CountElementInstancesResponse(page, calls).items());
+    return wire.countElementInstancesPages(request).flatMap(page -> new CountElementInstancesResponse(page, calls).items().stream());
   }
 
   /**
@@ -3690,9 +3316,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountIncidentsResponse countIncidents(CountIncidentsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountIncidentsMethod();
-    var wire = request.toWire(calls);
-    return new CountIncidentsResponse(calls.send(method, wire.build()), calls);
+    return new CountIncidentsResponse(wire.countIncidents(request), calls);
   }
 
   /**
@@ -3723,13 +3347,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<IncidentCounts> countIncidentsAll(CountIncidentsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountIncidentsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new CountIncidentsResponse(page, calls).items());
+    return wire.countIncidentsPages(request).flatMap(page -> new CountIncidentsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3758,9 +3376,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountMessageSubscriptionsResponse countMessageSubscriptions(CountMessageSubscriptionsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountMessageSubscriptionsMethod();
-    var wire = request.toWire(calls);
-    return new CountMessageSubscriptionsResponse(calls.send(method, wire.build()), calls);
+    return new CountMessageSubscriptionsResponse(wire.countMessageSubscriptions(request), calls);
   }
 
   /**
@@ -3789,13 +3405,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<MessageSubscriptionCounts> countMessageSubscriptionsAll(CountMessageSubscriptionsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountMessageSubscriptionsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new CountMessageSubscriptionsResponse(page, calls).items());
+    return wire.countMessageSubscriptionsPages(request).flatMap(page -> new CountMessageSubscriptionsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3824,9 +3434,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountOpenJobsResponse countOpenJobs(CountOpenJobsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOpenJobsMethod();
-    var wire = request.toWire(calls);
-    return new CountOpenJobsResponse(calls.send(method, wire.build()), calls);
+    return new CountOpenJobsResponse(wire.countOpenJobs(request), calls);
   }
 
   /**
@@ -3855,13 +3463,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<OpenJobCounts> countOpenJobsAll(CountOpenJobsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOpenJobsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new CountOpenJobsResponse(page, calls).items());
+    return wire.countOpenJobsPages(request).flatMap(page -> new CountOpenJobsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3891,9 +3493,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountJobEventsResponse countJobEvents(CountJobEventsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountJobEventsMethod();
-    var wire = request.toWire(calls);
-    return new CountJobEventsResponse(calls.send(method, wire.build()), calls);
+    return new CountJobEventsResponse(wire.countJobEvents(request), calls);
   }
 
   /**
@@ -3914,13 +3514,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<JobEventCounts> countJobEventsAll(CountJobEventsRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountJobEventsMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new CountJobEventsResponse(page, calls).items());
+    return wire.countJobEventsPages(request).flatMap(page -> new CountJobEventsResponse(page, calls).items().stream());
   }
 
   /**
@@ -3944,9 +3538,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public CountOverTimeResponse countOverTime(CountOverTimeRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOverTimeMethod();
-    var wire = request.toWire(calls);
-    return new CountOverTimeResponse(calls.send(method, wire.build()), calls);
+    return new CountOverTimeResponse(wire.countOverTime(request), calls);
   }
 
   /**
@@ -3970,13 +3562,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public Stream<IntervalCounts> countOverTimeAll(CountOverTimeRequest request) {
-    var method = dev.millrace.contract.v1.StatisticsGrpc.getCountOverTimeMethod();
-    var wire = request.toWire(calls);
-    return ApiCalls.items(
-        wire.getPageToken(),
-        token -> calls.send(method, wire.setPageToken(token).build()),
-        page -> page.getNextPageToken(),
-        page -> new CountOverTimeResponse(page, calls).items());
+    return wire.countOverTimePages(request).flatMap(page -> new CountOverTimeResponse(page, calls).items().stream());
   }
 
   /**
@@ -3999,9 +3585,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SuspendProcessInstanceResponse suspendProcessInstance(SuspendProcessInstanceRequest request) {
-    var method = dev.millrace.contract.v1.SuspensionsGrpc.getSuspendProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    return new SuspendProcessInstanceResponse(calls.send(method, wire.build()), calls);
+    return new SuspendProcessInstanceResponse(wire.suspendProcessInstance(request), calls);
   }
 
   /**
@@ -4026,9 +3610,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ResumeProcessInstanceResponse resumeProcessInstance(ResumeProcessInstanceRequest request) {
-    var method = dev.millrace.contract.v1.SuspensionsGrpc.getResumeProcessInstanceMethod();
-    var wire = request.toWire(calls);
-    return new ResumeProcessInstanceResponse(calls.send(method, wire.build()), calls);
+    return new ResumeProcessInstanceResponse(wire.resumeProcessInstance(request), calls);
   }
 
   /**
@@ -4052,9 +3634,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SuspendProcessResponse suspendProcess(SuspendProcessRequest request) {
-    var method = dev.millrace.contract.v1.SuspensionsGrpc.getSuspendProcessMethod();
-    var wire = request.toWire(calls);
-    return new SuspendProcessResponse(calls.send(method, wire.build()), calls);
+    return new SuspendProcessResponse(wire.suspendProcess(request), calls);
   }
 
   /**
@@ -4078,9 +3658,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ResumeProcessResponse resumeProcess(ResumeProcessRequest request) {
-    var method = dev.millrace.contract.v1.SuspensionsGrpc.getResumeProcessMethod();
-    var wire = request.toWire(calls);
-    return new ResumeProcessResponse(calls.send(method, wire.build()), calls);
+    return new ResumeProcessResponse(wire.resumeProcess(request), calls);
   }
 
   /**
@@ -4102,9 +3680,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public SuspendJobTypeResponse suspendJobType(SuspendJobTypeRequest request) {
-    var method = dev.millrace.contract.v1.SuspensionsGrpc.getSuspendJobTypeMethod();
-    var wire = request.toWire(calls);
-    return new SuspendJobTypeResponse(calls.send(method, wire.build()), calls);
+    return new SuspendJobTypeResponse(wire.suspendJobType(request), calls);
   }
 
   /**
@@ -4124,9 +3700,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ResumeJobTypeResponse resumeJobType(ResumeJobTypeRequest request) {
-    var method = dev.millrace.contract.v1.SuspensionsGrpc.getResumeJobTypeMethod();
-    var wire = request.toWire(calls);
-    return new ResumeJobTypeResponse(calls.send(method, wire.build()), calls);
+    return new ResumeJobTypeResponse(wire.resumeJobType(request), calls);
   }
 
   /**
@@ -4148,9 +3722,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ListSuspensionsResponse listSuspensions(ListSuspensionsRequest request) {
-    var method = dev.millrace.contract.v1.SuspensionsGrpc.getListSuspensionsMethod();
-    var wire = request.toWire(calls);
-    return new ListSuspensionsResponse(calls.send(method, wire.build()), calls);
+    return new ListSuspensionsResponse(wire.listSuspensions(request), calls);
   }
 
   /**
@@ -4186,9 +3758,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ListWorkersResponse listWorkers(ListWorkersRequest request) {
-    var method = dev.millrace.contract.v1.WorkersGrpc.getListWorkersMethod();
-    var wire = request.toWire(calls);
-    return new ListWorkersResponse(calls.send(method, wire.build()), calls);
+    return new ListWorkersResponse(wire.listWorkers(request), calls);
   }
 
   /**
@@ -4225,9 +3795,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public GetJobBacklogResponse getJobBacklog(GetJobBacklogRequest request) {
-    var method = dev.millrace.contract.v1.WorkersGrpc.getGetJobBacklogMethod();
-    var wire = request.toWire(calls);
-    return new GetJobBacklogResponse(calls.send(method, wire.build()), calls);
+    return new GetJobBacklogResponse(wire.getJobBacklog(request), calls);
   }
 
   /**
@@ -4250,9 +3818,7 @@ public final class MillraceApi {
    * @throws MillraceException if the call fails
    */
   public ListJobDeliveriesResponse listJobDeliveries(ListJobDeliveriesRequest request) {
-    var method = dev.millrace.contract.v1.WorkersGrpc.getListJobDeliveriesMethod();
-    var wire = request.toWire(calls);
-    return new ListJobDeliveriesResponse(calls.send(method, wire.build()), calls);
+    return new ListJobDeliveriesResponse(wire.listJobDeliveries(request), calls);
   }
 
   /**

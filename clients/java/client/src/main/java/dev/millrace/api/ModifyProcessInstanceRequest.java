@@ -65,14 +65,14 @@ public final class ModifyProcessInstanceRequest {
     var wire = dev.millrace.contract.gateway.ModifyProcessInstanceRequest.newBuilder();
     ApiCalls.require(this.processInstanceKey, "processInstanceKey of ModifyProcessInstanceRequest");
     wire.setProcessInstanceKey(this.processInstanceKey);
-    if (this.activateInstructions != null) {
-      wire.addAllActivateInstructions(this.activateInstructions.stream().map(each -> each.toWire(calls).build()).toList());
-    }
     if (this.terminateInstructions != null) {
       wire.addAllTerminateInstructions(this.terminateInstructions.stream().map(each -> each.toWire(calls).build()).toList());
     }
     if (this.operationReference != null) {
       wire.setOperationReference(this.operationReference);
+    }
+    if (this.activateInstructions != null) {
+      wire.addAllActivateInstructions(this.activateInstructions.stream().map(each -> each.toWire(calls).build()).toList());
     }
     if (this.moveInstructions != null) {
       wire.addAllMoveInstructions(this.moveInstructions.stream().map(each -> each.toWire(calls).build()).toList());

@@ -81,9 +81,6 @@ public final class MoveInstruction {
     if (this.targetElementId != null) {
       wire.setTargetElementId(this.targetElementId);
     }
-    if (this.variableInstructions != null) {
-      wire.addAllVariableInstructions(this.variableInstructions.stream().map(each -> each.toWire(calls).build()).toList());
-    }
     if (this.ancestorElementInstanceKey != null) {
       wire.setAncestorElementInstanceKey(this.ancestorElementInstanceKey);
     }
@@ -92,6 +89,9 @@ public final class MoveInstruction {
     }
     if (this.useSourceParentKeyAsAncestorScopeKey != null) {
       wire.setUseSourceParentKeyAsAncestorScopeKey(this.useSourceParentKeyAsAncestorScopeKey);
+    }
+    if (this.variableInstructions != null) {
+      wire.addAllVariableInstructions(this.variableInstructions.stream().map(each -> each.toWire(calls).build()).toList());
     }
     return wire;
   }

@@ -37,11 +37,12 @@ public final class PublishMessageOnceRequest {
 
   dev.millrace.contract.v1.PublishMessageRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.PublishMessageRequest.newBuilder();
-    ApiCalls.require(this.message, "message of PublishMessageOnceRequest");
-    wire.setMessage(this.message.toWire(calls).build());
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
     }
+    var coded = calls.withKeys(wire.getRequestId());
+    ApiCalls.require(this.message, "message of PublishMessageOnceRequest");
+    wire.setMessage(this.message.toWire(coded).build());
     return wire;
   }
 

@@ -74,10 +74,11 @@ public final class PublishMessageRequest {
     if (this.messageId != null) {
       wire.setMessageId(this.messageId);
     }
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables, this.name, this.correlationKey, this.messageId));
-    }
     calls.tenant().ifPresent(wire::setTenantId);
+    var coded = calls.withKeys(wire.getName(), wire.getCorrelationKey(), wire.getMessageId());
+    if (this.variables != null) {
+      wire.setVariables(coded.writeVariables(this.variables));
+    }
     return wire;
   }
 

@@ -274,9 +274,6 @@ public final class ScheduleSettings {
     if (this.every != null) {
       wire.setEveryMs(this.every.toMillis());
     }
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables));
-    }
     if (this.overlap != null) {
       wire.setOverlapValue(this.overlap.toWire());
     }
@@ -303,6 +300,9 @@ public final class ScheduleSettings {
     }
     if (this.queue != null) {
       wire.setQueue(this.queue);
+    }
+    if (this.variables != null) {
+      wire.setVariables(calls.writeVariables(this.variables));
     }
     return wire;
   }

@@ -73,14 +73,15 @@ public final class SendToRunRequest {
     wire.setRef(this.ref.toWire(calls).build());
     ApiCalls.require(this.name, "name of SendToRunRequest");
     wire.setName(this.name);
-    if (this.data != null) {
-      wire.setData(calls.writeVariables(this.data, this.name));
-    }
     if (this.requestId != null) {
       wire.setRequestId(this.requestId);
     }
+    var coded = calls.withKeys(wire.getRef().getId(), wire.getName(), wire.getRequestId());
+    if (this.data != null) {
+      wire.setData(coded.writeVariables(this.data));
+    }
     if (this.orEnqueue != null) {
-      wire.setOrEnqueue(this.orEnqueue.toWire(calls).build());
+      wire.setOrEnqueue(this.orEnqueue.toWire(coded).build());
     }
     return wire;
   }

@@ -48,8 +48,9 @@ public final class SetScheduleRequest {
     ApiCalls.require(this.id, "id of SetScheduleRequest");
     wire.setId(this.id);
     calls.tenant().ifPresent(wire::setTenantId);
+    var coded = calls.withKeys(wire.getId());
     ApiCalls.require(this.settings, "settings of SetScheduleRequest");
-    wire.setSettings(this.settings.toWire(calls).build());
+    wire.setSettings(this.settings.toWire(coded).build());
     return wire;
   }
 

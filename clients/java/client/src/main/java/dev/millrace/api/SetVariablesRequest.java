@@ -52,14 +52,14 @@ public final class SetVariablesRequest {
     var wire = dev.millrace.contract.gateway.SetVariablesRequest.newBuilder();
     ApiCalls.require(this.elementInstanceKey, "elementInstanceKey of SetVariablesRequest");
     wire.setElementInstanceKey(this.elementInstanceKey);
-    ApiCalls.require(this.variables, "variables of SetVariablesRequest");
-    wire.setVariables(calls.writeVariables(this.variables));
     if (this.local != null) {
       wire.setLocal(this.local);
     }
     if (this.operationReference != null) {
       wire.setOperationReference(this.operationReference);
     }
+    ApiCalls.require(this.variables, "variables of SetVariablesRequest");
+    wire.setVariables(calls.writeVariables(this.variables));
     return wire;
   }
 

@@ -64,11 +64,12 @@ public final class ThrowErrorRequest {
     if (this.errorMessage != null) {
       wire.setErrorMessage(this.errorMessage);
     }
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables, this.errorCode));
-    }
     if (this.jobLeaseToken != null) {
       wire.setJobLeaseToken(this.jobLeaseToken);
+    }
+    var coded = calls.withKeys(wire.getErrorCode());
+    if (this.variables != null) {
+      wire.setVariables(coded.writeVariables(this.variables));
     }
     return wire;
   }

@@ -27,11 +27,11 @@ public final class VariableInstruction {
 
   dev.millrace.contract.gateway.ModifyProcessInstanceRequest.VariableInstruction.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.gateway.ModifyProcessInstanceRequest.VariableInstruction.newBuilder();
-    if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables));
-    }
     if (this.scopeId != null) {
       wire.setScopeId(this.scopeId);
+    }
+    if (this.variables != null) {
+      wire.setVariables(calls.writeVariables(this.variables));
     }
     return wire;
   }
