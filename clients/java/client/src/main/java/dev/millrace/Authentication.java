@@ -2,6 +2,8 @@ package dev.millrace;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 
 /** How calls authenticate. Without one, the environment variables decide. */
 @FunctionalInterface
@@ -29,8 +31,18 @@ public interface Authentication {
     return () -> header;
   }
 
-  /** Sends a token. For one that changes, implement this interface. */
+  /** Sends a token. For one that changes, use {@link #tokens}. */
   static Authentication bearer(String token) {
     return () -> "Bearer " + token;
+  }
+
+  /**
+   * Sends the bearer tokens of an OAuth library, such as Spring Security. Many threads ask the
+   * source, before each call, so it must cache its token. If it throws, the call fails with {@link
+   * ErrorCode#UNAUTHENTICATED}, or is retried as {@link ErrorCode#UNAVAILABLE} if an {@link
+   * java.io.IOException} is the cause.
+   */
+  static Authentication tokens(Callable<String> source) {
+    return new TokenSource(Objects.requireNonNull(source));
   }
 }
