@@ -22,6 +22,7 @@ import tools.jackson.databind.JacksonSerializable;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.deser.bean.BeanDeserializer;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
@@ -69,14 +70,16 @@ public final class Jackson3Mapping extends JsonMapping {
 
   /**
    * Uses a copy of the mapper. As with Jackson 2, it ignores unknown properties, reads a missing
-   * primitive as 0, keeps the offsets of times, and refuses to cut a fraction. Trees of Jackson 2,
-   * and classes that have only its databind annotations, are left to Jackson 2.
+   * primitive as 0, keeps the offsets of times, and refuses to cut a fraction or to write an object
+   * without properties. Trees of Jackson 2, and classes that have only its databind annotations,
+   * are left to Jackson 2.
    */
   public static JsonMapping of(ObjectMapper mapper) {
     return new Jackson3Mapping(
         mapper
             .rebuild()
             .addModule(new Jackson3Module())
+            .enable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
             .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)

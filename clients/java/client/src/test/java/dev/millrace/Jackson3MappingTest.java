@@ -52,6 +52,21 @@ class Jackson3MappingTest {
     assertEquals(text, JSON.write(JSON.read(text, type)));
   }
 
+  record Nothing() {}
+
+  static final class Receipt {
+    int charged() {
+      return 1999;
+    }
+  }
+
+  @Test
+  void anObjectWithoutGettersIsRefused() {
+    assertThrows(
+        IllegalArgumentException.class, () -> JSON.write(Map.of("receipt", new Receipt())));
+    assertEquals("{}", JSON.write(new Nothing()));
+  }
+
   @Test
   void annotationsOfJackson2StillCount() {
     var text = "{\"order\":{\"total-cents\":1999}}";
