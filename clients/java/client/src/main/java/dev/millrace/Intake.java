@@ -2,8 +2,9 @@ package dev.millrace;
 
 import dev.millrace.Counts.Ending;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 
 /**
  * Whether the jobs of one type are wanted, and whether they can come. The session locks its
@@ -11,6 +12,12 @@ import java.util.function.Consumer;
  */
 final class Intake {
   private static final String OPENING = "has not opened yet";
+
+  /**
+   * A push stream outlasts a shorter pause. Only a cancellation ends it, and a job on its way then
+   * stays leased to nobody.
+   */
+  private static final long LONG_PAUSE_MS = 1_000;
 
   private final Session session;
   private final Optional<Circuit> circuit;
@@ -20,21 +27,25 @@ final class Intake {
 
   private boolean isPaused;
 
-  /** Ends when jobs are no longer wanted. */
-  private volatile Stop wanted = new Stop();
+  /** Ends when jobs are wanted again. */
+  private volatile Stop unwanted = new Stop();
 
-  /** Ends when they are wanted again. */
-  private Stop unwanted = new Stop();
+  private volatile Stop longPause = new Stop();
+  private Future<?> pauseTimer;
+
+  /** It runs with the session locked. */
+  Runnable onResume = () -> {};
 
   Intake(Session session) {
     this.session = session;
     this.circuit =
         Optional.ofNullable(session.options.circuitBreaker)
             .map(settings -> new Circuit(session, settings, this::update));
+    unwanted.now();
   }
 
   boolean isWanted() {
-    return !wanted.isDone();
+    return unwanted.isDone();
   }
 
   void setPaused(boolean isPaused) {
@@ -48,11 +59,17 @@ final class Intake {
       return;
     }
     if (wants) {
-      wanted = new Stop();
+      pauseTimer.cancel(false);
+      if (longPause.isDone()) {
+        longPause = new Stop();
+      }
       unwanted.now();
+      onResume.run();
     } else {
       unwanted = new Stop();
-      wanted.now();
+      pauseTimer =
+          session.timer.schedule(
+              () -> session.locked(this::noteLongPause), LONG_PAUSE_MS, TimeUnit.MILLISECONDS);
     }
     session.streams.forEach(OpenStream::followIntakes);
   }
@@ -70,34 +87,25 @@ final class Intake {
     circuit.ifPresent(one -> one.settled(job, how));
   }
 
-  /**
-   * Runs a source anew after each pause, until the stop. The source must run until its own stop.
-   */
-  void serve(Stop stop, Consumer<Stop> source) {
-    while (!stop.isDone()) {
-      boolean runs;
-      Stop phase;
-      session.lock.lock();
-      try {
-        runs = isWanted();
-        phase = runs ? wanted : unwanted;
-      } finally {
-        session.lock.unlock();
-      }
-      try (var part = phase.child()) {
-        Runnable end = part.stop::now;
-        stop.onStop(end);
-        try {
-          if (runs) {
-            source.accept(part.stop);
-          } else {
-            part.stop.pause(Long.MAX_VALUE);
-          }
-        } finally {
-          stop.forget(end);
-        }
+  private void noteLongPause() {
+    if (!isWanted()) {
+      longPause.now();
+    }
+  }
+
+  /** Ends when the present or a later pause has become long. */
+  Stop longPause() {
+    return longPause;
+  }
+
+  /** Waits for the end of the present pause, if there is one. Returns false after the stop. */
+  boolean awaitWanted(Stop stop) {
+    if (!isWanted()) {
+      try (var either = stop.or(unwanted)) {
+        either.stop.pause(Long.MAX_VALUE);
       }
     }
+    return !stop.isDone();
   }
 
   /** A long poll is answered late, so the first one counts once it has a connection. */

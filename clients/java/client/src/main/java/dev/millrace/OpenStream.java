@@ -456,6 +456,8 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
     for (var number = 1; number <= shares.size() && !session.demand.isDone(); number++) {
       var isWanted = session.intakes.get(share(number).task).isWanted();
       if (confirmed.remove(number, !isWanted)) {
+        // The number of a subscription stays in use until its deliveries are acknowledged.
+        acknowledge();
         control(isWanted ? subscribe(share(number)) : unsubscribe(number));
       }
     }

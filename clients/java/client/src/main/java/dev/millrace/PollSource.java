@@ -84,10 +84,15 @@ final class PollSource {
     }
   }
 
-  /** Waits for credits, at most {@code wanted}. Returns 0 when it is stopped. */
+  /**
+   * Waits for credits, at most {@code wanted}. Returns 0 when it is stopped. A pause only holds the
+   * next poll back, because the jobs of a cancelled one would stay leased to nobody.
+   */
   int request(int wanted) {
+    var intake = session.intakes.get(task);
     while (true) {
       var granted = new CompletableFuture<Void>();
+      var isPaused = false;
       session.lock.lock();
       try {
         if (stop.isDone()) {
@@ -96,7 +101,12 @@ final class PollSource {
           return 0;
         }
         share.onChange = () -> granted.complete(null);
-        share.limit = wanted;
+        if (intake.isWanted()) {
+          share.limit = wanted;
+        } else {
+          share.reset();
+          isPaused = true;
+        }
         session.distribute();
         if (share.granted > 0) {
           share.limit = 0;
@@ -105,7 +115,11 @@ final class PollSource {
       } finally {
         session.lock.unlock();
       }
-      stop.await(granted, Long.MAX_VALUE / 2_000_000);
+      if (isPaused) {
+        intake.awaitWanted(stop);
+      } else {
+        stop.await(granted, Long.MAX_VALUE / 2_000_000);
+      }
     }
   }
 

@@ -25,6 +25,7 @@ final class PushSource {
   private final int task;
   private final Stop stop;
   private final Credits.Share share;
+  private final Intake intake;
 
   /** Completed to poll at once: the stream has opened, so older jobs may wait. */
   private CompletableFuture<Void> pollNow = new CompletableFuture<>();
@@ -40,6 +41,7 @@ final class PushSource {
     this.task = task;
     this.stop = stop;
     this.share = session.credits.share(task, Route.PUSH);
+    this.intake = session.intakes.get(task);
   }
 
   /** Opens streams until it is stopped. Returns an error when the broker has none. */
@@ -57,10 +59,10 @@ final class PushSource {
 
   private MillraceException openStreams() {
     var waits = new Backoff();
-    while (!stop.isDone()) {
+    while (intake.awaitWanted(stop)) {
       var openedAt = System.nanoTime();
       MillraceException problem;
-      try (var reading = stop.child()) {
+      try (var reading = stop.or(intake.longPause())) {
         problem = new OpenPush(reading.stop).await();
         if (reading.stop.isDone()) {
           catchUp();
@@ -164,7 +166,7 @@ final class PushSource {
     private final AtomicInteger received = new AtomicInteger();
     private final PushLag lag = new PushLag(session.tasks.get(task).lease());
 
-    /** Stops with the source, and when the worker is too far behind. */
+    /** Stops with the source, in a long pause, and when the worker is too far behind. */
     private final Stop reading;
 
     private ClientCallStreamObserver<StreamActivatedJobsRequest> call;
@@ -211,6 +213,7 @@ final class PushSource {
       session.locked(
           () -> {
             share.onChange = this::ask;
+            intake.onResume = this::ask;
             share.limit = 1;
             session.distribute();
             watchLag();
@@ -228,6 +231,7 @@ final class PushSource {
             () -> {
               forgetLag();
               share.onChange = () -> {};
+              intake.onResume = () -> {};
               share.reset();
               session.distribute();
             });
@@ -243,7 +247,7 @@ final class PushSource {
     /** Takes the next job from the stream if there is a credit for it. The session is locked. */
     private void ask() {
       share.takeGranted();
-      if (share.requested > 0 && !isAsking) {
+      if (share.requested > 0 && !isAsking && intake.isWanted()) {
         isAsking = true;
         forgetLag();
         askedAt = System.nanoTime();
@@ -270,11 +274,11 @@ final class PushSource {
       var now = System.nanoTime();
       received.incrementAndGet();
       session.health.succeeded();
-      session.locked(() -> isAsking = false);
       var lease = session.tasks.get(task).lease();
-      session.receive(share, List.of(job), clock.arrival(job, lease, askedAt, now));
       session.locked(
           () -> {
+            isAsking = false;
+            session.receive(share, List.of(job), clock.arrival(job, lease, askedAt, now));
             lag.read(job);
             watchLag();
           });

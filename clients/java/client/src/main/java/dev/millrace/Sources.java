@@ -51,14 +51,7 @@ final class Sources {
     } else {
       for (var task = 0; task < session.tasks.size(); task++) {
         var index = task;
-        running.add(
-            run(
-                "source",
-                () ->
-                    session
-                        .intakes
-                        .get(index)
-                        .serve(session.demand, stop -> runAlone(index, source, stop))));
+        running.add(run("source", () -> runAlone(index, source, session.demand)));
       }
     }
     return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new));
@@ -107,17 +100,10 @@ final class Sources {
     }
   }
 
-  private void pushOrPoll(int task, Stop end) {
-    session
-        .intakes
-        .get(task)
-        .serve(
-            end,
-            stop -> {
-              if (new PushSource(session, task, stop).run() != null) {
-                new PollSource(session, task, stop).run();
-              }
-            });
+  private void pushOrPoll(int task, Stop stop) {
+    if (new PushSource(session, task, stop).run() != null) {
+      new PollSource(session, task, stop).run();
+    }
   }
 
   /**

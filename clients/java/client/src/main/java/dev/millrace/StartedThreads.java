@@ -34,7 +34,8 @@ final class StartedThreads {
     try {
       return handler.handle(job);
     } finally {
-      CURRENT.remove();
+      // To remove the entry would cost each job a new weak reference.
+      CURRENT.set(null);
     }
   }
 

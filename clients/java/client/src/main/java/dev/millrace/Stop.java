@@ -14,25 +14,29 @@ final class Stop {
 
   /** Returns one that ends with this one, and can end before. Close it. */
   Child child() {
-    var child = new Child(this);
-    onStop(child.action);
-    return child;
+    return new Child(List.of(this));
+  }
+
+  /** The same, but it also ends with another one. */
+  Child or(Stop other) {
+    return new Child(List.of(this, other));
   }
 
   /** A part of another {@link Stop}. */
   static final class Child implements AutoCloseable {
     final Stop stop = new Stop();
-    private final Stop parent;
+    private final List<Stop> parents;
     private final Runnable action = stop::now;
 
-    private Child(Stop parent) {
-      this.parent = parent;
+    private Child(List<Stop> parents) {
+      this.parents = parents;
+      parents.forEach(parent -> parent.onStop(action));
     }
 
     @Override
     public void close() {
       stop.now();
-      parent.forget(action);
+      parents.forEach(parent -> parent.forget(action));
     }
   }
 
