@@ -8,6 +8,8 @@ public interface FailureListener {
    * it throws is logged. A crash can skip the call.
    *
    * @param job can be read, but makes no steps
+   * @param error after the timeout of the task, its cause is a {@link
+   *     java.util.concurrent.TimeoutException}
    * @param isFinal no attempt is left
    */
   void onFailure(Job job, Throwable error, boolean isFinal) throws Exception;

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.MDC;
 
 /**
@@ -390,9 +391,8 @@ final class Run {
       return;
     }
     var limit = task.options().timeout;
-    var failure =
-        new IllegalStateException(
-            "expected the handler to end within its timeout of " + limit + ", but it did not");
+    var text = "expected the handler to end within its timeout of " + limit + ", but it did not";
+    var failure = new IllegalStateException(text, new TimeoutException(text));
     // Where the handler stands says more than where the timer does.
     failure.setStackTrace(attempt.thread.getStackTrace());
     attempt.timeout = failure;
@@ -510,6 +510,15 @@ final class Run {
         .addKeyValue("jobKey", job.wire.getKey())
         .log("too many handlers do not stop: this one keeps its credit until it returns");
     return true;
+  }
+
+  /** See {@link LocalWorkers#blockedTypes}. */
+  boolean isBlocked(boolean countsSlow) {
+    var attempt = latest;
+    var wait =
+        attempt == null || !attempt.isRunning ? ThreadWait.NONE : ThreadWait.of(attempt.thread);
+    return wait == ThreadWait.RELEASE
+        || wait == ThreadWait.SLOW && countsSlow && attempt.steps == null;
   }
 
   /** Whether a handler still runs whose time-out has passed. */

@@ -79,6 +79,7 @@ public final class Worker implements AutoCloseable {
     session = new Session(builder.client, options, tasks, timer);
     new Leases(session).watch();
     sources = new Sources(session).start();
+    LocalWorkers.SESSIONS.add(session);
   }
 
   /** A worker that uses the connections of a client. */
@@ -392,6 +393,7 @@ public final class Worker implements AutoCloseable {
     } finally {
       // After an interrupted drain, no handler may take its interrupt for the end of its work.
       abortHandlers();
+      LocalWorkers.SESSIONS.remove(session);
       session.report.close();
       session.timer.shutdownNow();
       session.threads.shutdownNow();

@@ -6,10 +6,7 @@ import dev.millrace.JobRun;
 import dev.millrace.MillraceClient;
 import dev.millrace.MillraceException;
 import dev.millrace.Worker;
-import dev.millrace.contract.v1.GetRunRequest;
-import dev.millrace.contract.v1.RunRef;
-import dev.millrace.contract.v1.RunState;
-import dev.millrace.contract.v1.RunsGrpc;
+import dev.millrace.api.RunState;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -61,13 +58,8 @@ public final class MillraceBroker implements BeforeAllCallback, AfterAllCallback
   private static final Duration SLEEP_TIMEOUT = Duration.ofSeconds(30);
   private static final long POLL_MS = 10;
 
-  /** Limits each wait for the workers in {@link #advanceInSteps}, and the whole call. */
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
-
+  /** Limits a whole call of {@link #advanceInSteps}. */
   private static final Duration ADVANCE_TIMEOUT = Duration.ofMinutes(10);
-
-  /** After this time {@link #advance} takes a handler for one that the test blocks on purpose. */
-  private static final Duration BLOCKED_AFTER = Duration.ofSeconds(5);
 
   private static final Pattern ADDRESS = Pattern.compile("\"gateway\":\"([^\"]+)\"");
   private static final String CURE = "Set MILLRACE_BROKER to the command that starts it";
@@ -129,19 +121,24 @@ public final class MillraceBroker implements BeforeAllCallback, AfterAllCallback
    * @throws IllegalStateException if it fails or ends first, or after 30 s
    */
   public void awaitSleeping(JobRun<?> run) throws InterruptedException {
-    var request = GetRunRequest.newBuilder().setRef(RunRef.newBuilder().setKey(run.key())).build();
     var endsAt = System.nanoTime() + SLEEP_TIMEOUT.toNanos();
     while (true) {
-      var found = client.call(RunsGrpc.getGetRunMethod(), request).getRun();
-      if (found.getState() == RunState.RUN_STATE_SLEEPING) {
+      var found =
+          client
+              .api()
+              .getRun(call -> call.ref(ref -> ref.key(run.key())))
+              .run()
+              .orElseThrow(
+                  () -> new IllegalStateException("expected the run to sleep, but it is unknown"));
+      if (found.state() == RunState.SLEEPING) {
         return;
       }
-      if (found.getHasIncident() || found.hasEndedAtMs() || System.nanoTime() - endsAt >= 0) {
+      if (found.hasIncident() || found.endedAt().isPresent() || System.nanoTime() - endsAt >= 0) {
         throw new IllegalStateException(
-            "expected the run to sleep, but it is in "
-                + found.getState()
+            "expected the run to sleep, but it is "
+                + found.state()
                 + ". "
-                + found.getError());
+                + found.error().orElse(""));
       }
       Thread.sleep(POLL_MS);
     }
@@ -149,14 +146,12 @@ public final class MillraceBroker implements BeforeAllCallback, AfterAllCallback
 
   /**
    * Moves the clock of the broker in one jump. Timers that are due by then fire. Before and after,
-   * it waits until the workers are idle, each time for at most 5 s.
+   * it waits until the workers are idle, each time for at most 5 s. It does not wait for a handler
+   * that stays blocked for 200 ms, as at a latch. Before the jump that includes a handler without
+   * steps that sleeps or awaits a future, so that a timer can overtake it.
    */
   public void advance(Duration duration) {
-    var wasIdle = awaitIdle();
-    clock.api().advanceClock(call -> call.duration(duration));
-    if (wasIdle) {
-      awaitIdle();
-    }
+    new Advance(clock.api(), address).jump(duration);
   }
 
   /**
@@ -166,23 +161,7 @@ public final class MillraceBroker implements BeforeAllCallback, AfterAllCallback
    * @throws MillraceException with {@link ErrorCode#FAILED_PRECONDITION} if they stay busy for 60 s
    */
   public void advanceInSteps(Duration duration) {
-    advanceWhenIdle(duration, IDLE_TIMEOUT);
-  }
-
-  private void advanceWhenIdle(Duration duration, Duration limit) {
-    clock.api().advanceClock(call -> call.duration(duration).whenIdle(idle -> idle.timeout(limit)));
-  }
-
-  private boolean awaitIdle() {
-    try {
-      advanceWhenIdle(Duration.ZERO, BLOCKED_AFTER);
-      return true;
-    } catch (MillraceException e) {
-      if (e.code() != ErrorCode.FAILED_PRECONDITION) {
-        throw e;
-      }
-      return false;
-    }
+    new Advance(clock.api(), address).inSteps(duration);
   }
 
   /** Kills the broker, as a crash does, and starts it again at the same address with its data. */

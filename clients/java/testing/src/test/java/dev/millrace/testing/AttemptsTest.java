@@ -230,13 +230,17 @@ class AttemptsTest {
   void aFutureThatWatchesItsJobCanSaveItsWork() {
     JobHandler pages =
         job -> {
-          if (page(job) > 0 || job.lost() != null) {
-            return Map.of("found", page(job));
+          if (job.lost() != null) {
+            return null;
           }
           return CompletableFuture.runAsync(() -> obey(job))
               .thenRun(() -> job.progress(Map.of("page", 1)));
         };
-    try (var ignored = worker().handle(type, pages, AttemptsTest::limit).start()) {
+    // The second attempt only reads, and must not race with the time-out.
+    Interceptor reading =
+        (job, next) -> page(job) > 0 ? Map.of("found", page(job)) : next.handle(job);
+    try (var ignored =
+        worker().intercept(reading).handle(type, pages, AttemptsTest::limit).start()) {
       assertEquals(1, run().get("found"));
     }
   }

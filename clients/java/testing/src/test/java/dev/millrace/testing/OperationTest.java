@@ -2,14 +2,19 @@ package dev.millrace.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.millrace.CircuitBreaker;
+import dev.millrace.CodecException;
 import dev.millrace.ErrorCode;
+import dev.millrace.JobDefinition;
 import dev.millrace.JobRun;
+import dev.millrace.LocalWorkers;
 import dev.millrace.MillraceClient;
 import dev.millrace.MillraceException;
+import dev.millrace.NewInstance;
 import dev.millrace.NewJob;
 import dev.millrace.NewSchedule;
 import dev.millrace.NoResult;
@@ -31,8 +36,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -41,6 +49,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -100,6 +109,66 @@ class OperationTest {
         assertThrows(IllegalArgumentException.class, () -> worker.pause("unknown"));
         worker.drain();
         assertEquals(new WorkerHealth(false, "the worker is closed"), worker.health());
+      }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"JOB_STREAM", "PUSH", "POLL"})
+    void shortPausesLeaveNoJobBehind(Source source) {
+      var type = "flickering-" + source;
+      var faults = new SourceFaults();
+      try (var own = MillraceClient.builder().address(BROKER.address()).intercept(faults).build();
+          var worker =
+              Worker.builder(own)
+                  .source(source)
+                  .lease(Duration.ofHours(1))
+                  .backlogPoll(Duration.ofSeconds(1))
+                  .handle(type, job -> null)
+                  .start()) {
+        client.result(enqueue(type), WAIT);
+        faults.seen.clear();
+        for (var round = 1; round < 30; round++) {
+          enqueue(type);
+          worker.pause();
+          worker.resume();
+        }
+        until(() -> settled(worker, type, "completed") == 30);
+        assertEquals(List.of(), faults.seen);
+      }
+    }
+
+    @Test
+    void aListenerCanTellATimeOut() throws InterruptedException {
+      var errors = new LinkedBlockingQueue<Throwable>();
+      try (var ignored =
+          Worker.builder(client)
+              .onFailure((job, error, isFinal) -> errors.add(error))
+              .handle(
+                  "endless",
+                  job -> new CompletableFuture<>(),
+                  task -> task.timeout(Duration.ofMillis(1)))
+              .start()) {
+        enqueue("endless");
+        assertInstanceOf(TimeoutException.class, errors.take().getCause());
+      }
+    }
+
+    @Test
+    void anotherProgramGivesAResultThatIsNoObject() throws InterruptedException {
+      var count = JobDefinition.of("count", Object.class, Long.class);
+      var keys = new LinkedBlockingQueue<Long>();
+      try (var ignored =
+          Worker.builder(client)
+              .handle(
+                  count,
+                  (job, input) -> {
+                    keys.add(job.key());
+                    return job.completeLater(Duration.ofDays(1));
+                  })
+              .start()) {
+        var run = client.enqueue(count.job(Map.of()));
+        client.completeJob(count, keys.take(), 7L);
+        assertEquals(7L, client.result(run, WAIT));
       }
     }
 
@@ -207,6 +276,52 @@ class OperationTest {
   }
 
   @Nested
+  class Clock {
+    private static final Duration DAY = Duration.ofDays(1);
+
+    @Test
+    void advanceWaitsForASlowStepBesideBlockedHandlers() throws InterruptedException {
+      var release = new CountDownLatch(1);
+      var stepping = new CountDownLatch(1);
+      var workers = new LocalWorkers(BROKER.address());
+      try (var ignored =
+          Worker.builder(client)
+              .lease(DAY.multipliedBy(10))
+              .drainTimeout(Duration.ZERO)
+              .handle("latch", job -> release.await(1, TimeUnit.DAYS))
+              .handle("future", job -> new CompletableFuture<>())
+              .handle(
+                  "asleep",
+                  job -> {
+                    Thread.sleep(DAY.toMillis());
+                    return null;
+                  })
+              .handle(
+                  "steps",
+                  job -> {
+                    job.step(
+                        "slow",
+                        step -> {
+                          stepping.countDown();
+                          Thread.sleep(700);
+                        });
+                    job.sleep("pause", DAY);
+                    return null;
+                  })
+              .start()) {
+        List.of("latch", "future", "asleep").forEach(OperationTest.this::enqueue);
+        until(() -> Set.of("latch", "future", "asleep").equals(workers.blockedTypes(true)));
+        until(() -> Set.of("latch").equals(workers.blockedTypes(false)));
+        var run = enqueue("steps");
+        stepping.await();
+        BROKER.advance(DAY);
+        assertEquals(Map.of(), client.result(run, WAIT));
+      }
+      assertEquals(Set.of(), workers.wantedTypes());
+    }
+  }
+
+  @Nested
   class Calls {
     @Test
     void pagesFollowEachOther() {
@@ -239,6 +354,36 @@ class OperationTest {
                 .orElseThrow();
         assertFalse(stored.toString().contains(input.get("iban")));
         assertEquals(input, stored.as(Map.class));
+      }
+    }
+
+    @Test
+    void aSealedValueIsRefusedInAnyPartOfARequest(@TempDir Path keys) {
+      var iban = "DE89370400440532013000";
+      var input = Map.of("customer", "ada", "iban", iban);
+      var codec =
+          VariableCodec.create()
+              .encrypt(SubjectKeyStore.folder(keys), "customer", "iban")
+              .sealTexts();
+      try (var sealing = MillraceClient.builder().address(BROKER.address()).codec(codec).build()) {
+        var api = sealing.api();
+        for (var call :
+            List.<Executable>of(
+                () ->
+                    api.enqueueJob(
+                        job -> job.type("any").variables(input).tags(tags -> tags.values(iban))),
+                () ->
+                    api.sendToRun(
+                        send -> send.ref(ref -> ref.type("any").id(iban)).name("note").data(input)),
+                () ->
+                    api.setSchedule(
+                        set -> set.id(iban).settings(settings -> settings.variables(input))),
+                () ->
+                    sealing.createInstance(
+                        NewInstance.of("any").requestId(iban).variables(input)))) {
+          assertInstanceOf(
+              CodecException.class, assertThrows(MillraceException.class, call).getCause());
+        }
       }
     }
 

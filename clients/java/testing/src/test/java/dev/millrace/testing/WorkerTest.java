@@ -88,12 +88,8 @@ class WorkerTest {
         broker.client().createInstance(NewInstance.of("order").variables(new Order(total)));
       }
       assertEquals(new Receipt(12), order(12));
-      for (var waits = 0; waits < 500; waits++) {
-        if (worker.metrics().types().get("charge-card").settled().get("failed") == 2) {
-          break;
-        }
-        Thread.sleep(20);
-      }
+      OperationTest.until(
+          () -> worker.metrics().types().get("charge-card").settled().get("failed") == 2);
       var settled = worker.metrics().types().get("charge-card").settled();
       assertEquals(2, settled.get("failed"));
       assertEquals(0, settled.get("refused"));
