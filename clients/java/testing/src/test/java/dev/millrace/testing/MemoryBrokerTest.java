@@ -123,7 +123,7 @@ class MemoryBrokerTest {
     var builder = BROKER.worker();
     addHandlers(builder);
     try (var worker = builder.start()) {
-      OperationTest.until(() -> worker.health().isReady());
+      Conditions.until(() -> worker.health().isReady());
       tell(BROKER.client(), BROKER::advanceInSteps);
     }
   }

@@ -1,5 +1,6 @@
 package dev.millrace.testing;
 
+import static dev.millrace.testing.Conditions.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -42,9 +43,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -61,16 +60,6 @@ class OperationTest {
 
   private static final Duration WAIT = Duration.ofSeconds(60);
   private final MillraceClient client = BROKER.client();
-
-  static void until(BooleanSupplier condition) {
-    Assertions.assertTimeoutPreemptively(
-        WAIT,
-        () -> {
-          while (!condition.getAsBoolean()) {
-            Thread.sleep(10);
-          }
-        });
-  }
 
   private static long settled(Worker worker, String type, String end) {
     return worker.metrics().types().get(type).settled().get(end);

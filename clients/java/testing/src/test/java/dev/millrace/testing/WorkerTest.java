@@ -88,7 +88,7 @@ class WorkerTest {
         broker.client().createInstance(NewInstance.of("order").variables(new Order(total)));
       }
       assertEquals(new Receipt(12), order(12));
-      OperationTest.until(
+      Conditions.until(
           () -> worker.metrics().types().get("charge-card").settled().get("failed") == 2);
       var settled = worker.metrics().types().get("charge-card").settled();
       assertEquals(2, settled.get("failed"));
