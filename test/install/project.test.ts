@@ -1,12 +1,13 @@
 /** `millrace init` and `millrace dev`, as programs. `npm run try-init` also installs and tests the projects. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { version } from '../../tools/scripts/release/version.mjs';
 import { top } from '../house/source-file.ts';
 
 const program = join(top, 'broker', 'bin', 'millrace.js');
@@ -29,6 +30,36 @@ it('init writes a project that holds all it refers to', async () => {
     'Dockerfile',
   ];
   expect(paths.filter((path) => !existsSync(join(project, path)))).toEqual([]);
+});
+
+it('init of a published broker names the packages, and copies none', async () => {
+  const broker = join(folder, 'published');
+  for (const path of ['package.json', 'bin', 'dist/main.js', 'dist/start', 'dist/templates'])
+    cpSync(join(top, 'broker', path), join(broker, path), { recursive: true });
+  symlinkSync(join(top, 'node_modules'), join(broker, 'node_modules'));
+  await promisify(execFile)(process.execPath, [join(broker, 'bin/millrace.js'), 'init', 'named', '--lang', 'rust'], { cwd: folder });
+  const manifests = ['package.json', 'Cargo.toml'].map((name) => readFileSync(join(folder, 'named', name), 'utf8')).join('');
+  expect(manifests).toContain(`"@millrace/broker": "${version}"`);
+  expect(manifests).toContain(`millrace = { version = "${version}" }`);
+  expect(manifests).not.toMatch(/sdk|\{\{/);
+  expect(readdirSync(join(folder, 'named'))).not.toContain('sdk');
+});
+
+it('init --upgrade replaces the copies and their versions, and nothing else', async () => {
+  const project = join(folder, 'old');
+  const filesOf = (own: string) => ({
+    'package.json': `{ "version": "0.1.0", "dependencies": { "@millrace/proto": "file:sdk/millrace-proto-${own}.tgz" } }`,
+    'service/pom.xml': `<version>0.1.0</version> <artifactId>millrace-client</artifactId> <version>${own}</version>`,
+    'sdk/mine.txt': 'mine',
+  });
+  for (const path of ['sdk/java', 'service']) mkdirSync(join(project, path), { recursive: true });
+  for (const [path, text] of Object.entries(filesOf('0.1.0'))) writeFileSync(join(project, path), text);
+  await expect(millrace('init', 'old', '--upgrade')).rejects.toMatchObject({ code: 2, stderr: expect.stringContaining('there are none') });
+  writeFileSync(join(project, 'sdk/millrace-proto-0.1.0.tgz'), '');
+  await millrace('init', 'old', '--upgrade');
+  for (const [path, text] of Object.entries(filesOf(version))) expect(readFileSync(join(project, path), 'utf8')).toBe(text);
+  expect(readdirSync(join(project, 'sdk')).sort()).toEqual(['java', `millrace-proto-${version}.tgz`, 'mine.txt']);
+  expect(readFileSync(join(project, 'sdk/java/pom.xml'), 'utf8')).toContain(`<version>${version}</version>`);
 });
 
 it('init overwrites nothing, and knows its languages', async () => {

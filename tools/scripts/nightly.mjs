@@ -27,6 +27,7 @@ const parts = {
   outbox: ['try-outbox'],
   ruby: ['try-ruby'],
   releases: ['test:releases'],
+  packages: ['try-release'],
   docs: ['docs'],
 };
 

@@ -1,68 +1,65 @@
+// @ts-check
 /**
- * `npm run release [-- --dry-run]` publishes the packages to npm with provenance, which is a signed
- * statement of the commit and the build. It first checks that everything is ready. After a failure,
- * run it again: it publishes the packages that are missing.
+ * `npm run release -- --build [--only PART]` builds all packages and the site into dist/release. Without `--build`, it publishes the
+ * npm packages with provenance, or with `--dry-run` says what is missing. After a failure, run it again: it publishes the rest.
  */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { packAll } from './pack.mjs';
+import { parseArgs } from 'node:util';
+import { archiveOf, buildRelease, parts } from './release/artifacts.mjs';
+import { repositoryAt } from './release/metadata.mjs';
+import { execute } from './release/steps.mjs';
+import { changesFor, version } from './release/version.mjs';
 import { root, run } from './run.mjs';
-import { setUp } from './set-up.mjs';
-import { publicPackages } from './shipped-files.mjs';
+import { manifestOf, publicPackages } from './shipped-files.mjs';
 
-const isDryRun = process.argv.includes('--dry-run');
-const manifests = publicPackages.map((folder) => ({ folder, ...JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')) }));
-const version = manifests[0].version;
-const ownNames = new Set(manifests.map(({ name }) => name));
-
-const problems = [
-  ...manifests.filter((one) => one.version !== version).map((one) => `${one.name} has version ${one.version}, but all need one version`),
-  ...manifests.flatMap((one) => foreignVersions(one).map((name) => `${one.name} asks for another version of ${name} than ${version}`)),
-  ...manifests
-    .filter((one) => one.repository === undefined)
-    .map((one) => `${one.folder}/package.json names no "repository"; npm compares it with the one in the provenance`),
-  ...((await run(['git', 'status', '--porcelain'])).output.trim() === '' ? [] : ['there are changes that are not committed']),
-  ...(canProve()
-    ? []
-    : [
-        'provenance can only be made by a build on GitHub Actions (with the permission "id-token: write") or GitLab CI (with SIGSTORE_ID_TOKEN)',
-      ]),
-];
-
-const missing = [];
-for (const manifest of manifests) if (!(await isPublished(manifest.name))) missing.push(manifest);
-// A version such as 1.0.0-beta.1 must not become what `npm install` takes.
-const tag = version.includes('-') ? 'next' : 'latest';
-console.log(
-  `Version ${version}, tag "${tag}". To publish, in this order: ${missing.map(({ name }) => name).join(', ') || 'nothing, all are there'}`,
-);
-if (problems.length > 0) console.log(`Not in place yet:\n${problems.map((problem) => `- ${problem}`).join('\n')}`);
-if (!isDryRun && problems.length > 0) process.exit(1);
-
-await setUp();
-const packed = await packAll();
-for (const { folder, name } of missing) {
-  const { file } = packed.find((one) => one.folder === folder);
-  const command = ['npm', 'publish', file, '--access', 'public', '--provenance', '--tag', tag];
-  console.log(`${isDryRun ? 'Would run' : 'Running'}: ${command.join(' ')}`);
-  if (isDryRun) continue;
-  const { code } = await run(command, { show: true });
-  if (code === 0) continue;
-  console.error(`Expected npm to publish ${name}, but it failed. Once the cause is gone, the same command goes on from here.`);
-  process.exit(1);
+try {
+  const { values } = parseArgs({
+    options: {
+      build: { type: 'boolean' },
+      'dry-run': { type: 'boolean', default: false },
+      only: { type: 'string', multiple: true },
+      repository: { type: 'string' },
+    },
+  });
+  const url = values.repository ?? process.env['MILLRACE_REPOSITORY'];
+  if (values.only && !(values.build && values.only.every((part) => parts.includes(part))))
+    throw new Error(`Expected --only together with --build, and with one of ${parts.join(', ')}`);
+  const problems = [...changesFor(version).keys()].map((path) => `${path} names another version than ${version}. Run: npm run set-version`);
+  if (!values.build) await publish(url, values['dry-run'], problems);
+  else if (problems.length > 0) throw new Error(problems.join('\n'));
+  else await buildRelease(values.only ?? parts, repositoryAt(url));
+} catch (error) {
+  console.error(error instanceof Error ? error.message : error);
+  process.exitCode = 1;
 }
 
-/** Our own packages that the manifest wants in another version. */
-function foreignVersions({ dependencies = {}, peerDependencies = {} }) {
-  return Object.entries({ ...dependencies, ...peerDependencies })
-    .filter(([name, wanted]) => ownNames.has(name) && wanted !== version)
-    .map(([name]) => name);
+/**
+ * @param {string | undefined} url of the repository
+ * @param {boolean} isDryRun
+ * @param {string[]} versionProblems
+ */
+async function publish(url, isDryRun, versionProblems) {
+  const problems = [...versionProblems];
+  if (!url) problems.push('the URL of the repository is missing. Pass --repository, or set MILLRACE_REPOSITORY');
+  if ((await execute(['git', 'status', '--porcelain'], root)).trim() !== '') problems.push('there are changes that are not committed');
+  if (process.env['ACTIONS_ID_TOKEN_REQUEST_URL'] === undefined && process.env['SIGSTORE_ID_TOKEN'] === undefined)
+    problems.push('provenance needs GitHub Actions (with the permission "id-token: write") or GitLab CI (with SIGSTORE_ID_TOKEN)');
+  if (problems.length > 0) console.log(`Not in place yet:\n${problems.map((problem) => `- ${problem}`).join('\n')}`);
+  if (!isDryRun && problems.length > 0) throw new Error('Nothing was published. To build the packages only, add --build.');
+
+  const missing = [];
+  for (const { name } of publicPackages.map(manifestOf)) if (!(await isPublished(name))) missing.push(name);
+  // A version such as 1.0.0-beta.1 must not become what `npm install` takes.
+  const tag = version.includes('-') ? 'next' : 'latest';
+  console.log(`Version ${version}, tag "${tag}". To publish, in this order: ${missing.join(', ') || 'nothing, all are there'}`);
+  if (url) await buildRelease(['npm'], repositoryAt(url));
+  for (const name of missing) {
+    const command = ['npm', 'publish', archiveOf(name), '--access', 'public', '--provenance', '--tag', tag];
+    console.log(`${isDryRun ? 'Would run' : 'Running'}: ${command.join(' ')}`);
+    if (!isDryRun) await execute(command, root);
+  }
 }
 
-function canProve() {
-  return process.env.ACTIONS_ID_TOKEN_REQUEST_URL !== undefined || process.env.SIGSTORE_ID_TOKEN !== undefined;
-}
-
+/** @param {string} name */
 async function isPublished(name) {
   const { code, output } = await run(['npm', 'view', `${name}@${version}`, 'version']);
   if (code === 0) return output.trim() !== '';

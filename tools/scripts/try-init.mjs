@@ -1,6 +1,7 @@
 /**
- * `npm run try-init [-- LANGUAGE ... --from clone|packed|git]` writes a project with `millrace init` outside the clone, and runs the
+ * `npm run try-init [-- LANGUAGE ... --from clone|packed|git|registry]` writes a project with `millrace init` outside the clone, and runs the
  * install and test commands of its README. It needs the registries and the tool chain of each language. `git` installs the last commit.
+ * `registry` installs the packages of dist/release by name.
  */
 import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +9,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { packAll } from './pack.mjs';
+import { offerSdk, startNpmRegistry } from './release/local-registries.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp } from './set-up.mjs';
 
@@ -27,13 +29,16 @@ process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 // What `npm run` hands down would make npm in the project follow the settings of this clone.
 for (const name of Object.keys(process.env)) if (/^npm_config_(ignore_scripts|local_prefix)$/.test(name)) delete process.env[name];
 
-await setUp();
+if (values.from === 'clone' || values.from === 'packed') await setUp();
+const npmrc = values.from === 'registry' ? await startNpmRegistry(folder) : undefined;
 const millrace = await install(values.from);
 for (const language of positionals.length > 0 ? positionals : ['typescript', 'python', 'go', 'java', 'rust']) {
   if (!(await step(`init ${language}`, ['node', millrace, 'init', `shop-${language}`, '--lang', language], folder))) continue;
   const project = join(folder, `shop-${language}`);
   const commands = /```sh\n([^`]*)```/.exec(readFileSync(join(project, 'README.md'), 'utf8'))[1];
-  const isGood = await step(commands.trim().replaceAll('\n', '; '), ['sh', '-ec', commands], project);
+  if (npmrc) writeFileSync(join(project, '.npmrc'), npmrc);
+  const env = npmrc ? await offerSdk(language, project) : {};
+  const isGood = await step(commands.trim().replaceAll('\n', '; '), ['sh', '-ec', commands], project, env);
   if (isGood && language === 'typescript') await tryProduction(project);
   rmSync(project, { recursive: true, force: true });
 }
@@ -41,9 +46,12 @@ for (const language of positionals.length > 0 ? positionals : ['typescript', 'py
 /** @returns {Promise<string>} the path of the program `millrace` */
 async function install(from) {
   if (from === 'clone') return join(root, 'broker', 'bin', 'millrace.js');
-  if (from !== 'packed' && from !== 'git') throw new Error(`Expected --from clone, packed or git, but got ${from}`);
+  if (from !== 'packed' && from !== 'git' && from !== 'registry')
+    throw new Error(`Expected --from clone, packed, git or registry, but got ${from}`);
   writeFileSync(join(folder, 'package.json'), '{ "private": true }');
-  const sources = from === 'git' ? [`git+${pathToFileURL(root).href}`] : (await packAll()).map(({ file }) => file);
+  if (npmrc) writeFileSync(join(folder, '.npmrc'), npmrc);
+  const source = from === 'git' ? `git+${pathToFileURL(root).href}` : '@millrace/broker';
+  const sources = from === 'packed' ? (await packAll()).map(({ file }) => file) : [source];
   if (!(await step(`install from ${from}`, ['npm', 'install', '--no-audit', '--no-fund', ...sources], folder))) process.exit();
   if (from === 'git') await step('imports of millrace', ['node', '--input-type=commonjs', '--eval', IMPORTS], folder);
   return join(folder, 'node_modules', '.bin', 'millrace');
@@ -66,9 +74,13 @@ async function tryProduction(project) {
 }
 
 /** @returns {Promise<boolean>} whether it succeeded */
-async function step(title, command, cwd) {
-  const { code, output, durationMs } = await run(command, { cwd, limitMs: STEP_MAX_MS });
-  console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${title} (${inWords(durationMs)})`);
+async function step(title, command, cwd, env) {
+  // The shell's `times` ends with the user and system time of its children.
+  const timed = ['sh', '-c', '"$@" 2>&1; code=$?; times; exit $code', 'sh', ...command];
+  const { code, output, durationMs } = await run(timed, { cwd, env, limitMs: STEP_MAX_MS });
+  const times = [...output.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2);
+  const cpuSeconds = times.reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0);
+  console.log(`${code === 0 ? 'ok    ' : 'FAILED'} ${title} (${inWords(durationMs)}, CPU ${cpuSeconds.toFixed(1)} s)`);
   if (code !== 0) {
     console.log(output);
     process.exitCode = 1;

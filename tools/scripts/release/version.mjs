@@ -25,7 +25,10 @@ const PLACES = [
   [/^clients\/java\/(?!tools).*pom\.xml$/, /<artifactId>millrace-[\w-]+<\/artifactId>\s+<version>/],
   [/^clients\/rust\/Cargo\.(toml|lock)$/, /name = "millrace"\nversion = "0\.1\.0\+/],
   [/^deploy\/.*\.yaml$/, /image: \S*millrace:|millrace, newTag: /],
-  [PAGES, /<artifactId>millrace-[\w-]+<\/artifactId>\s*<version>|dev\.millrace:[\w-]+:|millrace-[a-z{},-]+-|clients\/go[/@]v/],
+  [
+    PAGES,
+    /<artifactId>millrace-[\w-]+<\/artifactId>\s*<version>|dev\.millrace:[\w-]+:|millrace-[a-z{},-]+-|packages\/\*-|clients\/go[/@]v/,
+  ],
 ];
 
 /**

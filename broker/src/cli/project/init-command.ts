@@ -1,14 +1,13 @@
 /**
- * `millrace init`: writes a project from a template. Our packages are in no registry, so the project gets its own copy of
- * them in `sdk/`, taken from the installation that runs this command.
+ * `millrace init`: writes a project from a template. From a registry installation, the project depends on our packages by name.
+ * From any other, it gets its own copy of them in `sdk/`.
  */
-import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { brokerVersion } from '../../shell/platform/version.ts';
 import { UsageError } from '../exit.ts';
-import { addOnPackages, BROKER, packInto } from './packed-packages.ts';
+import { addOnPackages, BROKER, copyPackages, IS_PUBLISHED } from './packed-packages.ts';
 import type { Language } from './project-commands.ts';
 
 /** A project in another language needs npm's packages only for the broker of its tests. */
@@ -22,9 +21,8 @@ export async function initProject(dir: string, language: Language): Promise<void
   if (statSync(target, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new UsageError(`Expected a folder for the project, but ${dir} is a file. Choose another name`);
   const isTypeScript = language === 'typescript';
-  const packages = isTypeScript ? [...new Set([...FOR_WORKER, ...FOR_BROKER, ...addOnPackages()])] : FOR_BROKER;
-  const listed = (names: readonly string[]): string =>
-    names.map((name) => `"@millrace/${name}": "file:sdk/millrace-${name}-${brokerVersion}.tgz"`).join(',\n    ');
+  const sourceOf = (name: string): string => (IS_PUBLISHED ? brokerVersion : `file:sdk/millrace-${name}-${brokerVersion}.tgz`);
+  const listed = (names: readonly string[]): string => names.map((name) => `"@millrace/${name}": "${sourceOf(name)}"`).join(',\n    ');
   const values = {
     name: nameOf(target),
     version: brokerVersion,
@@ -32,20 +30,15 @@ export async function initProject(dir: string, language: Language): Promise<void
     broker: listed(['broker']),
   };
   const files = new Map([...(isTypeScript ? [] : rendered('shared', values)), ...rendered(language, values)]);
-  const taken = [...files.keys(), 'sdk'].filter((path) => existsSync(join(target, path)));
+  const taken = [...files.keys(), ...(IS_PUBLISHED ? [] : ['sdk'])].filter((path) => existsSync(join(target, path)));
   if (taken.length > 0)
     throw new UsageError(`Expected to write a new project, but ${dir} already has ${taken.join(', ')}. Choose another folder`);
 
-  // Packing is what may fail, so it happens aside.
-  const packed = mkdtempSync(join(tmpdir(), 'millrace-init-'));
-  try {
-    await packInto(packed, packages);
-    for (const [path, text] of files) write(join(target, path), text);
-    for (const name of readdirSync(packed)) cpSync(join(packed, name), join(target, 'sdk', name));
-  } finally {
-    rmSync(packed, { recursive: true, force: true });
+  if (!IS_PUBLISHED) {
+    const packages = isTypeScript ? [...new Set([...FOR_WORKER, ...FOR_BROKER, ...addOnPackages()])] : FOR_BROKER;
+    await copyPackages(join(target, 'sdk'), packages, language);
   }
-  if (!isTypeScript) cpSync(join(BROKER, 'dist', 'sdks', language), join(target, 'sdk', language), { recursive: true });
+  for (const [path, text] of files) write(join(target, path), text);
   linkCommand(target);
   const firstSteps = /```sh\n([^`]*)```/.exec(files.get('README.md') ?? '')?.[1] ?? '';
   const quoted = /^[\w./-]+$/.test(dir) ? dir : `'${dir.replaceAll("'", "'\\''")}'`;
@@ -71,7 +64,9 @@ function rendered(template: string, values: Readonly<Record<string, string>>): [
     .filter((path) => path.endsWith('.tmpl'))
     .map((path) => [
       path.slice(0, -'.tmpl'.length).replace(/^(git|docker)ignore$/, '.$&'),
-      readFileSync(join(folder, path), 'utf8').replace(/\{\{(\w+)\}\}/g, (all, key: string) => values[key] ?? all),
+      readFileSync(join(folder, path), 'utf8')
+        .replace(/^\{\{(copied|named)\}\}(.*\r?\n)/gm, (_, way: string, line: string) => ((way === 'named') === IS_PUBLISHED ? line : ''))
+        .replace(/\{\{(\w+)\}\}/g, (all, key: string) => values[key] ?? all),
     ]);
 }
 

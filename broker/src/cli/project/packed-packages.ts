@@ -1,18 +1,23 @@
 /** Packs the packages of this installation for a new project. `tar` does it, because `npm pack` is slow with many files. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createWriteStream, existsSync, readdirSync, realpathSync } from 'node:fs';
+import { cpSync, createWriteStream, existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import { createGzip } from 'node:zlib';
 import { brokerVersion } from '../../shell/platform/version.ts';
+import type { Language } from './project-commands.ts';
 
 /** The folder of the package @millrace/broker. */
 export const BROKER = fileURLToPath(new URL('../../../', import.meta.url));
 /** In a clone, the build has put the files that are shipped here. */
 const OF_CLONE = join(BROKER, '..', 'dist', 'suite', 'node_modules', '@millrace');
+const SDKS = join(BROKER, 'dist', 'sdks');
+/** The package of a release has no copies of the SDKs, because they are published together with it. */
+export const IS_PUBLISHED = !existsSync(SDKS);
 const PACK_TIMEOUT_MS = 5 * 60_000;
 
 /** The names of all our packages that a service may add later. */
@@ -20,9 +25,19 @@ export function addOnPackages(): readonly string[] {
   return readdirSync(dirname(packageFolder('client'))).filter((name) => /^[a-z]/.test(name) && name !== 'conformance');
 }
 
-/** Writes `millrace-NAME-VERSION.tgz` for each name. */
-export async function packInto(destination: string, names: readonly string[]): Promise<void> {
-  for (const name of names) await pack(packageFolder(name), join(destination, `millrace-${name}-${brokerVersion}.tgz`));
+/** Writes `millrace-NAME-VERSION.tgz` for each name, and replaces the folder with the SDK of the language. */
+export async function copyPackages(destination: string, names: readonly string[], language: Language): Promise<void> {
+  // Packing is what may fail, so it happens aside.
+  const packed = mkdtempSync(join(tmpdir(), 'millrace-init-'));
+  try {
+    for (const name of names) await pack(packageFolder(name), join(packed, `millrace-${name}-${brokerVersion}.tgz`));
+    for (const name of readdirSync(packed)) cpSync(join(packed, name), join(destination, name));
+  } finally {
+    rmSync(packed, { recursive: true, force: true });
+  }
+  if (language === 'typescript') return;
+  rmSync(join(destination, language), { recursive: true, force: true });
+  cpSync(join(SDKS, language), join(destination, language), { recursive: true });
 }
 
 function packageFolder(name: string): string {

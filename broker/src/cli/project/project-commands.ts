@@ -14,7 +14,9 @@ export function addProjectCommands(program: Command, outcome: { code: number }):
     .description('write a project with a process, a worker, a test and a README')
     .argument('<dir>', 'folder of the project; created if it is missing')
     .addOption(new Option('--lang <language>', 'language of worker and test').choices(languages).default('typescript'))
-    .action(async (dir: string, { lang }: { readonly lang: Language }) => {
+    .addOption(new Option('--upgrade', "replace the packages in an existing project's sdk folder with this version").conflicts('lang'))
+    .action(async (dir: string, { lang, upgrade }: { readonly lang: Language; readonly upgrade?: true }) => {
+      if (upgrade) return (await import('./upgrade-project.ts')).upgradeProject(dir);
       const { initProject } = await import('./init-command.ts');
       await initProject(dir, lang);
     });

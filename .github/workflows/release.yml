@@ -1,0 +1,165 @@
+# Each registry has its own job, so that a failed one can run again alone. docs/publishing.md lists the secrets.
+name: Release
+
+on:
+  push:
+    tags: ['v*']
+
+permissions:
+  contents: read
+
+concurrency: release
+
+env:
+  MILLRACE_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
+
+jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
+  build:
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/set-up
+      - name: Compare the tag with the version
+        run: |
+          expected="v$(jq -r .version package.json)"
+          [ "$GITHUB_REF_NAME" = "$expected" ] || { echo "::error::Expected the tag $expected. Run npm run set-version first."; exit 1; }
+      - run: npm run try-release
+        env:
+          DOCS_BASE: ${{ vars.DOCS_BASE }}
+      - run: docker build -t millrace . && docker run --rm millrace --version
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release
+          path: dist/release
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: dist/release/site
+
+  npm:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    environment: release
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: '24'
+      - run: npm run build
+      - run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "${NPM_TOKEN:?Add this secret}"
+          npm run release
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+
+  python:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          packages-dir: python
+
+  java:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: release
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      - name: Sign the bundle for the Central Portal
+        working-directory: java
+        run: |
+          gpg --batch --import <<<"${GPG_KEY:?Add this secret}"
+          for file in dev/millrace/*/*/*.{jar,pom}; do
+            gpg --batch --pinentry-mode loopback --passphrase-fd 0 --armor --detach-sign "$file" <<<"$GPG_PASSPHRASE"
+          done
+          zip -qr ../central-bundle.zip dev -x '*/maven-metadata.xml*'
+        env:
+          GPG_KEY: ${{ secrets.GPG_KEY }}
+          GPG_PASSPHRASE: ${{ secrets.GPG_PASSPHRASE }}
+      - uses: actions/upload-artifact@v6
+        with:
+          name: central-bundle
+          path: central-bundle.zip
+
+  rust:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    environment: release
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      # Cargo publishes only from a folder.
+      - run: |
+          mkdir crate && cd crate
+          tar -xzf ../rust/*.crate --strip-components 1 --exclude Cargo.toml.orig
+          cargo publish --no-verify
+        env:
+          CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
+
+  go:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+      - run: git push --atomic origin "HEAD:refs/tags/clients/go/$GITHUB_REF_NAME" "HEAD:refs/tags/clients/go/s3store/$GITHUB_REF_NAME"
+
+  image:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    environment: release
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: |
+          tag="${IMAGE:?Add this variable}:${GITHUB_REF_NAME#v}"
+          docker build --tag "$tag" --label "org.opencontainers.image.source=$MILLRACE_REPOSITORY" .
+          docker login "${IMAGE%%/*}" --username "${IMAGE_USER:?Add this secret}" --password-stdin <<<"${IMAGE_TOKEN:?Add this secret}"
+          docker push "$tag"
+        env:
+          IMAGE: ${{ vars.IMAGE }}
+          IMAGE_USER: ${{ secrets.IMAGE_USER }}
+          IMAGE_TOKEN: ${{ secrets.IMAGE_TOKEN }}
+
+  site:
+    needs: build
+    if: ${{ !contains(github.ref_name, '-') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: github-pages
+    permissions:
+      pages: write
+      id-token: write
+    steps:
+      - uses: actions/deploy-pages@v4
