@@ -2,14 +2,13 @@
 FROM node:24-slim AS build
 WORKDIR /src
 COPY . .
-# The copies with the version 0.1.0 are for older projects.
-RUN npm run pack && rm dist/packages/*-0.1.0.tgz
+RUN npm run pack
 
 FROM node:24-slim
 # RocksDB needs this library, and the slim image does not have it.
 RUN apt-get update && apt-get install -y --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*
 WORKDIR /opt/millrace
-COPY --from=build /src/dist/packages /tmp/packages
+COPY --from=build /src/dist/npm /tmp/packages
 RUN npm install --ignore-scripts --no-audit --no-fund \
       /tmp/packages/millrace-proto-*.tgz /tmp/packages/millrace-client-*.tgz /tmp/packages/millrace-broker-*.tgz \
       /tmp/packages/millrace-worker-*.tgz /tmp/packages/millrace-http-tasks-*.tgz /tmp/packages/millrace-mcp-*.tgz \

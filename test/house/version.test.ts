@@ -45,7 +45,7 @@ it('a packed package has a copy for projects that ask for 0.1.0', () => {
   const text = JSON.stringify(manifestOf('0.10.0-rc.1'), null, 2);
   writeFileSync(join(cwd, 'package.json'), text);
   execFileSync('tar', ['-czf', `worker-${version}.tgz`, 'package.json'], { cwd });
-  writeLegacyArchive(join(cwd, `worker-${version}.tgz`), text);
+  writeLegacyArchive(join(cwd, `worker-${version}.tgz`), text, cwd);
   execFileSync('tar', ['-xzf', 'worker-0.1.0.tgz'], { cwd });
   expect(JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8'))).toEqual(manifestOf('0.1.0'));
 });

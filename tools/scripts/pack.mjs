@@ -1,17 +1,18 @@
 /**
- * `npm run pack` packs the published packages into dist/packages. `npm install DIR/*.tgz` then
+ * `npm run pack` packs the published packages into dist/npm. `npm install DIR/*.tgz` then
  * installs them without a registry.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { clearStamp, fingerprint, isFresh, leaveStamp } from './freshness.mjs';
 import { writeLegacyArchive } from './release/legacy-archive.mjs';
-import { version } from './release/version.mjs';
 import { inWords, root, run } from './run.mjs';
 import { setUp, takeTurn } from './set-up.mjs';
 import { packableFiles, publicPackages } from './shipped-files.mjs';
 
-const target = join(root, 'dist', 'packages');
+const target = join(root, 'dist', 'npm');
+/** Where older projects look. The versions cannot share a folder: `npm install *.tgz` would mix them. */
+const legacyTarget = join(root, 'dist', 'packages');
 /** What npm said about the archives. */
 const REPORT = '.cache/packed.json';
 
@@ -26,7 +27,7 @@ export async function packAll() {
   const release = await takeTurn();
   try {
     const inputs = ['tools/scripts/pack.mjs', ...publicPackages.flatMap(packableFiles)];
-    if (!isFresh('pack', inputs, [REPORT]) || !readReport().every(({ file }) => existsSync(file))) {
+    if (!isFresh('pack', inputs, [REPORT, 'dist/packages']) || !readReport().every(({ file }) => existsSync(file))) {
       clearStamp('pack');
       const before = fingerprint(inputs);
       await pack();
@@ -39,13 +40,16 @@ export async function packAll() {
 }
 
 async function pack() {
-  rmSync(target, { recursive: true, force: true });
-  mkdirSync(target, { recursive: true });
+  for (const folder of [target, legacyTarget]) {
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { recursive: true });
+  }
   const paths = publicPackages.map((name) => `./${name}`);
   const { code, output } = await run(['npm', 'pack', ...paths, '--ignore-scripts', '--json', '--pack-destination', target]);
   if (code !== 0) throw new Error(`Expected npm to pack ${paths.join(', ')}, but it said:\n${output}`);
   writeFileSync(join(root, REPORT), JSON.stringify(JSON.parse(output.slice(output.indexOf('[\n')))));
-  for (const { folder, file } of readReport()) writeLegacyArchive(file, readFileSync(join(root, folder, 'package.json'), 'utf8'));
+  for (const { folder, file } of readReport())
+    writeLegacyArchive(file, readFileSync(join(root, folder, 'package.json'), 'utf8'), legacyTarget);
 }
 
 /** @returns {Packed[]} */
@@ -65,5 +69,5 @@ if (process.argv[1]?.endsWith('pack.mjs')) {
   const files = await packAll();
   console.log(`${files.length} packages in ${inWords(Date.now() - startedAtMs)}:`);
   for (const { file, bytes } of files) console.log(`  ${file} (${Math.round(bytes / 1_000)} kB)`);
-  console.log(`In your project: npm install ${target}/*-${version}.tgz`);
+  console.log(`In your project: npm install ${target}/*.tgz`);
 }

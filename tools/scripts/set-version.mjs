@@ -1,3 +1,4 @@
+// @ts-check
 /** `npm run set-version [-- VERSION]` gives all packages of all languages one version, by default that of the top package.json. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

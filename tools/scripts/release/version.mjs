@@ -1,3 +1,4 @@
+// @ts-check
 /** The version of all packages is the one in the top package.json. This file knows every place that repeats it. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -25,10 +26,7 @@ const PLACES = [
   [/^clients\/java\/(?!tools).*pom\.xml$/, /<artifactId>millrace-[\w-]+<\/artifactId>\s+<version>/],
   [/^clients\/rust\/Cargo\.(toml|lock)$/, /name = "millrace"\nversion = "0\.1\.0\+/],
   [/^deploy\/.*\.yaml$/, /image: \S*millrace:|millrace, newTag: /],
-  [
-    PAGES,
-    /<artifactId>millrace-[\w-]+<\/artifactId>\s*<version>|dev\.millrace:[\w-]+:|millrace-[a-z{},-]+-|packages\/\*-|clients\/go[/@]v/,
-  ],
+  [PAGES, /<artifactId>millrace-[\w-]+<\/artifactId>\s*<version>|dev\.millrace:[\w-]+:|millrace-[a-z{},-]+-|clients\/go[/@]v/],
 ];
 
 /**
