@@ -113,7 +113,8 @@ function builtPart(part) {
 async function freePort() {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
+  const address = server.address();
   await once(server.close(), 'close');
-  return port;
+  if (address === null || typeof address === 'string') throw new Error('Expected a free port on 127.0.0.1, but got none');
+  return address.port;
 }
