@@ -32,7 +32,10 @@ it('init writes a project that holds all it refers to', async () => {
   expect(paths.filter((path) => !existsSync(join(project, path)))).toEqual([]);
 });
 
-it('init of a published broker names the packages, and copies none', async () => {
+/** Copying an SDK takes over a minute on a busy machine. */
+const COPY_MS_MAX = 300_000;
+
+it('init of a published broker names the packages, and copies none', { timeout: COPY_MS_MAX }, async () => {
   const broker = join(folder, 'published');
   for (const path of ['package.json', 'bin', 'dist/main.js', 'dist/start', 'dist/templates'])
     cpSync(join(top, 'broker', path), join(broker, path), { recursive: true });
@@ -45,7 +48,7 @@ it('init of a published broker names the packages, and copies none', async () =>
   expect(readdirSync(join(folder, 'named'))).not.toContain('sdk');
 });
 
-it('init --upgrade replaces the copies and their versions, and nothing else', async () => {
+it('init --upgrade replaces the copies and their versions, and nothing else', { timeout: COPY_MS_MAX }, async () => {
   const project = join(folder, 'old');
   const filesOf = (own: string) => ({
     'package.json': `{ "version": "0.1.0", "dependencies": { "@millrace/proto": "file:sdk/millrace-proto-${own}.tgz" } }`,

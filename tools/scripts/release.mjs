@@ -1,8 +1,8 @@
-// @ts-check
 /**
  * `npm run release -- --build [--only PART]` builds all packages and the site into dist/release. Without `--build`, it publishes the
  * npm packages with provenance, or with `--dry-run` says what is missing. After a failure, run it again: it publishes the rest.
  */
+// @ts-check
 import { parseArgs } from 'node:util';
 import { archiveOf, buildRelease, parts } from './release/artifacts.mjs';
 import { repositoryAt } from './release/metadata.mjs';

@@ -1,5 +1,5 @@
-// @ts-check
 /** `npm run release:serve` offers dist/release on this machine until it is stopped, and prints the settings for each package manager. */
+// @ts-check
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// @ts-check
 /** `npm run set-version [-- VERSION]` gives all packages of all languages one version, by default that of the top package.json. */
+// @ts-check
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { changesFor, version } from './release/version.mjs';

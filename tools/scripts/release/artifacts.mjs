@@ -1,5 +1,5 @@
-// @ts-check
 /** Builds what a release publishes. Each package is built from a temporary copy, which gets the metadata. */
+// @ts-check
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';

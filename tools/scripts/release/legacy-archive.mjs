@@ -1,5 +1,5 @@
-// @ts-check
 /** Projects that installed packed files up to 323d9dbb name the legacy version, in file paths and in ranges of peer dependencies. */
+// @ts-check
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';

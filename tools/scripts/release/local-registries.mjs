@@ -1,5 +1,5 @@
-// @ts-check
 /** Offers the packages of dist/release to the package managers of this machine. */
+// @ts-check
 import { fork } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';

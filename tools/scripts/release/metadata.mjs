@@ -1,5 +1,5 @@
-// @ts-check
 /** Gives published files the address of the repository, which the sources do not know. */
+// @ts-check
 import { existsSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { root } from '../run.mjs';

@@ -1,5 +1,5 @@
-// @ts-check
 /** Commands and edits of a release, which throw when they fail. */
+// @ts-check
 import { readFileSync, writeFileSync } from 'node:fs';
 import { run } from '../run.mjs';
 

@@ -1,5 +1,5 @@
-// @ts-check
 /** The version of all packages is the one in the top package.json. This file knows every place that repeats it. */
+// @ts-check
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
