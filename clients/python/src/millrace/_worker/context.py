@@ -57,6 +57,15 @@ class SourceContext:
         """Return the same with another `stop`."""
         return replace(self, stop=Stop())
 
+    async def until_wanted(self, job_type: JobType, stop: Stop) -> bool:
+        """Wait while the gate of a job type is closed. Return False after `stop`."""
+        while job_type.gate.is_closed and not stop.is_set:
+            self.health.unserved.pop(job_type.name, None)
+            changed = asyncio.Event()
+            with stop.calling(changed.set), job_type.gate.watched(changed.set):
+                await changed.wait()
+        return not stop.is_set
+
     def deliver(self, job_type: JobType, demand: Demand, jobs: Sequence[ActivatedJob]) -> None:
         """Begin the jobs that have a credit, and give back the others."""
         # A broker that gives tokens has job streams. Others are not asked for one.

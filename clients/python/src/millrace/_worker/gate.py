@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from contextlib import contextmanager
+import asyncio
+from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
@@ -33,3 +34,16 @@ class Gate:
             yield
         finally:
             self._watchers.remove(watcher)
+
+    @contextmanager
+    def when_closed_for(self, duration: float, callback: Callable[[], None]) -> Iterator[None]:
+        """Call `callback` if the gate closes in the block, and stays so for `duration` seconds."""
+        with ExitStack() as timer:
+
+            def changed() -> None:
+                timer.close()
+                if self.is_closed:
+                    timer.callback(asyncio.get_running_loop().call_later(duration, callback).cancel)
+
+            with self.watched(changed):
+                yield

@@ -20,6 +20,8 @@ _QUIET_STEPS = 10
 """A call that stops is cancelled after so many steps without a job. That drops its buffers."""
 _GRACE_STEPS_MAX = 40
 """It is cancelled after so many steps even if jobs keep coming."""
+_LONG_GRACE_STEPS_MAX = 200
+"""The same when no drain waits for it, and a pause has filled the buffers."""
 _NOTICE_STEPS = 5
 """Steps for a cancellation to reach the gateway."""
 
@@ -36,10 +38,10 @@ class OpenCall:
         """Note that jobs have arrived, so that more may be in the buffers."""
         self._quiet_steps = 0
 
-    async def end(self) -> None:
+    async def end(self, steps_max: int) -> None:
         """Cancel the call when its jobs are read, and give the gateway the time to notice."""
         try:
-            for _ in range(_GRACE_STEPS_MAX):
+            for _ in range(steps_max):
                 await asyncio.sleep(_STEP)
                 if self.has_ended:
                     return
@@ -60,12 +62,18 @@ class OpenCalls:
         self._stopping: set[asyncio.Task[None]] = set()
 
     @contextmanager
-    def reading(self, stop: Stop, cancel: Callable[[], object]) -> Iterator[OpenCall]:
+    def reading(
+        self,
+        stop: Stop,
+        cancel: Callable[[], object],
+        *,
+        has_time: Callable[[], bool] = lambda: False,
+    ) -> Iterator[OpenCall]:
         """Cancel a new call a moment after `stop`. The block reads it to its end."""
         call = OpenCall(cancel)
 
         def end() -> None:
-            task = self._spawn(call.end())
+            task = self._spawn(call.end(_LONG_GRACE_STEPS_MAX if has_time() else _GRACE_STEPS_MAX))
             self._stopping.add(task)
             task.add_done_callback(self._stopping.discard)
 

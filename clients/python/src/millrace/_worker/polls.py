@@ -51,7 +51,9 @@ async def run_polls(context: SourceContext, job_type: JobType) -> bool:
     window = 1
     try:
         with stop.calling(demand.close):
-            while jobs := await demand.take(window if pool.is_shared else JOBS_MAX):
+            while jobs := await _take(
+                context, job_type, demand, window if pool.is_shared else JOBS_MAX, stop
+            ):
                 if not await context.health.permit(stop):
                     break
                 wait = context.long_poll
@@ -71,6 +73,21 @@ async def run_polls(context: SourceContext, job_type: JobType) -> bool:
         return True
     finally:
         demand.remove()
+
+
+async def _take(
+    context: SourceContext, job_type: JobType, demand: Demand, limit: int, stop: Stop
+) -> int:
+    """Wait for the credits of a poll. Return 0 after `stop`.
+
+    A pause only delays the next poll: the jobs on their way to a cancelled one would stay leased.
+    """
+    while await context.until_wanted(job_type, stop):
+        jobs = await demand.take(limit)
+        if not job_type.gate.is_closed:
+            return jobs
+        demand.cancel(jobs)
+    return 0
 
 
 async def poll_once(
@@ -176,7 +193,7 @@ class BacklogPolls:
         backoff = Backoff()
         try:
             with stop.calling(demand.close):
-                while jobs := await demand.take(JOBS_MAX):
+                while jobs := await _take(context, self._job_type, demand, JOBS_MAX, stop):
                     if not await context.health.permit(stop):
                         return
                     woken: asyncio.Future[None] = asyncio.get_running_loop().create_future()

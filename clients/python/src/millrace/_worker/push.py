@@ -27,6 +27,11 @@ _STREAM = Method(
 )
 _RETURN_WAIT_MAX = 1.0
 """Longest wait for unread jobs to be back at the broker, before the polls for them, in seconds."""
+_SHORT_PAUSE_MAX = 1.0
+"""A stream outlasts a pause of up to so many seconds, or a tenth of the lease if that is less.
+
+Only a cancellation ends it, and a job that is on its way then stays leased.
+"""
 
 
 async def run_push(context: SourceContext, job_type: JobType) -> bool:
@@ -49,19 +54,23 @@ async def _keep_stream(context: SourceContext, job_type: JobType, backlog: Backl
     loop = asyncio.get_running_loop()
     stop = context.stop
     backoff = Backoff()
-    while not stop.is_set:
+    while await context.until_wanted(job_type, stop):
         opened = loop.time()
         # Jobs that became available while no stream was open have to be polled.
         backlog.poll()
         reading = context.with_own_stop()
-        with stop.calling(reading.stop.set):
+        short_pause = min(_SHORT_PAUSE_MAX, job_type.lease / 10)
+        with (
+            stop.calling(reading.stop.set),
+            job_type.gate.when_closed_for(short_pause, reading.stop.set),
+        ):
             error = await _run_stream(reading, job_type)
         if error is not None and error.code == "UNIMPLEMENTED":
             return False
         if stop.is_set:
             break
         if reading.stop.is_set:
-            # The worker cannot keep up with a stream, so it polls until no job is left.
+            # The worker is paused or cannot keep up, so it polls until no job is left.
             await stop.wait_for(context.runner.surplus.returned(), _RETURN_WAIT_MAX)
             await stop.wait_for(backlog.poll_until_empty())
             continue
@@ -97,11 +106,15 @@ async def _run_stream(context: SourceContext, job_type: JobType) -> MillraceErro
     demand = Demand(job_type.credits)
     demand.take_back = demand.cancel
     lag = PushLag(job_type.lease, context.stop.set)
+
+    def is_paused() -> bool:
+        return job_type.gate.is_closed and not context.runner.is_draining
+
     try:
         call = await context.connection.open(_STREAM, request, headers=job_type.attempt_rules)
         with (
             context.stop.calling(demand.close),
-            context.runner.calls.reading(context.stop, call.cancel) as reading,
+            context.runner.calls.reading(context.stop, call.cancel, has_time=is_paused) as reading,
         ):
             while True:
                 if demand.requested == 0:
@@ -115,6 +128,9 @@ async def _run_stream(context: SourceContext, job_type: JobType) -> MillraceErro
                 lag.read(job)
                 context.health.succeeded()
                 context.health.unserved.pop(job_type.name, None)
+                if job_type.gate.is_closed:
+                    with lag.paused():
+                        await context.until_wanted(job_type, context.stop)
                 credits = job_type.credits
                 has_room = credits.held < credits.max and credits.pool.held < credits.pool.max
                 if demand.requested == 0 and has_room:

@@ -13,7 +13,7 @@ from millrace._worker.polls import run_polls
 from millrace._worker.push import run_push
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import Sequence
 
     from millrace._worker.context import SourceContext
     from millrace._worker.held import JobType
@@ -49,24 +49,7 @@ async def _run(context: SourceContext, job_types: Sequence[JobType], source: Sou
     if source == "job-stream":
         return await run_job_streams(context, job_types)
     run = run_push if source == "push" else run_polls
-    return all(await together(_while_wanted(run, context, one) for one in job_types))
-
-
-async def _while_wanted(
-    run: Callable[[SourceContext, JobType], Awaitable[bool]],
-    context: SourceContext,
-    job_type: JobType,
-) -> bool:
-    """Stop a source whenever the gate of its job type closes, and start it when that opens."""
-    while not context.stop.is_set:
-        own = context.with_own_stop()
-        with context.stop.calling(own.stop.set), job_type.gate.watched(own.stop.set):
-            if job_type.gate.is_closed:
-                context.health.unserved.pop(job_type.name, None)
-                await own.stop.wait_for(asyncio.get_running_loop().create_future())
-            elif not await run(own, job_type):
-                return False
-    return True
+    return all(await together(run(context, one) for one in job_types))
 
 
 async def _run_fallback(context: SourceContext, job_types: Sequence[JobType]) -> None:
@@ -74,9 +57,7 @@ async def _run_fallback(context: SourceContext, job_types: Sequence[JobType]) ->
     own = context.with_own_stop()
 
     async def run(job_type: JobType) -> bool:
-        return await _while_wanted(run_push, own, job_type) or await _while_wanted(
-            run_polls, own, job_type
-        )
+        return await run_push(own, job_type) or await run_polls(own, job_type)
 
     loop = asyncio.get_running_loop()
     tried_at, returns = loop.time(), context.health.returns
