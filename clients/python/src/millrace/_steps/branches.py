@@ -25,8 +25,10 @@ _EXPIRY_TURNS = 5
 _TIMERS_MAX = 32
 """Timers that are remembered for one task."""
 
-_branches: dict[object, _Branch] = {}
-_observed: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
+_trees: dict[object, Branches] = {}
+"""The run to which each task of a handler belongs."""
+_observed: set[int] = set()
+"""The ids of event loops. Each job asks, and a `WeakSet` is several times slower."""
 
 
 class Timer(NamedTuple):
@@ -71,9 +73,10 @@ class Survey:
 class Branches:
     """The tasks of one run of a handler."""
 
-    __slots__ = ("_tasks", "expired_at", "main")
+    __slots__ = ("_loop", "_tasks", "expired_at", "main")
 
-    def __init__(self) -> None:
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
         self._tasks: dict[object, _Branch] = {}
         self.main: object = None
         """The task of the handler, unless it runs in a thread."""
@@ -82,32 +85,40 @@ class Branches:
 
     def __enter__(self) -> None:
         """Take the current task for that of the handler."""
-        if (loop := asyncio.get_running_loop()) not in _observed:
-            _observe(loop)
-        self.main = task = asyncio.current_task(loop)
-        self._tasks[task] = _branches[task] = _Branch(self)
+        if id(self._loop) not in _observed:
+            _observe(self._loop)
+        self.main = task = asyncio.current_task(self._loop)
+        _trees[task] = self
 
     def __exit__(self, *_: object) -> None:
-        for task in self._tasks:
-            _branches.pop(task, None)
-        self._tasks.clear()
+        _trees.pop(self.main, None)
+        while self._tasks:
+            _trees.pop(self._tasks.popitem()[0], None)
 
     @property
     def is_alone(self) -> bool:
         """Whether the handler has no further task."""
-        return len(self._tasks) <= 1
+        return len(self._tasks) <= (1 if self.main in self._tasks else 0)
+
+    def branch_of(self, task: object) -> _Branch:
+        """Return what a task awaits. Most handlers never need that for their own task."""
+        if task not in self._tasks:
+            self._tasks[task] = _Branch(self)
+        return self._tasks[task]
 
     def add(self, task: object, branch: _Branch) -> None:
         """Watch a task."""
-        self._tasks[task] = _branches[task] = branch
+        self._tasks[task], _trees[task] = branch, self
 
     def forget(self, task: object) -> None:
         """Stop watching a task."""
         if self._tasks.pop(task, None) is not None:
-            _branches.pop(task, None)
+            _trees.pop(task, None)
 
     def survey(self, in_uses: Container[object], now: float) -> Survey:
         """Follow `gather`, `wait` and task groups from the handler's task."""
+        if _trees.get(self.main) is self:
+            self.branch_of(self.main)
         awaited: dict[object, list[object]] = {}
         for task, branch in self._tasks.items():
             for joiner in branch.joiners.values():
@@ -143,19 +154,24 @@ class Task(asyncio.Task[Any]):
     def add_done_callback(self, fn: Callable[[Any], object], /, **options: Any) -> None:
         """Note who waits. `tasks.discard` only keeps a task in the background alive."""
         is_holder = isinstance(getattr(fn, "__self__", None), set | list)
-        if (branch := _branches.get(self)) is not None and not is_holder:
+        if (branch := _branch_of(self)) is not None and not is_holder:
             branch.joiners[id(fn)] = asyncio.current_task(self.get_loop())
         super().add_done_callback(fn, **options)
 
     def remove_done_callback(self, fn: Callable[[Any], object], /) -> int:
         """Note who waits no more."""
-        if (branch := _branches.get(self)) is not None:
+        if (branch := _branch_of(self)) is not None:
             branch.joiners.pop(id(fn), None)
         return super().remove_done_callback(fn)
 
 
+def _branch_of(task: object) -> _Branch | None:
+    return None if (tree := _trees.get(task)) is None else tree.branch_of(task)
+
+
 def _observe(loop: asyncio.AbstractEventLoop) -> None:
-    _observed.add(loop)
+    _observed.add(id(loop))
+    weakref.finalize(loop, _observed.discard, id(loop))
     # The loops of asyncio make all timers with `call_at`, and uvloop with `call_later`.
     is_absolute = isinstance(loop, asyncio.BaseEventLoop)
     observers: dict[str, Callable[..., object]] = {
@@ -165,7 +181,7 @@ def _observe(loop: asyncio.AbstractEventLoop) -> None:
     }
 
     def call(observer: Any, method: Any, /, *arguments: Any, **options: Any) -> object:
-        branch = _branches.get(asyncio.current_task(loop)) if _branches else None
+        branch = _branch_of(asyncio.current_task(loop)) if _trees else None
         if branch is None or not arguments:
             return method(*arguments, **options)
         return observer(loop, branch, method, *arguments, **options)

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import copy
 import logging
+import math
 import sys
 import threading
 from typing import TYPE_CHECKING, Any
@@ -57,7 +58,7 @@ class Attempt:
     def __init__(self, held: HeldJob, timeout: float | None) -> None:
         self._held = held
         self._timeout = timeout
-        self._timeout_at = float("inf") if timeout is None else held.runner.now() + timeout
+        self._timeout_at = math.inf if timeout is None else held.runner.now() + timeout
         self._reason: LostReason | None = None
         self._was_told = False
         """Whether the handler has seen its signal, or may have."""
@@ -67,7 +68,7 @@ class Attempt:
         self._is_over = False
         self._is_abandoned = False
         self._steps: StepRun | None = None
-        self._branches = Branches()
+        self._branches = Branches(held.runner.loop)
 
     @property
     def lost(self) -> LostReason | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import concurrent.futures
 import inspect
+from types import CoroutineType
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -18,9 +19,11 @@ async def resolved(call: Callable[..., Any], *arguments: object) -> Any:
     """Call a function. A coroutine or future that it returns is a promise of the result."""
     try:
         result = call(*arguments)
+        if type(result) is CoroutineType:
+            result = await result
+        if result is None or type(result) is dict:
+            return result
         for _ in range(_NESTED_AWAITS_MAX):
-            if result is None or type(result) is dict:
-                break
             if isinstance(result, concurrent.futures.Future):
                 result = asyncio.wrap_future(result)
             if not inspect.isawaitable(result):
