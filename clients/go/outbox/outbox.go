@@ -67,7 +67,7 @@ func (o Outbox) WithTable(table string) Outbox {
 }
 
 // Enqueue writes a job. Its ID is by default that of the row, its Delay counts from this call, and KeepID is at least 10 minutes.
-// It can have no Debounce. Only a TypeScript relay sends a job with an option of feature level 4.
+// It can have no Debounce.
 func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (id string, err error) {
 	if err := checkJob(&request); err != nil {
 		return "", err

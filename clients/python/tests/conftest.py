@@ -7,6 +7,7 @@ import shutil
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+import pytest
 import pytest_asyncio
 
 from millrace.testing import TestBroker
@@ -24,3 +25,10 @@ async def broker() -> AsyncIterator[TestBroker]:
     async with TestBroker() as running:
         await running.client.deploy(ROOT / "examples/first-worker/order.bpmn")
         yield running
+
+
+@pytest.fixture
+def patient_calls(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Give a busy machine the time to read a call that stops."""
+    for name, steps in (("_GRACE_STEPS_MAX", 3_000), ("_QUIET_STEPS", 50), ("_NOTICE_STEPS", 25)):
+        monkeypatch.setattr(f"millrace._worker.open_calls.{name}", steps)

@@ -3,6 +3,7 @@
 import os
 import signal
 import time
+from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any
 
@@ -31,6 +32,9 @@ def act(order: Order, job: Job[Any]) -> object:
             time.sleep(600)
         case "refuse":
             raise RefusedError
+        case "log":
+            job.log.info("page %d", 3)
+            return defaultdict(lambda: 0, pages=3)
         case "step":
             job.sync.step("one", lambda: 1)
         case "raise" if job.attempt == 1:

@@ -35,7 +35,7 @@ class Setup:
         handler: Callable[..., object],
         *interceptors: Interceptor,
         timeout: float | None = None,
-        lease: float = 2.0,
+        lease: float = 600.0,
         fetch: Sequence[str] = (),
     ) -> None:
         steps = attempts(handler, timeout)

@@ -114,3 +114,12 @@ async def test_a_wrong_argument_is_named(option: dict[str, Any], problem: str) -
     with pytest.raises(MillraceError, match=f"INVALID_ARGUMENT.*{problem}"):
         await client.api.enqueue_job("pay", **option)
     assert requests == []
+
+
+async def test_dates_and_names_are_given_as_results_show_them() -> None:
+    client = Client("127.0.0.1:1")
+    requests, due = answering(client), datetime(2030, 1, 2, tzinfo=timezone.utc)
+    await client.api.update_user_task(1, api.JobResultCorrections(due_date=due, follow_up_date=""))
+    await client.api.search_jobs(sort=[api.SortField(field=one) for one in ("job_key", "jobKey")])
+    assert requests[0].changes.dueDate == "2030-01-02T00:00:00.000+00:00"
+    assert [one.field for one in requests[1].sort] == ["jobKey"] * 2

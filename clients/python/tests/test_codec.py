@@ -415,3 +415,20 @@ async def test_a_plain_text_warns_unless_it_was_chosen(
     await session.decode_job(codec.encode({"customerId": 17, "iban": IBAN}), is_lazy=True)
     session.conceal("down")
     assert ("Encrypt.texts" in caplog.text) == (texts is None)
+
+
+@pytest.mark.asyncio(loop_scope="module")
+async def test_a_stored_result_is_like_a_small_one(broker: TestBroker, codec: Codec) -> None:
+    client = Client(broker.address, codec=codec)
+    worker, large = Worker(client), "x" * 400_000
+    worker.task("echo-stored")(lambda job: job.variables["given"])
+    async with client, worker:
+        for given, name in (({"text": large}, "text"), (large, "value")):
+            result = await client.result(await client.enqueue("echo-stored", {"given": given}))
+            assert result == {name: large}
+
+
+@pytest.mark.parametrize("value", [{1}, float("nan")])
+def test_an_unwritable_value_is_named_by_its_path(codec: Codec, value: object) -> None:
+    with pytest.raises(MillraceError, match=r"at order\.items\[1\]"):
+        codec.encode({"order": {"items": [0, value]}})

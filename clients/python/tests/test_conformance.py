@@ -36,7 +36,9 @@ QUICK = (
 def run_scenarios(source: str, *flags: str) -> list[dict[str, str]]:
     """Run scenarios, and return those that failed."""
     tool = ROOT / "packages/conformance/bin/millrace-conformance.js"
-    program = f"{sys.executable} {ROOT / 'packages/conformance/clients/millrace_worker.py'} {source}"
+    program = (
+        f"{sys.executable} {ROOT / 'packages/conformance/clients/millrace_worker.py'} {source}"
+    )
     command = [NODE, str(tool), "run", "--json", "--client", program, *flags]
     done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
     results = [json.loads(line) for line in done.stdout.splitlines()]

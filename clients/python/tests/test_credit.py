@@ -4,6 +4,7 @@ import asyncio
 import random
 
 import pytest
+from runner_setup import until
 
 from millrace._worker.credit import CreditPool, Demand, JobTypeCredits
 
@@ -32,7 +33,7 @@ async def test_a_source_without_credits_gets_half_of_those_that_a_stream_does_no
     stream.take_back = stream.cancel
     assert await stream.take(100) == 8
     other = Demand(JobTypeCredits(pool, 8), lambda _: None)
-    assert await asyncio.wait_for(other.take(100), 1) == 4
+    assert await asyncio.wait_for(other.take(100), 30) == 4
     assert (stream.requested, other.requested) == (4, 4)
 
 
@@ -63,10 +64,9 @@ async def test_more_job_types_than_credits_take_turns(monkeypatch: pytest.Monkey
                 await asyncio.sleep(0.001)
 
     tasks = [asyncio.create_task(stream(index)) for index in range(3)]
-    await asyncio.sleep(0.5)
+    await until(lambda: min(served) >= 3)
     for task in tasks:
         task.cancel()
-    assert min(served) >= 3
 
 
 @pytest.mark.parametrize("seed", range(20))

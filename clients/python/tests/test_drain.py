@@ -30,6 +30,7 @@ async def until(condition: Callable[[], bool]) -> None:
 
 
 @pytest.mark.parametrize("source", ["job-stream", "poll", "push"])
+@pytest.mark.usefixtures("patient_calls")
 async def test_a_worker_that_stops_strands_no_job(broker: TestBroker, source: Source) -> None:
     first = Worker(broker.client, source=source, max_jobs=1, lease=3_600, backlog_poll=1)
     second = Worker(broker.client)

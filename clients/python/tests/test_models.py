@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import functools
 import sys
-from dataclasses import dataclass, field
+from dataclasses import InitVar, dataclass, field
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from enum import Enum
-from typing import Any, Literal
+from pathlib import Path
+from typing import Any, Final, Generic, Literal, TypeVar
 from uuid import UUID
 
 import pytest
-from pydantic import BaseModel, ConfigDict, Field, RootModel
+from pydantic import BaseModel, ConfigDict, Field, Json, RootModel, computed_field
+from pydantic.dataclasses import dataclass as checked_dataclass
 
 from millrace import Job, NonRetryableError
 from millrace._worker.parameters import parameters_of
 from millrace.testing import run_handler
 
+T = TypeVar("T")
 LONG = Decimal("0.12345678901234567890123")
 
 
@@ -168,3 +171,73 @@ async def test_clean_ups_are_checked_when_the_job_comes_second() -> None:
 
     with pytest.raises(NonRetryableError, match="is_parked"):
         await run_handler(handler, {"count": 3})
+
+
+@checked_dataclass(config=ConfigDict(strict=True))
+class Owner:
+    """It is written by name, and read by alias."""
+
+    user_id: int = Field(0, alias="userId")
+
+
+class Lopsided(BaseModel, extra="forbid"):
+    """Pydantic writes each field in a form that it does not read."""
+
+    written: int = Field(0, serialization_alias="out")
+    read: int = Field(0, validation_alias="in")
+    id: UUID = Field(strict=True)
+    text: Json[list[int]]
+    parts: dict[str, list[Lopsided]] | None = None
+
+    @computed_field
+    def twice(self) -> int:
+        """Return an extra member."""
+        return 2 * self.read
+
+
+@dataclass
+class Box(Generic[T]):
+    """A generic dataclass."""
+
+    items: list[T]
+    size: Final[int] = 1
+    note: str = ""
+    prefix: InitVar[str] = ""
+
+    def __post_init__(self, prefix: str) -> None:
+        self.note = prefix + self.note
+
+
+async def received(kind: object, sent: Any) -> object:
+    seen = []
+
+    def handler(given: Any) -> None:
+        seen.append(given)
+
+    handler.__annotations__ = {"given": kind}
+    await run_handler(handler, sent)
+    return seen[0]
+
+
+PART = {"written": 7, "in": 8, "id": UUID(int=5), "text": "[1]"}
+
+
+@pytest.mark.parametrize(
+    ("kind", "sent"),
+    [
+        (Owner, Owner(userId=7)),
+        (Lopsided, Lopsided.model_validate({**PART, "parts": {"a": [PART]}})),
+        (Box[Path], Box([Path("/a")])),
+        (Box[Box[Order]], Box([Box([Order(1)])])),
+        (Line | Order, Order(1)),
+        (Order | None, Order(1)),
+        (Order | None, None),
+        ("'Order'", Order(1)),
+    ],
+)
+async def test_what_was_sent_arrives(kind: object, sent: object) -> None:
+    assert await received(kind, sent) == sent
+
+
+async def test_an_init_variable_is_read() -> None:
+    assert await received(Box, {"items": [], "prefix": "a"}) == Box[int]([], note="a")

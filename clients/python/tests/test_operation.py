@@ -10,6 +10,7 @@ import traceback
 from datetime import datetime, timezone
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
+from unittest import mock
 
 import pytest
 from process_handlers import act
@@ -26,6 +27,7 @@ from millrace import (
     NewJob,
     Worker,
 )
+from millrace._worker.open_calls import OpenCall
 
 if TYPE_CHECKING:
     from millrace._worker.sources import Source
@@ -189,7 +191,10 @@ async def test_the_clock_waits_for_each_sleep(broker: TestBroker) -> None:
         await broker.client.result(run)
 
 
-async def test_a_process_serves_jobs_until_it_dies(broker: TestBroker) -> None:
+async def test_a_process_serves_jobs_until_it_dies(
+    broker: TestBroker, caplog: pytest.LogCaptureFixture
+) -> None:
+    caplog.set_level("INFO", "millrace.job")
     client, errors = Client(broker.address, exact_numbers=True), list[BaseException]()
     worker = Worker(
         client, exact_numbers=False, on_failure=lambda _, error, __: errors.append(error)
@@ -212,6 +217,8 @@ async def test_a_process_serves_jobs_until_it_dies(broker: TestBroker) -> None:
         for what, text in (("refuse", "code 'REFUSED'"), ("step", "no durable steps")):
             with pytest.raises(MillraceError, match=text):
                 await result(what)
+        assert await result("log") == {"pages": 3}
+        assert caplog.messages.count("page 3") == 1
         assert (await result("return"))["pid"] == first["pid"] != os.getpid()
     assert multiprocessing.active_children() == []
     assert isinstance(errors[1], ValueError)
@@ -233,3 +240,92 @@ async def test_a_process_needs_a_handler_that_it_can_import(broker: TestBroker) 
     worker.task("local", process=True)(lambda _: None)
     with pytest.raises(ValueError, match="top of a module"):
         await worker.serve()
+
+
+@pytest.mark.parametrize("source", ["push", "poll"])
+async def test_short_pauses_cancel_no_call(
+    broker: TestBroker, source: Source, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("millrace._worker.push._SHORT_PAUSE_MAX", 600)
+    client, name = broker.client, f"toggled-{source}"
+    worker = Worker(client, source=source, lease=3_600)
+    worker.task(name)(lambda _: None)
+    with mock.patch.object(OpenCall, "end", autospec=True, side_effect=OpenCall.end) as end:
+        async with worker:
+            for _ in range(5):
+                worker.pause()
+                run = await client.enqueue(name)
+                worker.resume()
+                await client.result(run)
+            end.assert_not_called()
+
+
+async def test_a_long_pause_ends_a_push_stream(
+    broker: TestBroker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("millrace._worker.push._SHORT_PAUSE_MAX", 0)
+    worker = Worker(broker.client, source="push")
+    worker.task("rested")(lambda _: None)
+    with mock.patch.object(OpenCall, "end", autospec=True, side_effect=OpenCall.end) as end:
+        async with worker:
+            await broker.client.result(await broker.client.enqueue("rested"))
+            worker.pause()
+            await until(lambda: end.called and end.call_args.args[0].has_ended)
+            polls = worker.metrics().types["rested"].polls
+            worker.resume()
+            await until(lambda: worker.metrics().types["rested"].polls > polls)
+
+
+async def test_a_single_value_comes_back_as_it_is_declared(broker: TestBroker) -> None:
+    client, worker, keys = broker.client, Worker(broker.client), list[int]()
+    ask = JobDefinition[Any, list[int]]("ask")
+    deny = JobDefinition[Any, bool]("deny")
+    worker.task("deny")(lambda _: False)
+
+    @worker.task("ask")
+    async def hand_over(job: Job[Any]) -> CompleteLater:
+        keys.append(job.key)
+        return CompleteLater(within=3_600)
+
+    @worker.task("caller")
+    async def caller(job: Job[Any]) -> object:
+        return [await job.call("one", deny, {}), await job.call_all("all", deny, [{}])]
+
+    async with worker:
+        run = await client.enqueue(ask, {})
+        await until(lambda: worker.metrics().types["ask"].later)
+        await client.complete_job(keys[0], [1])
+        assert (await client.result(run), await client.result(run.key)) == ([1], {"value": [1]})
+        assert await client.result(await client.enqueue("caller")) == {"value": [False, [False]]}
+
+
+async def test_advance_waits_for_what_becomes_due(
+    broker: TestBroker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for limit in ("_BLOCKED_AFTER", "_UNSEEN_MAX"):
+        monkeypatch.setattr(f"millrace._testing.idle.{limit}", 600)
+    worker, done = Worker(broker.client), list[int]()
+
+    @worker.task("due")
+    async def due(job: Job[Any]) -> None:
+        done.append(await asyncio.sleep(0.15, job.key))
+
+    async with worker:
+        await broker.client.result(await broker.client.enqueue("due"))
+        await broker.client.enqueue("due", delay=60)
+        await broker.advance(60)
+        assert len(done) == 2
+
+
+async def test_advance_passes_a_blocked_handler(
+    broker: TestBroker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for limit, value in (("_BLOCKED_AFTER", 0), ("_UNSEEN_MAX", 600), ("_WAIT_MAX", 600)):
+        monkeypatch.setattr(f"millrace._testing.idle.{limit}", value)
+    worker, release = Worker(broker.client), asyncio.Event()
+    worker.task("blocked")(lambda _: release.wait())
+    async with worker:
+        await broker.client.enqueue("blocked")
+        await until(lambda: worker.metrics().types["blocked"].held)
+        await asyncio.wait_for(broker.advance(1), 60)
+        release.set()

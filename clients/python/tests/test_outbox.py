@@ -25,7 +25,7 @@ from conftest import ROOT
 from millrace import JobDefinition, MillraceError
 from millrace._outbox.deliver import deliver
 from millrace._outbox.drivers import is_async, run, run_async
-from millrace._outbox.history import is_in_history
+from millrace._outbox.history import has_started_instance
 from millrace._outbox.table import TABLE, Row, claim_sql
 from millrace._outbox.transaction import _warn_once
 from millrace.outbox import async_outbox, outbox, outbox_schema, relay_outbox
@@ -189,7 +189,7 @@ async def test_a_late_relay_repeats_nothing(url: str, broker: TestBroker) -> Non
     # The clock has jumped, but the history needs its moment.
     for _ in range(600):
         with contextlib.suppress(RuntimeError):
-            if await is_in_history(connection, rows[0], f"outbox:{rows[0].id}", 60):
+            if await has_started_instance(connection, rows[0], 60):
                 break
         await asyncio.sleep(0.1)
     with answers(broker) as second:
@@ -272,3 +272,23 @@ async def test_no_row_outlives_a_rollback_in_silence(
             await async_outbox(connection).enqueue("committed")
     names = run(database, f"DELETE FROM {TABLE} RETURNING name", [])
     assert sorted(names) == [("autocommit",), ("committed",), ("meant",), ("warned",)]
+
+
+async def test_a_job_without_an_id_is_known_by_its_tag(url: str, broker: TestBroker) -> None:
+    database, client = Libpq(url), broker.client
+    with pytest.raises(MillraceError, match="an id or a sequence"):
+        outbox(database).enqueue("lined", id="a", sequence="s")
+    id = outbox(database).enqueue(
+        "lined", sequence="s", queue="q", tags=["vip"], on_exhausted="fail"
+    )
+    await relay_all(lambda: Libpq(url), url, broker)
+    row = Row(id, "job", "lined", "{}", '{"sequence":"s"}', 2, 0, 0)
+
+    async def again(row: Row) -> Any:
+        return await deliver(client._connection, row, time.time() + 60)
+
+    assert await again(row) is None
+    assert "may still take effect" in (await again(row._replace(id="unsent")))["error"]
+    assert (await again(row._replace(id="unsent", unsure_ms=61_000)))["is_unwritten"]
+    (found,) = [one async for one in client.runs.list("lined")]
+    assert (found.queue, set(found.tags)) == ("q", {"vip", f"outbox:{id}"})

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from millrace import TLS, Client
-from millrace._outbox.history import is_in_history
+from millrace._outbox.history import has_started_instance
 from millrace._outbox.table import Row
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ async def ask(address: str, folder: Path) -> bool:
     tls = TLS(ca=folder / "cert.pem", server_name="gateway.test")
     async with Client(address, tls=tls) as client:
         row = Row("1", "instance", "order", "{}", "{}", 1, 0, 0)
-        return await is_in_history(client._connection, row, "tag", 60)
+        return await has_started_instance(client._connection, row, 60)
 
 
 @pytest.mark.parametrize("names", ["DNS:gateway.test", "IP:127.0.0.1"])

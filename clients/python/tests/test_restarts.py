@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 import socket
 from typing import TYPE_CHECKING, Any
@@ -27,9 +28,23 @@ async def start_broker(folder: Path, port: int) -> asyncio.subprocess.Process:
     process = await asyncio.create_subprocess_exec(
         NODE, program, "broker", *flags, env=env, stdout=asyncio.subprocess.DEVNULL
     )
-    async with Client(f"127.0.0.1:{port}", deadline=60) as client:
-        await client.topology()
+    try:
+        await asyncio.wait_for(until_served(port), 180)
+    except BaseException:
+        process.kill()
+        await process.wait()
+        raise
     return process
+
+
+async def until_served(port: int) -> None:
+    """Wait until the partition takes commands. The gateway listens before that."""
+    async with Client(f"127.0.0.1:{port}") as client:
+        while True:
+            with contextlib.suppress(MillraceError):
+                await client.deploy(ROOT / "examples/first-worker/order.bpmn")
+                return
+            await asyncio.sleep(0.1)
 
 
 @pytest.mark.parametrize(
@@ -60,7 +75,6 @@ async def test_no_instance_is_lost_and_none_completes_twice(
     created: set[int] = set()
     try:
         async with Client(f"127.0.0.1:{port}", deadline=60) as client, worker:
-            await client.deploy(ROOT / "examples/first-worker/order.bpmn")
             for kill in range(kills + 1):
                 for number in range(INSTANCES):
                     request_id = f"{kill}-{number}"

@@ -6,7 +6,7 @@ import asyncio
 from typing import TYPE_CHECKING, Any
 
 import pytest
-from runner_setup import UNREACHED, Setup
+from runner_setup import UNREACHED, Setup, until
 
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._worker.stop import Stop
@@ -40,16 +40,17 @@ async def test_nothing_is_sent_for_a_job_that_is_gone() -> None:
 
 
 async def test_a_job_that_arrives_twice_runs_once() -> None:
-    began = []
+    began, release = [], asyncio.Event()
 
     async def handler(job: Job[Any]) -> None:
         began.append(job.key)
-        await asyncio.sleep(0.05)
+        await release.wait()
 
     setup = Setup(handler)
     await setup.deliver()
-    await asyncio.sleep(0.01)
+    await until(lambda: began)
     await setup.deliver()
+    release.set()
     metrics = await setup.settled()
     assert (metrics.duplicates, metrics.completed, began) == (1, 1, [1])
 
@@ -67,7 +68,7 @@ async def test_a_job_that_arrives_twice_runs_once() -> None:
 async def test_an_outcome_is_repeated_only_when_that_can_help(
     answers: list[str], calls: list[str] | None, end: str
 ) -> None:
-    setup = Setup(nothing)
+    setup = Setup(nothing, lease=2 if end == "unknown" else 600)
     setup.answers = answers
     await setup.deliver()
     assert getattr(await setup.settled(), end) == 1
@@ -75,9 +76,17 @@ async def test_an_outcome_is_repeated_only_when_that_can_help(
 
 
 async def test_the_lease_is_renewed_while_the_handler_runs() -> None:
-    setup = Setup(lambda _: asyncio.sleep(3))
-    leases = asyncio.create_task(setup.runner.keep_leases(2.0))
+    result = asyncio.get_running_loop().create_future()
+    setup = Setup(lambda _: result)
+    leases = asyncio.create_task(setup.runner.keep_leases(0.2))
     await setup.deliver()
+    held = setup.runner.held[1]
+    for _ in range(2):
+        before = held.deadline
+        held.renew_at -= setup.job_type.lease / 2
+        await until(lambda: held.renew_at > setup.runner.now())
+        assert held.deadline > before
+    result.set_result(None)
     metrics = await setup.settled()
     leases.cancel()
     assert metrics.completed == 1
@@ -92,7 +101,7 @@ async def test_all_that_waits_for_a_connection_goes_on_with_the_first_answer() -
         await setup.deliver(key)
     setup.health.failed(UNREACHED)
     source = asyncio.create_task(setup.health.permit(Stop()))
-    await asyncio.sleep(0.2)
+    await until(lambda: {one.jobKey for one in setup.requests} == {0, 1, 2})
     setup.is_away = False
     setup.health.reached()
     for _ in range(20):

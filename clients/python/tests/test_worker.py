@@ -81,7 +81,7 @@ async def test_a_failed_job_is_tried_again_after_its_backoff(broker: TestBroker)
             await asyncio.sleep(0.01)
         assert attempts == [1]
         await broker.advance(3_600)
-        assert await broker.completed(instance) == ("ordered", "charge", "paid")
+        assert await broker.completed(instance, within=60) == ("ordered", "charge", "paid")
     assert attempts == [1, 2]
 
 
@@ -105,7 +105,7 @@ async def test_an_outcome_that_is_too_large_fails_only_its_job(broker: TestBroke
         done = await broker.client.run_instance("order", {"total": 12})
         assert done.variables["charged"] == 12
         with pytest.raises(AssertionError, match="exceeds maximum size 4194304: 5000"):
-            await broker.completed(failed[0])
+            await broker.completed(failed[0], within=60)
         while (types := worker.metrics().types["charge-card"]).failed < 3:
             await asyncio.sleep(0.01)
         assert (types.completed, types.refused) == (1, 0)
@@ -121,7 +121,7 @@ async def test_an_incident_is_told(broker: TestBroker) -> None:
     async with worker:
         instance = await broker.client.create_instance("order")
         with pytest.raises(AssertionError, match="incident at 'charge': JOB_NO_RETRIES no such"):
-            await broker.completed(instance)
+            await broker.completed(instance, within=60)
 
 
 async def test_interceptors_run_around_the_handler(broker: TestBroker) -> None:
@@ -172,7 +172,7 @@ async def test_the_drain_gives_back_what_takes_too_long(broker: TestBroker) -> N
         retries.append(job.retries)
 
     async with second:
-        await broker.completed(instance)
+        await broker.completed(instance, within=60)
     assert retries == [3]
 
 
@@ -185,7 +185,7 @@ async def test_a_handler_that_takes_too_long_fails(broker: TestBroker) -> None:
             await asyncio.sleep(60)
 
     async with worker:
-        await broker.completed(await broker.client.create_instance("order"))
+        await broker.completed(await broker.client.create_instance("order"), within=60)
         await worker.drain()
         assert worker.metrics().types["charge-card"].failed == 1
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import functools
+import re
 import uuid
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar
 
-from millrace._json import decoded, dump_variables, encoded, load_variables
+from millrace._json import decoded, dump_value, dump_variables, encoded, load_variables
 from millrace._lazy import api
 from millrace._names import names
 from millrace._time import epoch_ms, milliseconds
@@ -41,6 +42,7 @@ class Field(NamedTuple):
     wire_name: str
     kind: (
         Literal["scalar", "tenant", "json", "variables", "duration", "time"]
+        | Literal["iso_time", "field_name"]
         | dict[int, str]
         | Shape
     )
@@ -88,8 +90,8 @@ class _Command:
 class _Request:
     """Fills a request. Its variables come last, when the tenant and the keys are known."""
 
-    def __init__(self, tenant_id: str) -> None:
-        self._tenant_id = tenant_id
+    def __init__(self, default_tenant: Callable[[], str]) -> None:
+        self._default_tenant = default_tenant
         self.variables: list[tuple[Any, Field, object, _Command]] = []
 
     def fill(self, wire: Any, values: Iterable[tuple[Field, Any]], command: _Command) -> None:
@@ -107,7 +109,7 @@ class _Request:
     def _put(self, wire: Any, one: Field, value: Any, command: _Command) -> None:
         kind = one.kind
         if kind == "tenant":
-            value = command.tenant_id = self._tenant_id if value is None else value
+            value = command.tenant_id = self._default_tenant() if value is None else value
         elif value is None and one.form == "filter" and isinstance(kind, Shape):
             value = kind.kind()
         elif one.default is not None:
@@ -130,6 +132,12 @@ class _Request:
             _store(wire, one, _written(one, value))
 
 
+def filled(wire: R, shape: Shape, value: object) -> R:
+    """Copy a dataclass that has neither variables nor a tenant into its message."""
+    _Request(str).fill(wire, ((one, getattr(value, one.name)) for one in shape.fields), _Command())
+    return wire
+
+
 def _store(wire: Any, one: Field, value: object) -> None:
     if one.form == "list":
         getattr(wire, one.wire_name).append(value)
@@ -147,7 +155,12 @@ def _written(one: Field, value: Any) -> object:
             raise TypeError(f"{value!r} is neither seconds nor a timedelta")
         return milliseconds(value)
     if one.kind == "json":
-        return dump_variables({one.name: value}).partition(":")[2][:-1]
+        return dump_value(value, one.name)
+    if one.kind == "iso_time" and isinstance(value, datetime):
+        epoch_ms(one.name, value)  # Refuses one without a zone.
+        return value.isoformat(timespec="milliseconds")
+    if one.kind == "field_name":
+        return re.sub(r"_([a-z])", lambda found: found[1].upper(), value)
     return epoch_ms(one.name, value) if one.kind == "time" else value
 
 
@@ -155,8 +168,9 @@ class Caller:
     """Calls with the connection, the numbers and the codec of one client."""
 
     def __init__(
-        self, connection: Connection, read_number: ReadNumber, codec: Codec | None
+        self, connection: Connection, read_number: ReadNumber, codec: Codec | None, **options: Any
     ) -> None:
+        self._options = options
         self._connection, self._read_number, self._codec = connection, read_number, codec
 
     @functools.cached_property
@@ -164,27 +178,45 @@ class Caller:
         """The typed calls."""
         return api.Api(self)
 
+    def api_with(self, **options: Any) -> Api:
+        """Return the typed calls with other options of `Connection.call` than the contract's."""
+        return Caller(self._connection, self._read_number, self._codec, **options).api
+
     async def call(self, call: Call[R], *values: object) -> R:
         """Send the values of the parameters, in their order. Raise MillraceError."""
+        named = {one.name: value for one, value in zip(call.parameters, values, strict=True)}
+        return await self.read(call, await self.send(call, await self.request(call, **named)))
+
+    async def request(self, call: Call[Any], /, **values: object) -> Any:
+        """Return the message of a call. It can be sent again without sealing or storing anew."""
         connection, wire = self._connection, call.method.request()
-        request = _Request(connection.settings.tenant_id)
-        request.fill(wire, zip(call.parameters, values, strict=True), _Command())
+        request = _Request(lambda: connection.settings.tenant_id)
+        request.fill(wire, ((one, values.get(one.name)) for one in call.parameters), _Command())
         for holder, one, value, command in request.variables:
             coded = await encoded(value, self._codec, connection, command.tenant(), *command.keys)
             _store(holder, one, dump_variables(coded))
+        return wire
+
+    async def send(self, call: Call[Any], wire: Any, **options: Any) -> Any:
+        """Send such a message, with options of `Connection.call`, and return that of the answer."""
         for item in [wire] if call.batch is None else getattr(wire, call.batch):
             if call.request_id is not None and not getattr(item, call.request_id):
                 setattr(item, call.request_id, str(uuid.uuid4()))
         wait_ms = 0 if call.wait is None else getattr(wire, call.wait[0]) or call.wait[1]
-        answer = await connection.call(
-            call.method, wire, is_idempotent=call.is_idempotent, wait=max(0, wait_ms) / 1_000
-        )
+        stated: dict[str, Any] = {
+            "is_idempotent": call.is_idempotent,
+            "wait": max(0, wait_ms) / 1_000,
+        }
+        return await self._connection.call(call.method, wire, **(stated | self._options | options))
+
+    async def read(self, call: Call[R], answer: Any) -> R:
+        """Convert the message of an answer."""
         result: R = await self._read(call.result, answer)
         return result
 
     async def _read(self, kind: object, value: Any) -> Any:
         match kind:
-            case "scalar" | "tenant":
+            case "scalar" | "tenant" | "iso_time" | "field_name":
                 return value
             case Shape():
                 return kind.kind(**{one.name: await self._field(value, one) for one in kind.fields})

@@ -19,7 +19,7 @@ else:
 
 T = TypeVar("T")
 
-_logger = logging.getLogger("millrace.job")
+job_logger = logging.getLogger("millrace.job")
 
 
 class Overridable(Generic[T]):
@@ -36,7 +36,7 @@ class JobLog(_Adapter):
     """The level of the program's own log does not decide what the job's log gets."""
 
     def __init__(self, fields: dict[str, object], send: Callable[[int, str], None] | None) -> None:
-        super().__init__(_logger, fields)
+        super().__init__(job_logger, fields)
         self._fields, self._send = fields, send
 
     def log(self, level: int, msg: object, *args: object, **kwargs: Any) -> None:

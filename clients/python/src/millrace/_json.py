@@ -18,7 +18,10 @@ if TYPE_CHECKING:
     from millrace._numbers import ReadNumber
     from millrace.codec import Codec
 
-_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
+# `_is_plain` has ruled out a value that contains itself.
+_encode = json.JSONEncoder(
+    check_circular=False, ensure_ascii=False, allow_nan=False, separators=(",", ":")
+).encode
 _SIMPLE = frozenset({str, int, bool, type(None)})
 _PATH_STEPS_MAX = 20
 """Steps of a path that an error shows."""
@@ -45,6 +48,20 @@ class _UnwritableError(Exception):
         return "".join(steps[:_PATH_STEPS_MAX]).removeprefix(".") + rest
 
 
+def at_place(error: Exception, place: object) -> Exception:
+    """Add a key or an index to the path of a value that cannot be written."""
+    found = error if isinstance(error, _UnwritableError) else _UnwritableError(error)
+    is_name = isinstance(place, str) and place.isidentifier()
+    found.steps.append(f".{place}" if is_name else f"[{place!r}]")
+    return found
+
+
+def unwritable(error: Exception) -> MillraceError:
+    """Return the refusal of such a value."""
+    place = f"at {error.path}, " if isinstance(error, _UnwritableError) else ""
+    return invalid_argument(f"Expected variables that can be written as JSON, but {place}{error}")
+
+
 def dump_variables(variables: object) -> str:
     """Write variables. Raise INVALID_ARGUMENT for what is no JSON object or has no JSON text."""
     if variables is None:
@@ -57,14 +74,16 @@ def dump_variables(variables: object) -> str:
     try:
         text = _dump(variables)
     except Exception as error:  # Mappings and models run code of their own.
-        place = f"at {error.path}, " if isinstance(error, _UnwritableError) else ""
-        raise invalid_argument(
-            f"Expected variables that can be written as JSON, but {place}{error}"
-        ) from error
+        raise unwritable(error) from error
     if not text.startswith("{"):
         raise invalid_argument(f"Expected variables that are a JSON object, but got {text[:40]}")
     # A lone surrogate has no UTF-8, but JSON can write it as an escape.
     return text if text.isascii() else text.encode(errors="backslashreplace").decode()
+
+
+def dump_value(value: object, name: str = "value") -> str:
+    """Write any value. An error has `name`, an identifier, at the start of its path."""
+    return dump_variables({name: value}).partition(":")[2][:-1]
 
 
 async def encoded(
@@ -144,10 +163,7 @@ def _dump_exactly(value: object) -> str:
                 raise ValueError(f"two keys have the same text, {name}")
             members[name] = _dump_exactly(item)
         except Exception as error:
-            unwritable = error if isinstance(error, _UnwritableError) else _UnwritableError(error)
-            is_name = isinstance(place, str) and place.isidentifier()
-            unwritable.steps.append(f".{place}" if is_name else f"[{place!r}]")
-            raise unwritable from None
+            raise at_place(error, place) from None
     if is_object:
         return "{" + ",".join(f"{name}:{text}" for name, text in members.items()) + "}"
     return "[" + ",".join(members.values()) + "]"

@@ -1,4 +1,4 @@
-"""`millrace.api`, imported at its first use: a program that only enqueues or works needs none."""
+"""`millrace.api`, imported at its first use: a program that only works on jobs needs none."""
 
 import importlib
 from typing import TYPE_CHECKING
@@ -11,8 +11,9 @@ else:
     # `importlib.util.LazyLoader` is not safe for threads before Python 3.12.3.
     class _Api:
         def __getattr__(self, name):
-            if name.startswith("_"):
+            if name.startswith("__"):
                 raise AttributeError(name)
-            return getattr(importlib.import_module("millrace.api"), name)
+            found = vars(self)[name] = getattr(importlib.import_module("millrace.api"), name)
+            return found
 
     api = _Api()

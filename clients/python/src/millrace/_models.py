@@ -10,16 +10,17 @@ from collections import abc
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
+from pathlib import PurePath
 from types import NoneType, UnionType
 from typing import Any, Literal, TypeVar, get_args, get_origin
 from uuid import UUID
 
-from millrace._json import dump_variables
+from millrace._json import dump_value
 from millrace._numbers import digits_of
+from millrace._pydantic_input import as_input, config_of, is_of_pydantic, names_of
 from millrace._time import read_duration_ms
 from millrace._values import LongFloat
-
-M = TypeVar("M")
+from millrace.errors import MillraceError
 
 _CLASSES_MAX = 1_024
 """Dataclasses whose fields are remembered."""
@@ -37,29 +38,33 @@ class MisfitError(Exception):
     """Names the places that do not fit, but not their values, which may be secret."""
 
 
-def is_model_class(kind: object) -> bool:
-    """Return whether `to_model` can make one."""
-    return isinstance(kind, type) and (_is_of_pydantic(kind) or dataclasses.is_dataclass(kind))
+def model_classes(kind: Any) -> list[Any]:
+    """Return the classes of a model, a generic one or a union of them; none for another type."""
+    members = get_args(kind) if get_origin(kind) in {typing.Union, UnionType} else (kind,)
+    classes = [get_origin(one) or one for one in members if one is not NoneType]
+    return classes if all(map(_is_model_class, classes)) else []
 
 
-def to_model(kind: type[M], variables: abc.Mapping[str, Any]) -> M:
-    """Check and convert variables. Raise MisfitError."""
+def _is_model_class(kind: object) -> bool:
+    return isinstance(kind, type) and (is_of_pydantic(kind) or dataclasses.is_dataclass(kind))
+
+
+def to_model(kind: Any, variables: abc.Mapping[str, Any]) -> object:
+    """Check and convert variables. Without any, an optional model is None. Raise MisfitError."""
     # Tracing adds this variable, which a model that forbids extra ones would refuse.
     own = {name: value for name, value in variables.items() if name != "_trace"}
-    model: M = _read(kind, own, kind.__name__)
-    return model
+    if not own and NoneType in get_args(kind):
+        return None
+    return _read(kind, own, "|".join(one.__name__ for one in model_classes(kind)))
 
 
 def variables_of(kind: Any) -> set[str]:
     """Return the names of the variables that a model reads."""
-    if dataclasses.is_dataclass(kind):
-        return {field.name for field in dataclasses.fields(kind)}
-    aliases = (field.validation_alias for field in kind.model_fields.values())
-    return {*kind.model_fields, *(alias for alias in aliases if isinstance(alias, str))}
-
-
-def _is_of_pydantic(kind: object) -> bool:
-    return hasattr(kind, "__pydantic_validator__")
+    return {
+        name
+        for one in model_classes(kind)
+        for name in (names_of(one) if is_of_pydantic(one) else one.__dataclass_fields__)
+    }
 
 
 def _read(kind: Any, value: Any, path: str) -> Any:
@@ -71,11 +76,13 @@ def _read(kind: Any, value: Any, path: str) -> Any:
         return _read(named, value, path)
     if origin in {typing.Union, UnionType}:
         return _read_union(arguments, value, path)
-    if _is_of_pydantic(origin):
-        return _validate(origin, value, path)
+    if origin is typing.Final:
+        return _read(arguments[0] if arguments else Any, value, path)
+    if is_of_pydantic(origin):
+        return _validate(origin, as_input(origin, value), path)
     if isinstance(value, dict):
         if dataclasses.is_dataclass(origin):
-            return _read_dataclass(origin, value, path)
+            return _read_dataclass(origin, arguments, value, path)
         if origin in {dict, abc.Mapping, abc.MutableMapping} or typing.is_typeddict(origin):
             return _read_mapping(kind, value, path)
     if isinstance(value, list) and origin in _COLLECTIONS:
@@ -110,8 +117,8 @@ def _read_scalar(kind: Any, value: Any) -> object:
     if isinstance(value, str):
         if kind in {datetime, date, time}:
             return kind.fromisoformat(value.replace("Z", "+00:00"))  # Python 3.10 reads no Z.
-        if kind is UUID:
-            return UUID(value)
+        if issubclass(kind, UUID | PurePath):
+            return kind(value)
         if kind is timedelta and (ms := read_duration_ms(value.removeprefix("-"))) is not None:
             return timedelta(milliseconds=-ms if value.startswith("-") else ms)
     raise TypeError
@@ -122,7 +129,7 @@ def _read_union(kinds: tuple[Any, ...], value: object, path: str) -> object:
         return value
 
     def dropped(kind: Any) -> int:
-        is_model = is_model_class(kind)
+        is_model = bool(model_classes(kind))
         return len(value.keys() - variables_of(kind)) if isinstance(value, dict) and is_model else 0
 
     problems = []
@@ -159,10 +166,32 @@ def _hints(kind: type) -> dict[str, Any]:
         raise MisfitError(f"in {kind.__name__}, {error}: import it at run time") from None
 
 
-def _read_dataclass(kind: Any, value: dict[str, Any], path: str) -> object:
+def _bound(hint: Any, types: dict[object, object]) -> Any:
+    """Return the type of a field, with the type arguments of its dataclass."""
+    hint = hint.type if isinstance(hint, dataclasses.InitVar) else hint
+    if isinstance(hint, TypeVar):
+        return types.get(hint, Any)
+    free = getattr(hint, "__parameters__", ()) if get_origin(hint) else ()
+    return hint[tuple(types.get(one, Any) for one in free)] if free else hint
+
+
+def _read_dataclass(
+    kind: Any, arguments: tuple[Any, ...], value: dict[str, Any], path: str
+) -> object:
     hints = _hints(kind)
-    names = [one.name for one in dataclasses.fields(kind) if one.init and one.name in value]
-    given = {name: _read(hints[name], value[name], f"{path}.{name}") for name in names}
+    types = dict(zip(getattr(kind, "__parameters__", ()), arguments, strict=False))
+    for base in getattr(kind, "__orig_bases__", ()):
+        free = getattr(get_origin(base), "__parameters__", ())
+        types = (
+            dict(zip(free, get_args(_bound(base, types)), strict=False)) | types if free else types
+        )
+    names = [one.name for one in dataclasses.fields(kind) if one.init]
+    names += [name for name, hint in hints.items() if isinstance(hint, dataclasses.InitVar)]
+    given = {
+        name: _read(_bound(hints[name], types), value[name], f"{path}.{name}")
+        for name in names
+        if name in value
+    }
     try:
         return kind(**given)
     except (TypeError, ValueError) as error:  # A field is missing, or `__post_init__` refuses.
@@ -172,18 +201,26 @@ def _read_dataclass(kind: Any, value: dict[str, Any], path: str) -> object:
 def _validate(kind: Any, value: object, path: str) -> object:
     from pydantic import ValidationError  # noqa: PLC0415 - only its users have it
 
-    validator = kind.__pydantic_validator__
-    try:
-        # A strict model takes the text of a date only from JSON.
-        if getattr(kind, "model_config", {}).get("strict") and isinstance(value, dict):
-            model = validator.validate_json(dump_variables(value))
-            if not _has_long_number(value):
-                return model
-            # The types fit, but Pydantic's JSON parser has rounded the number to a float.
-            return validator.validate_python(_with_digits(value), strict=False)
-        return validator.validate_python(_with_digits(value))
-    except ValidationError as error:
-        found = error.errors()[:_PROBLEMS_MAX]
+    def from_json() -> object:
+        model = kind.__pydantic_validator__.validate_json(dump_value(value))
+        # The types fit, but Pydantic's JSON parser has rounded a long number to a float.
+        return from_python(strict=False) if _has_long_number(value) else model
+
+    def from_python(strict: bool | None = None) -> object:
+        return kind.__pydantic_validator__.validate_python(_with_digits(value), strict=strict)
+
+    # A strict part takes the text of a date only from JSON, and JSON has no bytes.
+    ways: list[abc.Callable[[], object]] = [from_python, from_json]
+    refusals = []
+    for way in reversed(ways) if config_of(kind).get("strict") else ways:
+        try:
+            return way()
+        except MillraceError:
+            if way is from_python:
+                raise
+        except ValidationError as error:
+            refusals.append(error.errors())
+    found = min(refusals, key=len)[:_PROBLEMS_MAX]
     problems = (f"{'.'.join([path, *map(str, one['loc'])])}: {one['msg']}" for one in found)
     raise MisfitError("; ".join(problems))
 

@@ -50,6 +50,11 @@ def optional_ms(name: str, duration: Duration | None) -> int | None:
     return None if duration is None else checked_ms(name, duration)
 
 
+def checked_delta(name: str, duration: Duration | None) -> timedelta | None:
+    """Do the same for `millrace.api`."""
+    return None if duration is None else timedelta(milliseconds=checked_ms(name, duration))
+
+
 def backoff_ms(backoff: tuple[Duration, Duration]) -> tuple[int, int]:
     """Return the first and the longest wait in milliseconds. Raise INVALID_ARGUMENT."""
     if isinstance(backoff, tuple | list) and len(backoff) == 2:

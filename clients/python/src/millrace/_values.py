@@ -11,6 +11,7 @@ from collections.abc import Mapping, Set
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
+from pathlib import PurePath
 from typing import Any, ClassVar, Protocol, TypeAlias
 from uuid import UUID
 
@@ -53,12 +54,13 @@ def is_record(value: object) -> bool:
     return isinstance(value, Mapping) or _is_model(value) or _is_dataclass(value)
 
 
-def is_single_value(value: Any) -> bool:
-    """Return whether a value needs a name to be a variable, as does the `RootModel` of a list."""
-    if getattr(type(value), "__pydantic_root_model__", False):
+def as_variables(result: Any) -> Any:
+    """Give the name `value` to a result that is no object, such as the `RootModel` of a list."""
+    is_object = result is None or is_record(result)
+    if getattr(type(result), "__pydantic_root_model__", False):
         with contextlib.suppress(Exception):  # Writing the model reports that.
-            return not isinstance(value.model_dump(mode="json"), dict)
-    return not is_record(value)
+            is_object = isinstance(result.model_dump(mode="json"), dict)
+    return result if is_object else {"value": result}
 
 
 def to_plain(value: Any) -> object:
@@ -69,7 +71,7 @@ def to_plain(value: Any) -> object:
         return _iso_duration(value)
     if isinstance(value, Enum):
         return value.value
-    if isinstance(value, UUID):
+    if isinstance(value, UUID | PurePath):
         return str(value)
     if _is_model(value):
         return _with_originals(

@@ -548,9 +548,9 @@ class JobResultCorrections:
     """New attributes of a user task: an absent one stays, an empty one is cleared. Since 8.7."""
 
     assignee: str | None = None
-    due_date: str | None = None
+    due_date: datetime | str | None = None
     """ISO 8601 date and time."""
-    follow_up_date: str | None = None
+    follow_up_date: datetime | str | None = None
     """ISO 8601 date and time."""
     candidate_users: StringList | None = None
     candidate_groups: StringList | None = None
@@ -6140,8 +6140,8 @@ _STRING_LIST = Shape(
 _JOB_RESULT_CORRECTIONS = Shape(
     JobResultCorrections,
     Field("assignee", "assignee", "scalar", "optional"),
-    Field("due_date", "dueDate", "scalar", "optional"),
-    Field("follow_up_date", "followUpDate", "scalar", "optional"),
+    Field("due_date", "dueDate", "iso_time", "optional"),
+    Field("follow_up_date", "followUpDate", "iso_time", "optional"),
     Field("candidate_users", "candidateUsers", _STRING_LIST, "optional"),
     Field("candidate_groups", "candidateGroups", _STRING_LIST, "optional"),
     Field("priority", "priority", "scalar", "optional"),
@@ -6483,7 +6483,7 @@ _BATCH_OPERATION_FILTER = Shape(
 )
 _SORT_FIELD = Shape(
     SortField,
-    Field("field", "field", "scalar", "required"),
+    Field("field", "field", "field_name", "required"),
     Field("descending", "descending", "scalar", "plain"),
 )
 _SEARCH_BATCH_OPERATIONS_RESPONSE = Shape(

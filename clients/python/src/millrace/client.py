@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Any
 from millrace._caller import Caller
 from millrace._connection import Connection, Method
 from millrace._contract.gateway import gateway_pb2 as pb
-from millrace._json import dump_variables, encoded
 from millrace._lazy import api
 from millrace._names import names
 from millrace._program import reader_for
 from millrace._suspensions import SuspensionCommands
 from millrace._time import Duration, milliseconds, seconds
+from millrace._values import as_variables
 from millrace.errors import invalid_argument
 from millrace.jobs import JobCommands
 from millrace.limits import LimitCommands
@@ -291,17 +291,16 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         It is kept for `time_to_live`. Until then, a second message with the same `message_id` is
         refused with ALREADY_EXISTS; so with both, the command is safe to repeat.
         """
-        request = pb.PublishMessageRequest(
-            name=name,
-            correlationKey=correlation_key,
-            timeToLive=milliseconds(time_to_live),
-            messageId=message_id,
-            variables=await self._text(variables, tenant_id, name, correlation_key, message_id),
-            tenantId=self._tenant(tenant_id),
-        )
         # The contract cannot say that only some requests are safe to repeat.
-        is_kept = message_id != "" and request.timeToLive > 0
-        answer = await self._connection.call(_PUBLISH, request, is_idempotent=is_kept)
+        is_kept = bool(message_id) and milliseconds(time_to_live) > 0
+        answer = await self._caller.api_with(is_idempotent=is_kept).publish_message(
+            name,
+            correlation_key=correlation_key,
+            time_to_live=time_to_live,
+            message_id=message_id,
+            variables=variables,
+            tenant_id=tenant_id,
+        )
         return answer.key
 
     async def broadcast_signal(
@@ -343,9 +342,12 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         """Set how often a job can still be tried. An incident must be resolved afterwards."""
         await self._caller.api.update_job_retries(job_key, retries)
 
-    async def complete_job(self, job_key: int, variables: Record | None = None) -> None:
-        """Complete a job that a handler has left to another program."""
-        await self._caller.api.complete_job(job_key, variables=variables)
+    async def complete_job(self, job_key: int, variables: object = None) -> None:
+        """Complete a job that a handler has left to another program.
+
+        A result that is no object becomes the variable `value`, as that of an enqueued job does.
+        """
+        await self._caller.api.complete_job(job_key, variables=as_variables(variables))
 
     async def fail_job(
         self,
@@ -379,13 +381,6 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
 
     def _tenant(self, tenant_id: str | None) -> str:
         return self._connection.settings.tenant_id if tenant_id is None else tenant_id
-
-    async def _text(
-        self, variables: Record | None, tenant_id: str | None = None, *keys: object
-    ) -> str:
-        return dump_variables(
-            await encoded(variables, self._codec, self._connection, tenant_id, *keys)
-        )
 
 
 def _started(
@@ -421,8 +416,5 @@ def _deployed(one: api.Deployment) -> DeployedResource:
 
 SET_VARIABLES = Method(
     pb, "Gateway", "SetVariables", pb.SetVariablesRequest, pb.SetVariablesResponse
-)
-_PUBLISH = Method(
-    pb, "Gateway", "PublishMessage", pb.PublishMessageRequest, pb.PublishMessageResponse
 )
 COMPLETE_JOB = Method(pb, "Gateway", "CompleteJob", pb.CompleteJobRequest, pb.CompleteJobResponse)

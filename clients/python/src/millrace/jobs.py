@@ -5,24 +5,22 @@ from __future__ import annotations
 import time
 import uuid
 from dataclasses import dataclass, field, fields, replace
+from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar, get_args, overload
 
-from millrace._connection import Connection, Method
+from millrace._caller import Caller, filled
 from millrace._contract.millrace.v1 import jobs_pb2 as pb
-from millrace._json import decoded, dump_variables, encoded
-from millrace._names import names
-from millrace._time import Duration, backoff_ms, checked_ms, epoch_ms, optional_ms
+from millrace._lazy import api
+from millrace._single_results import as_declared, noting_result_type, typed_like
+from millrace._time import Duration, backoff_ms, checked_delta, checked_ms, epoch_ms
 from millrace.errors import Incident, MillraceError, code_name, from_status, invalid_argument
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
-    from datetime import datetime
 
     from typing_extensions import Unpack
 
-    from millrace._numbers import ReadNumber
     from millrace._values import Record
-    from millrace.codec import Codec
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -76,6 +74,7 @@ class JobOptions:
     """The runs of a queue, of any job type, share a limit and a suspension."""
 
 
+@noting_result_type
 @dataclass(frozen=True)
 class JobDefinition(JobOptions, Generic[In, Out]):
     """A job type with the types of its input and result, and with defaults for its options.
@@ -83,7 +82,8 @@ class JobDefinition(JobOptions, Generic[In, Out]):
         send_mail = JobDefinition[Mail, Receipt]("send-mail", attempts=8)
 
     It has no handler, so producers and workers can share it. The types, usually `TypedDict`s, are
-    for type checkers.
+    for type checkers. With a result type such as `int` or `list[str]`, callers get the value
+    itself in place of `{"value": ...}`.
     """
 
     type: str
@@ -139,9 +139,7 @@ class JobRun(Generic[Out]):
 class JobCommands:
     """The part of `Client` for enqueued jobs. Only Millrace has them, from feature level 3."""
 
-    _connection: Connection
-    _read_number: ReadNumber
-    _codec: Codec | None = None
+    _caller: Caller
 
     @overload
     async def enqueue(
@@ -160,16 +158,18 @@ class JobCommands:
         nothing. After an unknown outcome the call is repeated, and starts no second run. Raises
         INVALID_ARGUMENT, or FAILED_PRECONDITION at the limit of types or ids.
         """
-        new = await self._encoded(NewJob(job, variables, **options))
-        return await self._enqueue_one(self._request_of(new))
+        request = await self._message_of(NewJob(job, variables, **options))
+        return typed_like(job, await self._enqueue_one(request))
 
     async def enqueue_all(self, jobs: Iterable[NewJob]) -> list[JobRun[Any] | MillraceError]:
         """Enqueue any number of jobs. Return a run or an error for each, in their order."""
         results: dict[int, JobRun[Any] | MillraceError] = {}
         valid: dict[int, pb.EnqueueJobRequest] = {}
+        definitions: dict[int, object] = {}
         for index, job in enumerate(jobs):
             try:
-                valid[index] = self._request_of(await self._encoded(job))
+                valid[index] = await self._message_of(job)
+                definitions[index] = job.job
             except MillraceError as error:
                 results[index] = error
         unsent: MillraceError | None = None
@@ -183,7 +183,7 @@ class JobCommands:
             if len(errors) == len(runs):  # Each further call would take as long to fail.
                 reason = f"The job was not sent, because those before it failed: {errors[0].reason}"
                 unsent = MillraceError(errors[0].code, reason, retryable=True, not_written=True)
-        return [results[index] for index in range(len(results))]
+        return [typed_like(definitions.get(at), results[at]) for at in range(len(results))]
 
     @overload
     async def result(self, run: JobRun[Out], *, timeout: Duration = 60.0) -> Out: ...
@@ -201,27 +201,26 @@ class JobCommands:
         key = run.key if isinstance(run, JobRun) else run
         limit = checked_ms("timeout", timeout) / 1_000
         until = time.monotonic() + limit
-        request = pb.GetResultRequest(process_instance_key=key, accepts_failed=True)
+        caller, call = self._caller, api._CALL_GET_RESULT
+        request = await caller.request(call, process_instance_key=key, accepts_failed=True)
 
         def renew(_: object = None) -> None:
             request.wait_ms = round(max(0, min(_WAIT_MAX, until - time.monotonic())) * 1_000)
 
         renew()
         while True:
-            answer = await self._connection.call(
-                _RESULT, request, is_idempotent=True, wait=request.wait_ms / 1_000, failed=renew
-            )
-            if answer.state == pb.RESULT_STATE_COMPLETED:
-                return await decoded(answer.result, self._read_number, self._codec)
+            answer = await caller.read(call, await caller.send(call, request, failed=renew))
+            if answer.state == "completed":
+                return as_declared(run, answer.result)
             expected = f"Expected a result of instance {key}"
-            if answer.HasField("incident"):
+            if answer.incident is not None:
                 raise _incident_error(expected, answer.incident)
-            if answer.state == pb.RESULT_STATE_FAILED:
+            if answer.state == "failed":
                 reason = f"{expected}, but it has failed: {answer.failure}"
                 error = MillraceError("FAILED_PRECONDITION", reason)
                 error.failure_message = answer.failure
                 raise error
-            if answer.state == pb.RESULT_STATE_CANCELED:
+            if answer.state == "canceled":
                 raise MillraceError("ABORTED", f"{expected}, but it was cancelled")
             request.process_instance_key = answer.process_instance_key
             renew()
@@ -230,37 +229,8 @@ class JobCommands:
                 reason = f"{expected} within {limit} s, but it still runs: {cure}"
                 raise MillraceError("DEADLINE_EXCEEDED", reason, retryable=True)
 
-    async def _encoded(self, new: NewJob) -> NewJob:
-        if self._codec is None or not isinstance(new, NewJob):
-            return new
-        tenant_id = definition_of(new.job, new).tenant_id
-        variables = await encoded(
-            new.variables, self._codec, self._connection, tenant_id, *keys_of(new)
-        )
-        return replace(new, variables=variables)
-
-    def _request_of(self, new: NewJob) -> pb.EnqueueJobRequest:
-        if not isinstance(new, NewJob):
-            raise invalid_argument(f"Expected a NewJob, but got {type(new).__name__}")
-        job = definition_of(new.job, new)
-        if new.id is not None and (not isinstance(new.id, str) or not new.id):
-            raise invalid_argument(f"Expected an id that is a text and not empty: {new.id!r}")
-        tenant_id = self._connection.settings.tenant_id if job.tenant_id is None else job.tenant_id
-        try:
-            return pb.EnqueueJobRequest(
-                type=job.type,
-                variables=dump_variables(new.variables),
-                tenant_id=tenant_id,
-                id=new.id,
-                keep_id_ms=optional_ms("keep_id", job.keep_id),
-                delay_ms=checked_ms("delay", job.delay or 0),
-                debounce_ms=checked_ms("debounce", job.debounce or 0),
-                options=options_to_wire(job),
-                **_of_level_4(new, job),
-            )
-        except (TypeError, ValueError) as error:
-            reason = f"Expected a type, an id, a tenant and tags that are valid texts, but {error}"
-            raise invalid_argument(reason) from error
+    async def _message_of(self, new: NewJob) -> Any:
+        return await self._caller.request(api._CALL_ENQUEUE_JOB, **vars(request_of(new)))
 
     async def _enqueue_one(
         self, request: pb.EnqueueJobRequest, *, is_unwritten: bool = True
@@ -270,11 +240,11 @@ class JobCommands:
             nonlocal is_unwritten
             is_unwritten = is_unwritten and (error is None or _is_unwritten(error))
             if is_unwritten:
-                request.request_id, request.request_part = str(uuid.uuid4()), _first_part(request)
+                request.request_id, request.request_part = str(uuid.uuid4()), first_part(request)
 
         renew()
         try:
-            answer = await self._connection.call(_ONE, request, is_idempotent=True, failed=renew)
+            answer = await self._caller.send(api._CALL_ENQUEUE_JOB, request, failed=renew)
         except MillraceError as error:
             raise _final(error, request, is_unwritten=is_unwritten) from error.__cause__
         return JobRun(answer.process_instance_key, answer.repeated)
@@ -284,12 +254,12 @@ class JobCommands:
     ) -> list[JobRun[Any] | MillraceError]:
         request_id = str(uuid.uuid4())
         for part, item in enumerate(items):
-            item.request_id, item.request_part = request_id, _first_part(item) + part
+            item.request_id, item.request_part = request_id, first_part(item) + part
         failures: list[MillraceError] = []
         request = pb.EnqueueJobsRequest(items=items)
         try:
-            answer = await self._connection.call(
-                _MANY, request, is_idempotent=True, failed=failures.append
+            answer = await self._caller.send(
+                api._CALL_ENQUEUE_JOBS, request, failed=failures.append
             )
         except MillraceError as error:
             is_unwritten = all(map(_is_unwritten, failures))
@@ -322,7 +292,7 @@ def definition_of(job: str | JobDefinition[Any, Any], own: JobOptions) -> JobDef
     return JobDefinition(job, **chosen) if isinstance(job, str) else replace(job, **chosen)
 
 
-def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
+def options_of(job: JobOptions) -> api.JobOptions | None:
     """Return how a job is tried; None if all has its default. Raise INVALID_ARGUMENT."""
     check_word("on_exhausted", OnExhausted, job.on_exhausted)
     fails: Any = job.on_exhausted == "fail" or None
@@ -336,16 +306,26 @@ def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
         if number is not None and (not isinstance(number, int) or not least <= number < 2**31):
             expected = f"Expected {name} to be a whole number from {least} to {2**31 - 1}"
             raise invalid_argument(f"{expected}, but got {number!r}")
-    first, last = (None, None) if job.backoff is None else backoff_ms(job.backoff)
-    return pb.JobOptions(
-        attempts=job.attempts,
-        priority=job.priority,
-        backoff_from_ms=first,
-        backoff_to_ms=last,
-        fail_when_exhausted=fails,
-        keep_completed_ms=optional_ms("keep_completed", job.keep_completed),
-        keep_failed_ms=optional_ms("keep_failed", job.keep_failed),
+    first, last = (
+        (None, None)
+        if job.backoff is None
+        else (timedelta(milliseconds=ms) for ms in backoff_ms(job.backoff))
     )
+    return api.JobOptions(
+        attempts=job.attempts,
+        priority=job.priority or 0,
+        backoff_from=first,
+        backoff_to=last,
+        fail_when_exhausted=fails,
+        keep_completed=checked_delta("keep_completed", job.keep_completed),
+        keep_failed=checked_delta("keep_failed", job.keep_failed),
+    )
+
+
+def options_to_wire(job: JobOptions) -> pb.JobOptions | None:
+    """Return the same as a message."""
+    options = options_of(job)
+    return None if options is None else filled(pb.JobOptions(), api._JOB_OPTIONS, options)
 
 
 def keys_of(new: NewJob) -> tuple[object, ...]:
@@ -353,18 +333,32 @@ def keys_of(new: NewJob) -> tuple[object, ...]:
     return new.id, new.sequence, *([new.tags] if isinstance(new.tags, str) else new.tags or ())
 
 
-def _of_level_4(new: NewJob, job: JobOptions) -> dict[str, Any]:
+def request_of(new: NewJob) -> api.EnqueueJobRequest:
+    """Return a job with the options of its definition. Raise INVALID_ARGUMENT."""
+    if not isinstance(new, NewJob):
+        raise invalid_argument(f"Expected a NewJob, but got {type(new).__name__}")
+    job = definition_of(new.job, new)
+    if new.id is not None and (not isinstance(new.id, str) or not new.id):
+        raise invalid_argument(f"Expected an id that is a text and not empty: {new.id!r}")
     rule = new.if_exists if new.id is None else job.if_exists
     check_word("if_exists", IfExists, rule)
-    tags, longest = names("tags", new.tags), (job if job.debounce else new).max_debounce
-    return {
-        "if_exists": None if rule is None or rule == "keep" else f"IF_EXISTS_{rule.upper()}",
-        "at_ms": None if new.at is None else max(0, epoch_ms("at", new.at)),
-        "tags": pb.RunTags(values=tags) if tags else None,
-        "sequence": new.sequence,
-        "debounce_max_ms": optional_ms("max_debounce", longest),
-        "queue": job.queue,
-    }
+    is_ancient = new.at is not None and epoch_ms("at", new.at) < 0
+    return api.EnqueueJobRequest(
+        type=job.type,
+        variables=new.variables,
+        tenant_id=job.tenant_id,
+        id=new.id,
+        keep_id=checked_delta("keep_id", job.keep_id),
+        delay=checked_delta("delay", job.delay or None),
+        debounce=checked_delta("debounce", job.debounce or None),
+        options=options_of(job),
+        if_exists=None if rule == "keep" else rule,
+        at=datetime.fromtimestamp(0, timezone.utc) if is_ancient else new.at,
+        tags=api.RunTags(values=new.tags) if new.tags else None,
+        sequence=new.sequence,
+        debounce_max=checked_delta("max_debounce", (job if job.debounce else new).max_debounce),
+        queue=job.queue,
+    )
 
 
 def check_word(name: str, kind: object, word: str | None) -> None:
@@ -373,7 +367,8 @@ def check_word(name: str, kind: object, word: str | None) -> None:
         raise invalid_argument(f"Expected {name} to be one of {', '.join(words)}, but got {word!r}")
 
 
-def _first_part(item: pb.EnqueueJobRequest) -> int:
+def first_part(item: pb.EnqueueJobRequest) -> int:
+    """Return the request part of a job that is alone in its call."""
     own = ("if_exists", "at_ms", "tags", "sequence", "debounce_max_ms", "queue")
     ends = ("fail_when_exhausted", "keep_completed_ms", "keep_failed_ms")
     is_newer = any(map(item.HasField, own)) or any(map(item.options.HasField, ends))
@@ -424,7 +419,7 @@ def _final(
     return final
 
 
-def _incident_error(expected: str, wire: pb.ResultIncident) -> MillraceError:
+def _incident_error(expected: str, wire: api.ResultIncident) -> MillraceError:
     place = f"{wire.element_id!r} of instance {wire.process_instance_key}"
     reason = f"{expected}, but there is an incident at {place}: {wire.error_message}"
     error = MillraceError("FAILED_PRECONDITION", reason)
@@ -436,8 +431,3 @@ def _incident_error(expected: str, wire: pb.ResultIncident) -> MillraceError:
         wire.error_message,
     )
     return error
-
-
-_ONE = Method(pb, "Jobs", "EnqueueJob", pb.EnqueueJobRequest, pb.EnqueueJobResponse)
-_MANY = Method(pb, "Jobs", "EnqueueJobs", pb.EnqueueJobsRequest, pb.EnqueueJobsResponse)
-_RESULT = Method(pb, "Jobs", "GetResult", pb.GetResultRequest, pb.GetResultResponse)

@@ -18,6 +18,7 @@ import uuid
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 
 from millrace._json import dump_variables
+from millrace._names import names
 from millrace._outbox.deliver import deliver
 from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
 from millrace._outbox.stored_values import mark_stored_values
@@ -31,12 +32,13 @@ from millrace._outbox.table import (
     settle_sql,
 )
 from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
-from millrace._time import backoff_ms, checked_ms, optional_ms
+from millrace._time import backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import invalid_argument
-from millrace.jobs import JobOptions, definition_of, options_to_wire
+from millrace.jobs import IfExists, JobOptions, OnExhausted, definition_of, options_of
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable, Callable, Sequence
+    from datetime import datetime
 
     from millrace._time import Duration
     from millrace._values import Record
@@ -52,14 +54,6 @@ _LEASE_MS_MIN = 1_000
 _LEASE_MS_MAX = 60_000
 _ERROR_PAUSE = 2.0
 """Pause after an error of the database, in seconds."""
-_NOT_RELAYED = {
-    "on_exhausted": "incident",
-    "if_exists": "keep",
-    "keep_completed": None,
-    "keep_failed": None,
-    "queue": None,
-}
-"""Options of a definition that must have these defaults."""
 _log = logging.getLogger("millrace.outbox")
 
 
@@ -85,6 +79,14 @@ class Outbox(Generic[R]):
         delay: Duration | None = None,
         keep_id: Duration | None = None,
         tenant_id: str | None = None,
+        on_exhausted: OnExhausted | None = None,
+        if_exists: IfExists | None = None,
+        keep_completed: Duration | None = None,
+        keep_failed: Duration | None = None,
+        queue: str | None = None,
+        at: datetime | None = None,
+        tags: Sequence[str] = (),
+        sequence: str | None = None,
     ) -> R:
         """Enqueue a job, as `Client.enqueue` does.
 
@@ -97,18 +99,18 @@ class Outbox(Generic[R]):
             priority=priority,
             delay=delay,
             keep_id=keep_id,
+            on_exhausted=on_exhausted,
+            if_exists=if_exists,
+            keep_completed=keep_completed,
+            keep_failed=keep_failed,
+            queue=queue,
             tenant_id=tenant_id,
         )
         one = definition_of(job, own)
         if one.debounce is not None:
             raise invalid_argument("Expected a job without a debounce, because its id is not kept")
-        for name, default in _NOT_RELAYED.items():
-            if getattr(one, name) not in {None, default}:
-                raise invalid_argument(
-                    f"Expected a job without {name}, which the outbox of Python cannot pass on. "
-                    "Name the job by its type, or use Client.enqueue"
-                )
-        options_to_wire(one)  # Refuses wrong numbers while the caller can still roll back.
+        options_of(one)  # Refuses wrong numbers while the caller can still roll back.
+        rule = if_exists if id is None else one.if_exists
         first, last = (None, None) if one.backoff is None else backoff_ms(one.backoff)
         return self._write(
             "job",
@@ -122,6 +124,15 @@ class Outbox(Generic[R]):
             backoffToMs=last,
             delayMs=optional_ms("delay", one.delay),
             keepMs=optional_ms("keep_id", one.keep_id),
+            # Defaults are left out, because an earlier relay refuses these names.
+            onExhausted=None if one.on_exhausted == "incident" else one.on_exhausted,
+            ifExists=None if rule == "keep" else rule,
+            keepCompletedMs=optional_ms("keep_completed", one.keep_completed),
+            keepFailedMs=optional_ms("keep_failed", one.keep_failed),
+            queue=one.queue,
+            atMs=None if at is None else epoch_ms("at", at),
+            tags=list(names("tags", tags)) or None,
+            sequence=sequence,
         )
 
     def create_instance(

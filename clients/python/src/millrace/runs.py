@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import uuid
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from millrace._connection import Method
-from millrace._contract.millrace.v1 import runs_pb2 as pb
 from millrace._lazy import api
 from millrace.errors import invalid_argument
-from millrace.jobs import JobOptions, JobRun, NewJob, definition_of
+from millrace.jobs import JobOptions, JobRun, NewJob, definition_of, request_of
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Sequence
@@ -18,9 +15,6 @@ if TYPE_CHECKING:
     from millrace._values import Record
     from millrace.client import Client
     from millrace.jobs import JobDefinition
-
-_SEND = Method(pb, "Runs", "SendToRun", pb.SendToRunRequest, pb.SendToRunResponse)
-_CANCEL = Method(pb, "Runs", "CancelRun", pb.CancelRunRequest, pb.CancelRunResponse)
 
 
 @dataclass(frozen=True)
@@ -51,7 +45,7 @@ class Runs:
 
     async def get(self, run: JobRun[Any] | RunId | int) -> api.Run | None:
         """Return a run with its state, input and result, or None if there is none."""
-        return (await self._client._caller.api.get_run(self._named(run))).run
+        return (await self._client._caller.api.get_run(_ref_of(run))).run
 
     def list(
         self,
@@ -78,7 +72,7 @@ class Runs:
 
         A failed one goes on behind its finished steps, or at `from_step`. Raises NOT_FOUND.
         """
-        return (await self._client._caller.api.retry_run(self._named(run), from_step=from_step)).run
+        return (await self._client._caller.api.retry_run(_ref_of(run), from_step=from_step)).run
 
     async def send(
         self,
@@ -95,41 +89,28 @@ class Runs:
         unknown outcome the call is repeated, and adds no second message; nor does a later call with
         the same `request_id`. Raises NOT_FOUND, or FAILED_PRECONDITION for a full mailbox.
         """
-        client, ref = self._client, self._ref_of(run)
-        text = await client._text(data, ref.tenant_id, name, ref.id, request_id)
-        try:
-            request = pb.SendToRunRequest(
-                ref=ref, name=name, data=text, request_id=request_id or str(uuid.uuid4())
-            )
-        except (TypeError, ValueError) as error:
-            reason = f"Expected a name and a request id that are valid texts, but {error}"
-            raise invalid_argument(reason) from error
+        ref, new = _ref_of(run), None
         if or_enqueue is not None:
             if not isinstance(run, RunId):
                 raise invalid_argument("Expected a RunId with or_enqueue, but got a run or a key")
-            new = NewJob(run.job, or_enqueue, run.id, tenant_id=ref.tenant_id)
-            request.or_enqueue.CopyFrom(client._request_of(await client._encoded(new)))
-        answer = await client._connection.call(_SEND, request, is_idempotent=True)
+            new = request_of(NewJob(run.job, or_enqueue, run.id, tenant_id=ref.tenant_id))
+        answer = await self._client._caller.api.send_to_run(
+            ref, name, data=data, request_id=request_id, or_enqueue=new
+        )
         return SentMessage(answer.key, answer.enqueued)
 
     async def cancel(self, run: JobRun[Any] | RunId | int) -> bool:
         """Cancel a run, whose steps are then undone. Return False if none was open."""
-        # A repeat could hit a later run with the id, or end this one without its undos.
-        request = pb.CancelRunRequest(ref=self._ref_of(run))
-        return (await self._client._connection.call(_CANCEL, request)).HasField("run")
+        caller, call = self._client._caller, api._CALL_CANCEL_RUN
+        # The answer is not decoded, since the keys of the run may be deleted.
+        answer = await caller.send(call, await caller.request(call, ref=_ref_of(run)))
+        return bool(answer.HasField("run"))
 
-    def _named(self, run: JobRun[Any] | RunId | int) -> api.RunRef:
-        ref = self._ref_of(run)
-        return api.RunRef(key=ref.key, type=ref.type, id=ref.id, tenant_id=ref.tenant_id)
 
-    def _ref_of(self, run: JobRun[Any] | RunId | int) -> pb.RunRef:
-        try:
-            if not isinstance(run, RunId):
-                key = run.key if isinstance(run, JobRun) else run
-                return pb.RunRef(key=key, tenant_id=self._client._tenant(None))
-            job = definition_of(run.job, JobOptions(tenant_id=run.tenant_id))
-            tenant_id = self._client._tenant(job.tenant_id)
-            return pb.RunRef(type=job.type, id=run.id, tenant_id=tenant_id)
-        except (TypeError, ValueError) as error:
-            reason = f"Expected a run, its key, or a RunId with texts, but got {run!r}"
-            raise invalid_argument(reason) from error
+def _ref_of(run: JobRun[Any] | RunId | int) -> api.RunRef:
+    if isinstance(run, RunId):
+        job = definition_of(run.job, JobOptions(tenant_id=run.tenant_id))
+        return api.RunRef(type=job.type, id=run.id, tenant_id=job.tenant_id)
+    if not isinstance(run, JobRun | int):
+        raise invalid_argument(f"Expected a run, its key, or a RunId with texts, but got {run!r}")
+    return api.RunRef(key=run.key if isinstance(run, JobRun) else run)

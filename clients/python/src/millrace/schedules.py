@@ -10,7 +10,7 @@ from millrace._caller import Caller
 from millrace._lazy import api
 from millrace._time import Duration, checked_ms, epoch_ms
 from millrace.errors import invalid_argument
-from millrace.jobs import JobDefinition, JobOptions, check_word, definition_of, options_to_wire
+from millrace.jobs import JobDefinition, JobOptions, check_word, definition_of, options_of
 
 if TYPE_CHECKING:
     from millrace._connection import Connection
@@ -162,7 +162,7 @@ class Schedules:
         check_word("missed", Missed, missed)
         settings = api.ScheduleSettings(
             job_type=definition.type,
-            job_options=_options_of(definition),
+            job_options=options_of(definition),
             queue=definition.queue,
             process_id=process or "",
             cron=cron or "",
@@ -244,22 +244,6 @@ class Schedules:
 
 def _checked(name: str, duration: Duration) -> timedelta:
     return timedelta(milliseconds=checked_ms(name, duration))
-
-
-def _options_of(job: JobOptions) -> api.JobOptions | None:
-    if options_to_wire(job) is None:  # It checks them, too.
-        return None
-    times = (*(job.backoff or (None, None)), job.keep_completed, job.keep_failed)
-    first, last, completed, failed = (None if t is None else _checked("a time", t) for t in times)
-    return api.JobOptions(
-        attempts=job.attempts,
-        priority=job.priority or 0,
-        backoff_from=first,
-        backoff_to=last,
-        fail_when_exhausted=job.on_exhausted == "fail" or None,
-        keep_completed=completed,
-        keep_failed=failed,
-    )
 
 
 def _schedule_of(

@@ -15,19 +15,21 @@ import grpc
 
 from millrace._connection import Method
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
-from millrace._contract.millrace.v1 import commands_pb2, records_pb2
+from millrace._contract.millrace.v1 import records_pb2
 from millrace._json import dump_variables
+from millrace._lazy import api
 from millrace._names import names
 from millrace._numbers import read_exactly
 from millrace._program import reader_for
 from millrace._steps.uses import Uses
 from millrace._testing.answers import Answers
+from millrace._testing.idle import until_idle
 from millrace._testing.instant import InstantDriver
 from millrace._testing.memory_run import MemoryRun
 from millrace._testing.replay_check import open_runs, problem_of
-from millrace._time import Duration, milliseconds, seconds
+from millrace._time import Duration, seconds
 from millrace.client import Client
-from millrace.errors import MillraceError, from_rpc
+from millrace.errors import from_rpc
 from millrace.job import Job
 
 if TYPE_CHECKING:
@@ -45,18 +47,9 @@ _START_MAX = 60.0
 _STOP_MAX = 10.0
 """Longest time until the broker has stopped, in seconds."""
 
-_IDLE_WAIT_MAX = 3.0
-"""Longest wait of a plain `advance` for idle workers, in seconds."""
 _ADVANCE_MAX = 600.0
 """Longest time of all waits of one `advance`, in seconds."""
 
-_ADVANCE = Method(
-    commands_pb2,
-    "Commands",
-    "AdvanceClock",
-    commands_pb2.AdvanceClockRequest,
-    commands_pb2.AdvanceClockResponse,
-)
 _FOLLOW = Method(
     records_pb2, "Records", "Follow", records_pb2.FollowRequest, records_pb2.FollowResponse
 )
@@ -232,17 +225,16 @@ class TestBroker:
         await self._stop()
 
     async def advance(self, duration: Duration) -> None:
-        """Wait up to 3 s until the workers are idle, then move the clock forward in one jump.
+        """Move the clock forward in one jump. Before and after it, wait until workers are idle.
 
-        Timers and retries that are due happen. For sleeps or retries in a row, see `run_for`.
+        Timers and retries that are due happen. A handler that has run for 1 s counts as blocked
+        on purpose, and is not waited for; in another program, after 3 s. For slower handlers, and
+        for sleeps or retries in a row, see `run_for`.
         """
-        try:
-            await self.run_for(0, within=_IDLE_WAIT_MAX)
-        except MillraceError as error:
-            # A test may block a handler on purpose, as to let its lease end.
-            if error.code != "FAILED_PRECONDITION":
-                raise
+        was_idle = await until_idle(self, may_connect=True)
         await self.client.api.advance_clock(duration)
+        if was_idle:
+            await until_idle(self, may_connect=False)
 
     async def run_for(
         self,
@@ -263,17 +255,13 @@ class TestBroker:
             ignored: job types that may stay busy, such as paused ones.
 
         """
-        idle = commands_pb2.IdleWait(
-            timeout_ms=milliseconds(within),
+        idle = api.IdleWait(
+            timeout=within,
             awaited_job_types=names("awaited", awaited),
             ignored_job_types=names("ignored", ignored),
         )
-        request = commands_pb2.AdvanceClockRequest(
-            duration_ms=milliseconds(duration), when_idle=idle
-        )
-        await self.client._connection.call(
-            _ADVANCE, request, deadline=_ADVANCE_MAX, is_repeated=False
-        )
+        calls = self.client._caller.api_with(deadline=_ADVANCE_MAX, is_repeated=False)
+        await calls.advance_clock(duration, when_idle=idle)
 
     async def pin(self, time: datetime) -> None:
         """Stop the clock at a time. `advance` still moves it."""

@@ -18,6 +18,17 @@ const ZEROS: Readonly<Record<string, string>> = {
   'dict[str, Any]': 'dataclasses.field(default_factory=dict)',
 };
 
+/** Texts of the wire that a caller may also give as results show them: as a `datetime`, or as a name in snake_case. */
+const TEXT_FORMS: Readonly<Record<string, 'iso_time' | 'field_name'>> = {
+  due_date: 'iso_time',
+  follow_up_date: 'iso_time',
+  field: 'field_name',
+};
+
+export function textFormOf({ name, type }: Field): string | undefined {
+  return type.kind === 'scalar' && type.scalar === 'string' ? TEXT_FORMS[name] : undefined;
+}
+
 /** PEP 8 puts an underscore behind a name that is taken. */
 export function identifier(name: string): string {
   return RESERVED.has(name) ? `${name}_` : name;
@@ -59,7 +70,7 @@ export function itemType(type: FieldType, isReceived: boolean): string {
 
 /** As a parameter, or as an attribute of a message that is only sent. */
 export function parameter(field: Field): string {
-  const [name, item] = [identifier(field.name), itemType(field.type, false)];
+  const [name, item] = [identifier(field.name), textFormOf(field) === 'iso_time' ? 'datetime | str' : itemType(field.type, false)];
   if (field.isList) return `${name}: Sequence[${item}]${field.isRequired ? '' : ' = ()'}`;
   return `${name}: ${field.isRequired ? item : `${optional(item)} = None`}`;
 }

@@ -1,7 +1,7 @@
 /** The tables by which `millrace/_caller.py` converts messages and makes calls. */
 import type { Call, Enum, Field, FieldType, Message, Model, WireName } from '../../model.ts';
 import { snake } from '../../text.ts';
-import { identifier, indented, mayBeAbsent } from './fields.ts';
+import { identifier, indented, mayBeAbsent, textFormOf } from './fields.ts';
 
 export function constantOf({ name }: Message | Enum): string {
   return `_${snake(name).toUpperCase()}`;
@@ -54,7 +54,8 @@ function classOf({ wire }: Message): string {
 }
 
 function fieldEntry(field: Field): string {
-  const kind = field.isTenant ? '"tenant"' : kindOf(field.type);
+  const special = field.isTenant ? 'tenant' : textFormOf(field);
+  const kind = special ? `"${special}"` : kindOf(field.type);
   return `Field("${identifier(field.name)}", "${field.wireName}", ${kind}, "${formOf(field)}"${field.defaultNumber ? `, ${field.defaultNumber}` : ''}),`;
 }
 

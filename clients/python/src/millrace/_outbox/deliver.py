@@ -7,29 +7,27 @@ import re
 import time
 from typing import TYPE_CHECKING, Any, TypedDict
 
-from millrace._connection import Method
 from millrace._contract.gateway import gateway_pb2 as pb
 from millrace._contract.millrace.v1 import commands_pb2 as own
 from millrace._contract.millrace.v1 import jobs_pb2 as jobs
-from millrace._outbox.history import MARGIN_MS, InDoubtError, is_in_history
+from millrace._lazy import api
+from millrace._outbox.history import (
+    MARGIN_MS,
+    InDoubtError,
+    has_started_instance,
+    has_started_run,
+    tag_of,
+)
 from millrace._outbox.row_variables import encoded_variables
-from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options
-from millrace.client import _PUBLISH
+from millrace._outbox.table import KEEP_MS_DEFAULT, checked_options, is_known_by_tag
 from millrace.errors import MillraceError
-from millrace.jobs import _ONE as _ENQUEUE
+from millrace.jobs import first_part
 
 if TYPE_CHECKING:
+    from millrace._caller import Call
     from millrace._connection import Connection
     from millrace._outbox.table import Row
     from millrace.codec import Codec
-
-_CREATE_ONCE = Method(
-    own,
-    "Commands",
-    "CreateProcessInstance",
-    own.CreateProcessInstanceRequest,
-    own.CreateProcessInstanceResponse,
-)
 
 _REQUEST_ID_TRUSTED_MS = 300_000
 """Half of the time for which the broker remembers a request id. Then the history is asked too."""
@@ -60,12 +58,17 @@ async def deliver(
 ) -> Failure | None:
     """Return None when the row has taken effect. Nothing is sent after `until`, a `time.time`."""
     try:
+        options = checked_options(row.kind, json.loads(row.options))
+        if row.unsure_ms is not None and is_known_by_tag(options):
+            return await _clarify(connection, row, options, until)
         if codec is not None:
             row = row._replace(variables=await encoded_variables(row, codec, connection))
-        method, request = await _command_of(connection, row, until)
+        call, request = await _command_of(connection, row, options, until)
         if request is not None:
             # The relay repeats by itself, so that an error tells about one attempt.
-            await connection.call(method, request, deadline=_time_left(until), is_repeated=False)
+            await connection.call(
+                call.method, request, deadline=_time_left(until), is_repeated=False
+            )
     except MillraceError as error:
         if error.code == "ALREADY_EXISTS" and row.kind == "message":
             return None
@@ -75,32 +78,42 @@ async def deliver(
     return None
 
 
+async def _clarify(
+    connection: Connection, row: Row, options: dict[str, Any], until: float
+) -> Failure | None:
+    """Make a row sure again before it is sent, since the broker would not recognize a repeat."""
+    if await has_started_run(connection, row, options, _time_left(until)):
+        return None
+    error = RuntimeError("An earlier try has had no effect, so the row is sent again")
+    return {**_failure_of(row, error), "is_unwritten": True, "wait_ms": 0}
+
+
 async def _command_of(
-    connection: Connection, row: Row, until: float
-) -> tuple[Method[Any, Any], Any]:
-    """Return the method and its request; no request if the row has taken effect."""
-    options = checked_options(row.kind, json.loads(row.options))
+    connection: Connection, row: Row, options: dict[str, Any], until: float
+) -> tuple[Call[Any], Any]:
+    """Return the call and its request; no request if the row has taken effect."""
     tenant_id = options.get("tenantId", connection.settings.tenant_id)
     id, keep_ms = options.get("id", row.id), options.get("keepMs", KEEP_MS_DEFAULT)
     unsure_ms = row.unsure_ms or 0
     if row.kind == "instance":
-        tag = f"outbox:{row.id}"
         is_old = unsure_ms > _REQUEST_ID_TRUSTED_MS
-        if is_old and await is_in_history(connection, row, tag, _time_left(until)):
-            return _CREATE_ONCE, None
+        if is_old and await has_started_instance(connection, row, _time_left(until)):
+            return api._CALL_CREATE_PROCESS_INSTANCE_ONCE, None
         instance = pb.CreateProcessInstanceRequest(
             bpmnProcessId=row.name,
             version=options.get("version", -1),
             variables=row.variables,
             tenantId=tenant_id,
             businessId=options.get("businessId"),
-            tags=[tag],
+            tags=[tag_of(row)],
         )
-        return _CREATE_ONCE, own.CreateProcessInstanceRequest(instance=instance, request_id=row.id)
+        return api._CALL_CREATE_PROCESS_INSTANCE_ONCE, own.CreateProcessInstanceRequest(
+            instance=instance, request_id=row.id
+        )
     if unsure_ms > keep_ms - MARGIN_MS:
         raise InDoubtError("the broker may have forgotten its id")
     if row.kind == "message":
-        return _PUBLISH, pb.PublishMessageRequest(
+        return api._CALL_PUBLISH_MESSAGE, pb.PublishMessageRequest(
             name=row.name,
             correlationKey=options.get("correlationKey"),
             timeToLive=keep_ms,
@@ -108,20 +121,33 @@ async def _command_of(
             variables=row.variables,
             tenantId=tenant_id,
         )
-    return _ENQUEUE, jobs.EnqueueJobRequest(
+    has_id, rule = "sequence" not in options, options.get("ifExists", "keep")
+    tags = options.get("tags", []) + ([tag_of(row)] if is_known_by_tag(options) else [])
+    job = jobs.EnqueueJobRequest(
         type=row.name,
         variables=row.variables,
         tenant_id=tenant_id,
-        id=id,
-        keep_id_ms=keep_ms,
+        id=id if has_id else None,
+        keep_id_ms=keep_ms if has_id else None,
+        if_exists=None if rule == "keep" else f"IF_EXISTS_{rule.upper()}",
+        at_ms=max(0, options["atMs"]) if "atMs" in options else None,
+        tags=jobs.RunTags(values=tags) if tags else None,
+        sequence=options.get("sequence"),
+        queue=options.get("queue"),
         delay_ms=max(0, options.get("delayMs", 0) - max(0, round(row.age_ms))),
         options=jobs.JobOptions(
             attempts=options.get("attempts"),
             priority=options.get("priority"),
             backoff_from_ms=options.get("backoffFromMs"),
             backoff_to_ms=options.get("backoffToMs"),
+            keep_completed_ms=options.get("keepCompletedMs"),
+            keep_failed_ms=options.get("keepFailedMs"),
         ),
     )
+    if options.get("onExhausted") == "fail":
+        job.options.fail_when_exhausted = True
+    job.request_part = first_part(job)
+    return api._CALL_ENQUEUE_JOB, job
 
 
 def _time_left(until: float) -> float:

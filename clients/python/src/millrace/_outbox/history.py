@@ -1,4 +1,4 @@
-"""Asks the history, which only the REST API offers, whether an instance was created."""
+"""Asks the history whether an earlier try of a row has taken effect."""
 
 from __future__ import annotations
 
@@ -10,9 +10,12 @@ import urllib.request
 from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
+from millrace._caller import Caller
 from millrace._connection import Method
 from millrace._contract.millrace.v1 import admin_pb2 as pb
 from millrace._https import open_url
+from millrace._lazy import api
+from millrace._numbers import read_exactly
 
 if TYPE_CHECKING:
     from email.message import Message
@@ -36,10 +39,44 @@ class InDoubtError(Exception):
         )
 
 
-async def is_in_history(connection: Connection, row: Row, tag: str, limit: float) -> bool:
+def tag_of(row: Row) -> str:
+    """Return the tag by which the history knows what a row has started."""
+    return f"outbox:{row.id}"
+
+
+async def has_started_instance(connection: Connection, row: Row, limit: float) -> bool:
     """Return False if no try older than the margin has taken effect. Raise if that is unknown."""
     process = {"processDefinitionId": row.name}
-    wanted = {**process, "tags": [tag]}
+    return await _has_instance(connection, row, {**process, "tags": [tag_of(row)]}, process, limit)
+
+
+async def has_started_run(
+    connection: Connection, row: Row, options: dict[str, Any], limit: float
+) -> bool:
+    """Do the same for a job that was last sent when it became unsure."""
+    tenant_id, unsure_ms = (
+        options.get("tenantId", connection.settings.tenant_id),
+        row.unsure_ms or 0,
+    )
+    calls = Caller(connection, read_exactly, None, deadline=limit, is_repeated=False).api
+    wanted = api.RunFilter(types=[row.name], tags=[tag_of(row)], tenant_id=tenant_id)
+    async for _ in calls.iter_runs(filter=wanted):  # It has all that the broker has processed.
+        return True
+    if unsure_ms < MARGIN_MS:
+        raise RuntimeError("An earlier try may still take effect, so the row waits for a minute")
+    if options.get("ifExists") == "after":
+        raise InDoubtError("it may have given its input to a waiting run, which lacks its tag")
+    kept = options.keys() & {"keepCompletedMs", "keepFailedMs"}
+    if any(options[name] < unsure_ms + MARGIN_MS for name in kept):
+        raise InDoubtError("keep_completed or keep_failed may have deleted the run")
+    # Only a search of instances tells whether the history is complete.
+    process = {"name": row.name, **({"tenantId": tenant_id} if tenant_id else {})}
+    return await _has_instance(connection, row, {"businessId": row.id}, process, limit)
+
+
+async def _has_instance(
+    connection: Connection, row: Row, wanted: dict[str, Any], process: dict[str, Any], limit: float
+) -> bool:
     items, headers = await _search(connection, row, "process-instances", wanted, limit)
     if items:
         return True
@@ -56,6 +93,11 @@ async def is_in_history(connection: Connection, row: Row, tag: str, limit: float
     definitions, _ = await _search(connection, row, "process-definitions", process, limit)
     if definitions:
         return False
+    if row.kind == "job":
+        raise RuntimeError(
+            f"The history does not show the job type {row.name!r}: give the relay the permission "
+            "to read it. If it never had a run, set unsure_since to NULL"
+        )
     raise RuntimeError(
         f"The history does not show the process {row.name!r}: "
         "deploy it, and give the relay the permission to read it"

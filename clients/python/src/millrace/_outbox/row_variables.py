@@ -34,7 +34,8 @@ async def encoded_variables(row: Row, codec: Codec, connection: Connection | Non
     if (known := kept.get(key)) and time.time() < known[1]:
         return known[0]
     options = checked_options(row.kind, json.loads(row.options))
-    keys = [options.get(name) for name in ("id", "businessId", "correlationKey")]
+    keys = [options.get(name) for name in ("id", "businessId", "correlationKey", "sequence")]
+    keys += options.get("tags", [])
     keys += [row.name] if row.kind == "message" else []
     variables = with_binary_values(load_variables(row.variables))
     text = dump_variables(

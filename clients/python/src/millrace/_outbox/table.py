@@ -6,14 +6,22 @@ import re
 from typing import Any, NamedTuple
 
 from millrace.errors import invalid_argument
+from millrace.jobs import IfExists, OnExhausted, check_word
 
 TABLE = "millrace_outbox"
 KEEP_MS_DEFAULT = 24 * 3_600_000
 _KEEP_MS_MIN = 600_000
 _KEPT: dict[str, type] = {"tenantId": str, "id": str, "keepMs": int}
 _JOB_NUMBERS = ("attempts", "priority", "backoffFromMs", "backoffToMs", "delayMs")
+_RUN: dict[str, type] = {
+    **dict.fromkeys(("onExhausted", "ifExists", "sequence", "queue"), str),
+    **dict.fromkeys(("atMs", "keepCompletedMs", "keepFailedMs"), int),
+    "tags": list,
+}
+_TAGS_MAX = 10
+_NAME_LENGTHS_MAX = {"sequence": 200, "queue": 100}
 _TYPES: dict[str, dict[str, type]] = {
-    "job": _KEPT | dict.fromkeys(_JOB_NUMBERS, int),
+    "job": _KEPT | _RUN | dict.fromkeys(_JOB_NUMBERS, int),
     "instance": {"tenantId": str, "version": int, "businessId": str},
     "message": _KEPT | {"correlationKey": str},
 }
@@ -48,7 +56,33 @@ def checked_options(kind: str, options: object) -> dict[str, Any]:
     if (keep_ms := options.get("keepMs", KEEP_MS_DEFAULT)) < _KEEP_MS_MIN:
         expected = "Expected the id to be kept for at least 10 minutes, to detect a repeat"
         raise invalid_argument(f"{expected}, but got {keep_ms} ms")
+    _check_run(options)
     return options
+
+
+def is_known_by_tag(options: dict[str, Any]) -> bool:
+    """Return whether no id tells a repeat: it is freed, overridden, or excluded by a sequence."""
+    overrides: bool = options.get("ifExists", "keep") != "keep"
+    return overrides or options.get("onExhausted") == "fail" or "sequence" in options
+
+
+def _check_run(options: dict[str, Any]) -> None:
+    """Refuse what the broker would refuse only after the commit."""
+    check_word("on_exhausted", OnExhausted, options.get("onExhausted"))
+    check_word("if_exists", IfExists, options.get("ifExists"))
+    if "id" in options and "sequence" in options:
+        raise invalid_argument("Expected an id or a sequence, but got both: use a tag for the id")
+    if "id" not in options and options.get("ifExists", "keep") != "keep":
+        raise invalid_argument("Expected an id to which if_exists applies, but there is none")
+    for name, most in _NAME_LENGTHS_MAX.items():
+        pattern = rf"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]{{1,{most}}}"
+        if name in options and not re.fullmatch(pattern, options[name]):
+            raise invalid_argument(f"Expected a {name} of 1 to {most} printable characters")
+    tags, most = options.get("tags", ()), _TAGS_MAX - is_known_by_tag(options)
+    fit = (isinstance(tag, str) and re.fullmatch(r"(?a)[A-Za-z][\w:.-]{0,99}", tag) for tag in tags)
+    if len(tags) > most or not all(fit):
+        expected = f"Expected up to {most} tags: a letter, then up to 99 letters, digits and '_-:.'"
+        raise invalid_argument(f"{expected}, but got {tags!r}")
 
 
 def quoted(table: str) -> str:

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import importlib
 import inspect
+import logging
 import multiprocessing
 import os
 import pickle
@@ -15,6 +16,7 @@ import threading
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
+from millrace._job_log import job_logger
 from millrace._processes.messages import LENGTH, frame, parse, parts_of
 from millrace._worker.handlers import resolved
 from millrace._worker.parameters import parameters_of
@@ -48,6 +50,9 @@ class _RemoteLease:
     def add_line(self, level: int, text: str) -> None:
         self._send(frame("add_line", level, text))
 
+    def logged(self, fields: dict[str, object]) -> None:
+        self._send(frame("logged", fields))
+
     def uses(self, job: Job[Any]) -> NoReturn:
         raise NonRetryableError(
             f"Expected no durable steps in {job.type!r}, because it runs in a process. "
@@ -66,6 +71,26 @@ class _RemoteLease:
                 self._channel.sendall(message)
 
 
+class _WorkerLog(logging.Handler):
+    """Passes the lines of `job.log` to the worker, whose set-up of logging a child may lack."""
+
+    def __init__(self, lease: _RemoteLease) -> None:
+        super().__init__()
+        self._lease = lease
+
+    def emit(self, record: logging.LogRecord) -> None:
+        try:
+            self.format(record)  # Makes texts of the arguments and the exception.
+            fields = {**vars(record), "msg": record.message, "args": None, "exc_info": None}
+            self._lease.logged({name: _simple(value) for name, value in fields.items()})
+        except Exception:
+            self.handleError(record)
+
+
+def _simple(value: object) -> object:
+    return value if value is None or type(value) in {str, int, float, bool} else str(value)
+
+
 def serve(channel: socket.socket, pickled_handler: bytes, uses_django: bool) -> None:
     """Run jobs until the worker ends."""
     _isolate(channel)
@@ -76,8 +101,10 @@ def serve(channel: socket.socket, pickled_handler: bytes, uses_django: bool) -> 
     channel.sendall(frame("ready"))
     incoming = channel.makefile("rb")
     while length := incoming.read(LENGTH.size):
-        wire, variables, headers, attempt = parse(incoming.read(*LENGTH.unpack(length)))
+        wire, variables, headers, attempt, level = parse(incoming.read(*LENGTH.unpack(length)))
         lease = _RemoteLease(channel)
+        job_logger.handlers, job_logger.propagate = [_WorkerLog(lease)], False
+        job_logger.setLevel(max(1, level))  # 0 stands for the level of this process.
         job = Job(ActivatedJob.FromString(wire), variables, headers, lease, attempt)
         try:
             result = handler(*parameters.arguments(job))

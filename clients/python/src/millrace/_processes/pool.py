@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import multiprocessing.util
 import pickle
 import socket
@@ -10,6 +11,7 @@ import sys
 import time
 from typing import TYPE_CHECKING, Any
 
+from millrace._job_log import job_logger
 from millrace._processes.child import kill_group, serve
 from millrace._processes.messages import LENGTH, error_of, frame, parse
 from millrace._worker.attempt import attempts
@@ -70,6 +72,10 @@ class ProcessPool:
         await asyncio.gather(*(child.end() for child in idle))
 
 
+def _log(fields: dict[str, object]) -> None:
+    job_logger.handle(logging.makeLogRecord(fields))
+
+
 class _Child:
     def __init__(self, handler: bytes) -> None:
         self._socket, theirs = socket.socketpair()
@@ -98,7 +104,8 @@ class _Child:
             self._is_busy = False
 
     async def run(self, job: Job[Any]) -> Any:
-        message = frame(job._wire.SerializeToString(), job.variables, job.headers, job.attempt)
+        wire, level = job._wire.SerializeToString(), job_logger.getEffectiveLevel()
+        message = frame(wire, job.variables, job.headers, job.attempt, level)
         self._is_busy = True
         await asyncio.get_running_loop().sock_sendall(self._socket, message)
         while True:
@@ -108,7 +115,7 @@ class _Child:
                 return values[0]
             if kind == "raised":
                 raise error_of(*values)
-            call = getattr(job._lease, kind)(*values)
+            call = (_log if kind == "logged" else getattr(job._lease, kind))(*values)
             # A handler that logs without a pause must not block the event loop.
             await (call or asyncio.sleep(0))
 

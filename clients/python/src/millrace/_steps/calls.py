@@ -9,6 +9,7 @@ import zlib
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from millrace._caller import Caller
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables
 from millrace._names import names
@@ -132,13 +133,13 @@ def once(job: NewJob, step_id: str, tenant_id: str) -> NewJob:
 async def enqueue_for(held: HeldJob, job: NewJob) -> int:
     """Enqueue with the connection and the codec of a job in hand. Return the key of the run."""
     commands = JobCommands()
-    commands._connection = held.runner._connection
+    commands._caller = Caller(held.runner._connection, held.job_type.read_number, None)
     try:
         if held.codec is not None:
             job = replace(
                 job, variables=await held.codec.encode(job.variables or {}, *keys_of(job))
             )
-        return (await commands._enqueue_one(commands._request_of(job))).key
+        return (await commands._enqueue_one(await commands._message_of(job))).key
     except MillraceError as error:
         if error.code == "INVALID_ARGUMENT":
             raise NonRetryableError(error.reason) from error

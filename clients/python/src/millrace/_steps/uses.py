@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from millrace._contract.millrace.v1 import journal_pb2 as pb
 from millrace._json import dump_variables
 from millrace._loops import running_loop
+from millrace._single_results import as_declared
 from millrace._steps import calls, entries
 from millrace._steps.callers import LoopCaller, ThreadCaller, inside_step
 from millrace._steps.driver import DepartureError, MisuseError, Use, checked
@@ -225,7 +226,7 @@ class Uses:
         entry = await self._open(named, pb.NewEntry(call=call))
         if entry.HasField("fan_out"):
             raise DepartureError("The journal has it as call_all. Guard that with job.patched")
-        return self._result_of(named, entry)
+        return as_declared(job, self._result_of(named, entry))
 
     async def _call_all(
         self, named: _Named, job: Any, inputs: Iterable[Any], most: int, options: Mapping[str, Any]
@@ -244,7 +245,8 @@ class Uses:
                 f"Its {now.total} inputs are not the {then.total} with which it began, so the "
                 "outcomes would be mixed up. Make the inputs in a step, or sort them"
             )
-        return [self._outcome_of(named.bare, one) for one in self._driver.outcomes(entry)]
+        outcomes = self._driver.outcomes(entry)
+        return [as_declared(job, self._outcome_of(named.bare, one)) for one in outcomes]
 
     async def _restart(self, named: _Named, variables: object) -> None:
         with checked():

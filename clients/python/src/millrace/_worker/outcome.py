@@ -10,7 +10,8 @@ from millrace._contract.gateway import gateway_pb2 as gateway
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._json import dump_variables
 from millrace._time import milliseconds
-from millrace._values import is_record, is_single_value
+from millrace._unopened import NeedsCodec
+from millrace._values import as_variables, is_record
 from millrace._worker.failures import deciding, members
 from millrace.client import COMPLETE_JOB
 from millrace.errors import BpmnError, MillraceError, RetryableError
@@ -251,8 +252,10 @@ def named(result: object, job: ActivatedJob) -> object:
     """Name a result that is no object. That of a run joins no variables, so any name will do."""
     if result is None or type(result) is dict or isinstance(result, CompleteLater):
         return result
+    if isinstance(result, NeedsCodec):  # Only its content says whether it needs a name.
+        raise result._refusal()
     is_run = job.elementId == "job" and job.bpmnProcessId.startswith("job.")
-    return {"value": result} if is_run and is_single_value(result) else result
+    return as_variables(result) if is_run else result
 
 
 def of_result(result: object) -> Outcome:

@@ -7,7 +7,7 @@ import sys
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any, ForwardRef, get_args, get_origin
 
-from millrace._models import MisfitError, is_model_class, to_model, variables_of
+from millrace._models import MisfitError, model_classes, to_model, variables_of
 from millrace.errors import NonRetryableError
 from millrace.job import Job
 
@@ -80,7 +80,8 @@ def _required(function: Callable[..., Any], *, follow_wrapped: bool) -> list[ins
 
 
 def _is_input(kind: Any) -> bool:
-    return is_model_class(kind) and not issubclass(kind, Job)
+    classes = model_classes(kind)
+    return bool(classes) and not any(issubclass(one, Job) for one in classes)
 
 
 def _evaluated(annotation: Any, handler: Any) -> Any:
@@ -90,7 +91,9 @@ def _evaluated(annotation: Any, handler: Any) -> Any:
         function = getattr(handler, "func", handler)
         function = function if inspect.isroutine(function) else type(function).__call__
         try:
-            annotation = eval(annotation, getattr(function, "__globals__", {}))
+            annotation = eval(annotation, scope := getattr(function, "__globals__", {}))
+            if isinstance(annotation, str):  # It has quotes, and the module defers annotations.
+                annotation = eval(annotation, scope)
         except Exception:
             return annotation
     return get_args(annotation)[0] if get_origin(annotation) is Annotated else annotation
@@ -98,7 +101,8 @@ def _evaluated(annotation: Any, handler: Any) -> Any:
 
 def _doubt(parameter: inspect.Parameter, kind: object) -> str | None:
     if get_origin(kind) is Job and _is_input(model := get_args(kind)[0]):
-        return f"job.variables is a dict. For a model, add a parameter of the type {model.__name__}"
+        name = " | ".join(one.__name__ for one in model_classes(model))
+        return f"job.variables is a dict. For a model, add a parameter of the type {name}"
     if isinstance(kind, str) and "job" not in f"{parameter.name} {kind}".lower():
         return f"its module has no {kind} at run time. Define or import that at the top"
     return None

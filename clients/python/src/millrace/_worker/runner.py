@@ -7,6 +7,7 @@ import contextlib
 import logging
 import sys
 import threading
+import weakref
 from typing import TYPE_CHECKING, Any
 
 from millrace._json import dump_variables, load_headers, load_variables
@@ -67,6 +68,9 @@ _CHECKS_PER_LEASE = 20
 _RESULTS = (Completed, ErrorThrown, HandedOver)
 _NOT_WRITTEN = frozenset({"RESOURCE_EXHAUSTED", "UNAUTHENTICATED"})
 
+runners: weakref.WeakSet[Runner] = weakref.WeakSet()
+"""Those of this process. The test broker looks for blocked handlers in them."""
+
 
 def _start(work: Coroutine[Any, Any, None], loop: asyncio.AbstractEventLoop) -> asyncio.Task[None]:
     """Start a task. From Python 3.12 on, its first part runs at once, which costs less."""
@@ -99,6 +103,7 @@ class Runner:
         self._late = LateResults(self._send)
         self._attempts: dict[int, int] = {}
         self._tasks: set[asyncio.Task[None]] = set()
+        runners.add(self)
 
     def deliver(self, job_type: JobType, jobs: Iterable[ActivatedJob]) -> None:
         """Begin jobs that have a credit. The credits are free when the jobs are settled."""
@@ -257,7 +262,9 @@ class Runner:
         return held
 
     async def _run(self, held: HeldJob) -> None:
-        outcome = redacted(await self._work(held), held.codec)
+        outcome = await self._work(held)
+        if held.codec is not None:
+            outcome = redacted(outcome, held.codec)
         if held.phase is Phase.WORKING or held.phase is Phase.WAITING:
             await self._settle(held, outcome)
         else:

@@ -11,6 +11,7 @@ from millrace._values import is_record
 from millrace._worker.failures import deciding
 from millrace._worker.outcome import codec_failure, named, text_of
 from millrace.codec._errors import CodecError
+from millrace.codec._stored import Stored, load
 from millrace.errors import BpmnError, MillraceError, RetryableError
 from millrace.job import Job
 
@@ -39,7 +40,11 @@ def around(
             if JOURNAL_HEADER in held.wire.customHeaders:
                 held.journal = Journal(held)
                 await held.journal.read(session)
-            result = named(await handler(job), held.wire)
+            result = await handler(job)
+            # The members of an object are the variables. Any other value stays in the store.
+            if isinstance(result, Stored) and is_record(loaded := await load(result)):
+                result = loaded
+            result = named(result, held.wire)
         except BaseException as error:
             if (encoded := await _encoded(error, session)) is None:
                 raise

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import json
+import math
 from collections.abc import Callable, Mapping
 from decimal import Decimal
 from enum import Enum
 from typing import Any
 
-from millrace._json import _dump_name
+from millrace._json import _dump_name, _dump_number, at_place, unwritable
 from millrace._values import to_plain
 from millrace.codec._envelope import MEMBER, escaped
 from millrace.codec._stored import Stored
-from millrace.errors import invalid_argument
 
 
 def pack(value: object, binary: Callable[[bytes], object] = bytes) -> Any:
@@ -20,10 +20,7 @@ def pack(value: object, binary: Callable[[bytes], object] = bytes) -> Any:
     try:
         return _pack(value, binary)
     except Exception as error:  # Mappings and models run code of their own.
-        is_deep = isinstance(error, RecursionError)
-        problem = "one is nested too deeply, or contains itself" if is_deep else error
-        reason = f"Expected variables that can be written as JSON, but {problem}"
-        raise invalid_argument(reason) from error
+        raise unwritable(error) from error
 
 
 def _pack(value: object, binary: Callable[[bytes], object]) -> Any:
@@ -31,13 +28,19 @@ def _pack(value: object, binary: Callable[[bytes], object]) -> Any:
         return {MEMBER: value._fields}
     if isinstance(value, bytes | bytearray | memoryview):
         return binary(bytes(value))
-    if isinstance(value, list | tuple):
-        return [_pack(item, binary) for item in value]
-    if isinstance(value, Mapping):
-        members = {_name_of(name): _pack(item, binary) for name, item in value.items()}
-        if len(members) < len(value):
-            raise ValueError("two keys have the same text")
-        return members
+    if isinstance(value, Mapping | list | tuple):
+        is_object = isinstance(value, Mapping)
+        members: dict[object, object] = {}
+        for place, item in value.items() if isinstance(value, Mapping) else enumerate(value):
+            try:
+                if (name := _name_of(place) if is_object else place) in members:
+                    raise ValueError("two keys have the same text")
+                members[name] = _pack(item, binary)
+            except Exception as error:
+                raise at_place(error, place) from None
+        return members if is_object else list(members.values())
+    if isinstance(value, float | Decimal) and not math.isfinite(value):
+        _dump_number(value)  # Refuses it while its path is known.
     if value is None or (
         isinstance(value, str | int | float | Decimal) and not isinstance(value, Enum)
     ):

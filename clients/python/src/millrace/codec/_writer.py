@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 from typing import TYPE_CHECKING, Any
 
-from millrace._json import dump_variables
+from millrace._json import dump_value
 from millrace.codec._envelope import MEMBER, Fields, binary_envelope, is_envelope
 from millrace.codec._errors import of_variable
 from millrace.codec._pack import pack
@@ -132,4 +132,4 @@ def _bytes_of(packed: Any) -> bytes | None:
 
 
 def _json_of(value: Any) -> bytes:
-    return dump_variables({"value": value})[len('{"value":') : -1].encode()
+    return dump_value(value).encode()
