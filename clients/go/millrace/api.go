@@ -6,21 +6,50 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/grpc"
 	"millrace.dev/clients/go/api"
 )
 
 // API returns a typed method for each call of the contract, such as those for runs, searches, batch operations and user tasks.
-func (c *Client) API() api.Client { return api.New(transport{c}) }
+func (c *Client) API() api.Client { return api.New(transport{client: c}) }
 
-type transport struct{ client *Client }
+// watchedAPI calls failed after each attempt that has failed. It may change the request of the wire for the next one.
+func (c *Client) watchedAPI(failed func(request any, failure *Error)) api.Client {
+	return api.New(transport{client: c, failed: failed})
+}
+
+// wireAnswer makes a generated call for a method that returns messages of the wire.
+func wireAnswer[Wire, Request, Response any](
+	ctx context.Context, c *Client, call func(api.Client, context.Context, Request) (Response, error), request Request,
+) (*Wire, error) {
+	var answer any
+	if _, err := call(api.New(transport{client: c, answer: &answer}), ctx, request); err != nil {
+		return nil, err
+	}
+	return answer.(*Wire), nil
+}
+
+type transport struct {
+	client *Client
+	// failed and answer may be nil.
+	failed func(request any, failure *Error)
+	answer *any
+}
 
 func (t transport) Call(ctx context.Context, path string, request, answer any, wait time.Duration) error {
 	connection := t.client.connection
-	if creation, ok := request.(interface{ GetAwaitResult() bool }); wait <= 0 || (ok && !creation.GetAwaitResult()) {
-		return connection.Invoke(ctx, path, request, answer)
+	var options []grpc.CallOption
+	if creation, ok := request.(interface{ GetAwaitResult() bool }); wait > 0 && (!ok || creation.GetAwaitResult()) {
+		// The gateway answers at the end of its time. The answer needs a moment more.
+		options = append(options, awaiting(max(wait, wait+connection.options.Timeout)))
 	}
-	// The gateway answers at the end of its time. The answer needs a moment more.
-	return connection.Invoke(ctx, path, request, answer, awaiting(max(wait, wait+connection.options.Timeout)))
+	if t.failed != nil {
+		options = append(options, onFailure(func(failure *Error) { t.failed(request, failure) }))
+	}
+	if t.answer != nil {
+		*t.answer = answer
+	}
+	return connection.Invoke(ctx, path, request, answer, options...)
 }
 
 func (t transport) Tenant(id string) string { return t.client.tenant(id) }

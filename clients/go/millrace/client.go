@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/internal/cluster"
 )
 
@@ -40,7 +39,6 @@ type Options struct {
 // A Client sends commands. It connects with the first call, and is safe for many goroutines.
 type Client struct {
 	connection *connection
-	gateway    gatewaypb.GatewayClient
 	cluster    *cluster.Cluster
 }
 
@@ -55,11 +53,7 @@ func New(options Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{
-		connection: connection,
-		gateway:    gatewaypb.NewGatewayClient(connection),
-		cluster:    cluster.Of(connection, WithoutRetry()),
-	}, nil
+	return &Client{connection: connection, cluster: cluster.Of(connection, WithoutRetry())}, nil
 }
 
 // Close ends all calls and closes the connections.

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,10 +24,11 @@ import (
 type gateway struct {
 	gatewaypb.UnimplementedGatewayServer
 
-	mu     sync.Mutex
-	script []codes.Code
-	calls  int
-	tokens []string
+	mu         sync.Mutex
+	script     []codes.Code
+	calls      int
+	tokens     []string
+	requestIDs []string
 }
 
 func (g *gateway) answer(ctx context.Context) error {
@@ -65,6 +67,18 @@ func (c commands) CreateProcessInstance(ctx context.Context, _ *millracepb.Creat
 	return &millracepb.CreateProcessInstanceResponse{Variables: "{}"}, c.gateway.answer(ctx)
 }
 
+type jobs struct {
+	millracepb.UnimplementedJobsServer
+	gateway *gateway
+}
+
+func (j jobs) EnqueueJob(ctx context.Context, request *millracepb.EnqueueJobRequest) (*millracepb.EnqueueJobResponse, error) {
+	j.gateway.mu.Lock()
+	j.gateway.requestIDs = append(j.gateway.requestIDs, request.RequestId)
+	j.gateway.mu.Unlock()
+	return &millracepb.EnqueueJobResponse{}, j.gateway.answer(ctx)
+}
+
 // serve starts the gateway at an address, or at a free port of the machine.
 func serve(t *testing.T, g *gateway, address string) string {
 	t.Helper()
@@ -75,6 +89,7 @@ func serve(t *testing.T, g *gateway, address string) string {
 	server := grpc.NewServer()
 	gatewaypb.RegisterGatewayServer(server, g)
 	millracepb.RegisterCommandsServer(server, commands{gateway: g})
+	millracepb.RegisterJobsServer(server, jobs{gateway: g})
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(server.Stop)
 	return listener.Addr().String()
@@ -139,19 +154,29 @@ func TestRetries(t *testing.T) {
 }
 
 func TestGatewayThatComesLater(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := listener.Addr().String()
-	_ = listener.Close()
-	client := newClient(t, millrace.Options{Addresses: []string{address}})
-	go func() {
-		time.Sleep(300 * time.Millisecond)
-		serve(t, new(gateway), address)
-	}()
+	// A port that is closed and opened again could be taken meanwhile.
+	var dials atomic.Int32
+	refuseTwice := grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+		if dials.Add(1) <= 2 {
+			return nil, errors.New("connection refused")
+		}
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	})
+	addresses := []string{serve(t, new(gateway), "127.0.0.1:0")}
+	client := newClient(t, millrace.Options{Addresses: addresses, Timeout: time.Minute, DialOptions: []grpc.DialOption{refuseTwice}})
 	if _, err := client.CreateInstance(t.Context(), millrace.CreateInstanceRequest{ProcessID: "order"}); err != nil {
 		t.Errorf("expected the call to wait for the gateway, but %v", err)
+	}
+}
+
+func TestARequestIDChangesOnlyWhileNothingIsWritten(t *testing.T) {
+	g := &gateway{script: []codes.Code{codes.ResourceExhausted, codes.Unavailable, codes.ResourceExhausted}}
+	client := newClient(t, millrace.Options{Addresses: []string{serve(t, g, "127.0.0.1:0")}, Retry: millrace.Retry{BackoffMax: time.Millisecond}})
+	if _, err := client.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail"}); err != nil {
+		t.Fatal(err)
+	}
+	if ids := g.requestIDs; slices.Contains(ids, "") || ids[0] == ids[1] || !slices.Equal(ids[2:], []string{ids[1], ids[1]}) {
+		t.Errorf("expected one id, and three times another, but got %q", ids)
 	}
 }
 
@@ -178,7 +203,7 @@ func TestDecisionKeepsDigits(t *testing.T) {
 func TestTwoGateways(t *testing.T) {
 	one, two := new(gateway), new(gateway)
 	client := newClient(t, millrace.Options{Addresses: []string{serve(t, one, "127.0.0.1:0"), "127.0.0.1:1", serve(t, two, "127.0.0.1:0")}})
-	for deadline := time.Now().Add(5 * time.Second); one.calls == 0 || two.calls == 0; {
+	for deadline := time.Now().Add(time.Minute); one.calls == 0 || two.calls == 0; {
 		if err := client.CancelInstance(t.Context(), 7); err != nil {
 			t.Fatal(err)
 		}

@@ -7,14 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	statuspb "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/internal/group"
-	"millrace.dev/clients/go/internal/millis"
+	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millracepb"
 )
 
@@ -38,10 +38,10 @@ const (
 // newerPart is added to the part of a request with an option of feature level 4, so that an older gateway refuses it.
 const newerPart = 1000
 
-func firstPart(wire *millracepb.EnqueueJobRequest) int32 {
-	options := cmp.Or(wire.Options, &millracepb.JobOptions{})
-	if options.GetFailWhenExhausted() || wire.IfExists != nil || wire.Tags != nil || cmp.Or(wire.Sequence, wire.Queue) != nil ||
-		cmp.Or(wire.AtMs, wire.DebounceMaxMs, options.KeepCompletedMs, options.KeepFailedMs) != nil {
+func firstPart(job api.EnqueueJobRequest) int32 {
+	options := valueOf(job.Options)
+	if options.FailWhenExhausted != nil || job.IfExists != "" || job.Tags != nil || cmp.Or(job.Sequence, job.Queue) != nil ||
+		!job.At.IsZero() || cmp.Or(job.DebounceMax, options.KeepCompleted, options.KeepFailed) != nil {
 		return newerPart
 	}
 	return 0
@@ -138,21 +138,21 @@ type EnqueueResult struct {
 // Enqueue starts a job. Its own retries never start a second one. It needs Millrace at feature level
 // 3, and fails with InvalidArgument for a type, variables or options that are not valid.
 func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, error) {
-	wire, err := c.enqueueRequest(ctx, &request)
+	job, err := request.typed()
 	if err != nil {
 		return Run{}, err
 	}
-	return c.enqueueOne(ctx, wire, true)
+	return c.enqueueOne(ctx, *job, true)
 }
 
 // EnqueueAll starts many jobs, up to 100 with each call. Each succeeds or fails by itself, and has its
 // result at its index. The error is that of the first job that has failed. If the variables of any job
 // cannot be written, none is sent, and there are no results.
 func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]EnqueueResult, error) {
-	items := make([]*millracepb.EnqueueJobRequest, len(requests))
+	items := make([]api.EnqueueJobRequest, len(requests))
 	for index := range requests {
 		var err error
-		if items[index], err = c.enqueueRequest(ctx, &requests[index]); err != nil {
+		if items[index], err = c.encodedJob(ctx, requests[index]); err != nil {
 			return nil, fmt.Errorf("job %d: %w", index, err)
 		}
 	}
@@ -170,12 +170,12 @@ func (c *Client) EnqueueAll(ctx context.Context, requests []EnqueueRequest) ([]E
 
 // firstGroup returns the items of the next call. They are retried in any order, but the last input of
 // a debounce must win. So the group ends before an item that replaces or follows another.
-func firstGroup(items []*millracepb.EnqueueJobRequest) []*millracepb.EnqueueJobRequest {
+func firstGroup(items []api.EnqueueJobRequest) []api.EnqueueJobRequest {
 	group := items[:min(len(items), jobsPerCall)]
 	for index, item := range group {
-		isSame := func(other *millracepb.EnqueueJobRequest) bool { return other.Id == item.Id && other.Type == item.Type }
-		isBefore := func(other *millracepb.EnqueueJobRequest) bool { return other.GetSequence() == item.GetSequence() }
-		if ((item.DebounceMs > 0 || item.IfExists != nil) && slices.ContainsFunc(group[:index], isSame)) ||
+		isSame := func(other api.EnqueueJobRequest) bool { return other.ID == item.ID && other.Type == item.Type }
+		isBefore := func(other api.EnqueueJobRequest) bool { return valueOf(other.Sequence) == *item.Sequence }
+		if ((item.Debounce > 0 || item.IfExists != "") && slices.ContainsFunc(group[:index], isSame)) ||
 			(item.Sequence != nil && slices.ContainsFunc(group[:index], isBefore)) {
 			return group[:index]
 		}
@@ -183,29 +183,34 @@ func firstGroup(items []*millracepb.EnqueueJobRequest) []*millracepb.EnqueueJobR
 	return group
 }
 
-func (c *Client) enqueueRequest(ctx context.Context, request *EnqueueRequest) (*millracepb.EnqueueJobRequest, error) {
+// encodedJob writes the variables ahead of the call: a bad job must stop all groups, and a repeated one must not be stored twice.
+func (c *Client) encodedJob(ctx context.Context, request EnqueueRequest) (api.EnqueueJobRequest, error) {
 	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, append(request.Tags.Values(), request.ID, request.Sequence, request.Queue)...)
-	if err != nil {
-		return nil, err
+	request.Variables = hooks.Encoded(text)
+	job, refusal := request.typed()
+	return valueOf(job), cmp.Or(err, refusal)
+}
+
+func (r EnqueueRequest) typed() (*api.EnqueueJobRequest, error) {
+	job := &api.EnqueueJobRequest{
+		Type: r.Type, Variables: r.Variables, TenantID: r.TenantID, ID: r.ID, KeepID: kept(r.KeepID), Options: r.Options.typed(),
+		Delay: r.Delay, At: r.At, Debounce: r.Debounce, DebounceMax: unlessZero(r.DebounceMax),
+		Sequence: unlessZero(r.Sequence), Queue: unlessZero(r.Queue),
 	}
-	wire := &millracepb.EnqueueJobRequest{
-		Type: request.Type, Variables: text, TenantId: c.tenant(request.TenantID), Id: request.ID,
-		DelayMs: request.Delay.Milliseconds(), DebounceMs: request.Debounce.Milliseconds(), Options: request.Options.wire(),
-		KeepIdMs: millis.Optional(request.KeepID), DebounceMaxMs: unlessZero(request.DebounceMax.Milliseconds()),
-		Sequence: unlessZero(request.Sequence), Queue: unlessZero(request.Queue),
+	if !r.At.IsZero() && r.At.Unix() < 0 {
+		job.At = time.Unix(0, 0)
 	}
-	if !request.At.IsZero() {
-		wire.AtMs = proto.Int64(max(0, request.At.UnixMilli()))
+	if tags := r.Tags.Values(); len(tags) > 0 {
+		job.Tags = &api.RunTags{Values: tags}
 	}
-	if tags := request.Tags.Values(); len(tags) > 0 {
-		wire.Tags = &millracepb.RunTags{Values: tags}
+	switch r.IfExists {
+	case "", IfExistsKeep:
+	case IfExistsReplace, IfExistsFail, IfExistsAfter:
+		job.IfExists = api.IfExists(r.IfExists)
+	default:
+		return nil, invalid("expected IfExists to be keep, replace, fail or after, but got %q", r.IfExists)
 	}
-	if rule := request.IfExists; rule != "" && rule != IfExistsKeep {
-		if wire.IfExists = unlessZero(millracepb.IfExists(millracepb.IfExists_value["IF_EXISTS_"+strings.ToUpper(string(rule))])); wire.IfExists == nil {
-			return nil, invalid("expected IfExists to be keep, replace, fail or after, but got %q", rule)
-		}
-	}
-	return wire, nil
+	return job, nil
 }
 
 func unlessZero[T comparable](value T) *T {
@@ -216,53 +221,49 @@ func unlessZero[T comparable](value T) *T {
 	return &value
 }
 
-// wire returns nil if all options have their defaults.
-func (o JobOptions) wire() *millracepb.JobOptions {
+// kept converts a duration whose 0 is the default, and whose negative values mean "not at all".
+func kept(duration time.Duration) *time.Duration {
+	if duration < 0 {
+		return new(time.Duration)
+	}
+	return unlessZero(duration)
+}
+
+// typed returns nil if all options have their defaults.
+func (o JobOptions) typed() *api.JobOptions {
 	if o == (JobOptions{}) {
 		return nil
 	}
-	wire := &millracepb.JobOptions{Priority: o.Priority, KeepCompletedMs: millis.Optional(o.KeepCompleted), KeepFailedMs: millis.Optional(o.KeepFailed)}
-	if o.OnExhausted == ExhaustedFail {
-		wire.FailWhenExhausted = proto.Bool(true)
+	return &api.JobOptions{
+		Attempts: unlessZero(o.Attempts), BackoffFrom: unlessZero(o.Backoff.From), BackoffTo: unlessZero(o.Backoff.To), Priority: o.Priority,
+		FailWhenExhausted: unlessZero(o.OnExhausted == ExhaustedFail), KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
 	}
-	if o.Attempts != 0 {
-		wire.Attempts = &o.Attempts
-	}
-	if o.Backoff.From != 0 {
-		wire.BackoffFromMs = proto.Int64(o.Backoff.From.Milliseconds())
-	}
-	if o.Backoff.To != 0 {
-		wire.BackoffToMs = proto.Int64(o.Backoff.To.Milliseconds())
-	}
-	return wire
 }
 
 // enqueueOne gives each try a new request id while none can have been written: that leads past a
 // partition that is down.
-func (c *Client) enqueueOne(ctx context.Context, wire *millracepb.EnqueueJobRequest, isUnwritten bool) (Run, error) {
-	renew := func() {
-		if isUnwritten {
-			wire.RequestId, wire.RequestPart = rand.Text(), firstPart(wire)
-		}
+func (c *Client) enqueueOne(ctx context.Context, job api.EnqueueJobRequest, isUnwritten bool) (Run, error) {
+	if isUnwritten {
+		job.RequestID, job.RequestPart = "", firstPart(job)
 	}
-	renew()
-	answer, err := millracepb.NewJobsClient(c.connection).EnqueueJob(ctx, wire, onFailure(func(failure *Error) {
-		isUnwritten = isUnwritten && failure.isUnwritten()
-		renew()
-	}))
+	answer, err := c.watchedAPI(func(request any, failure *Error) {
+		if isUnwritten = isUnwritten && failure.isUnwritten(); isUnwritten {
+			request.(*millracepb.EnqueueJobRequest).RequestId = rand.Text()
+		}
+	}).EnqueueJob(ctx, job)
 	if err != nil {
-		return Run{}, enqueueError(err, wire, isUnwritten)
+		return Run{}, enqueueError(err, job, isUnwritten)
 	}
 	return Run{Key: answer.ProcessInstanceKey, Repeated: answer.Repeated}, nil
 }
 
-func (c *Client) enqueueGroup(ctx context.Context, items []*millracepb.EnqueueJobRequest) []EnqueueResult {
+func (c *Client) enqueueGroup(ctx context.Context, items []api.EnqueueJobRequest) []EnqueueResult {
 	requestID, isUnwritten := rand.Text(), true
 	for index, item := range items {
-		item.RequestId, item.RequestPart = requestID, firstPart(item)+int32(index)
+		items[index].RequestID, items[index].RequestPart = requestID, firstPart(item)+int32(index)
 	}
-	answer, err := millracepb.NewJobsClient(c.connection).EnqueueJobs(ctx, &millracepb.EnqueueJobsRequest{Items: items},
-		onFailure(func(failure *Error) { isUnwritten = isUnwritten && failure.isUnwritten() }))
+	watched := c.watchedAPI(func(_ any, failure *Error) { isUnwritten = isUnwritten && failure.isUnwritten() })
+	answer, err := watched.EnqueueJobs(ctx, api.EnqueueJobsRequest{Items: items})
 	if err == nil && len(answer.Results) != len(items) {
 		err = &Error{Code: MalformedAnswer, Method: "EnqueueJobs", Reason: "expected one result for each job, but got another number"}
 	}
@@ -284,7 +285,7 @@ func (c *Client) enqueueGroup(ctx context.Context, items []*millracepb.EnqueueJo
 	return results
 }
 
-func itemError(result *millracepb.EnqueueJobsResult) *Error {
+func itemError(result api.EnqueueJobsResult) *Error {
 	state := &statuspb.Status{}
 	_ = proto.Unmarshal(result.StatusDetails, state) // Without details, the code says enough.
 	state.Code, state.Message = cmp.Or(result.Code, int32(slices.Index(codeNames[:], Unknown))), result.Message
@@ -297,9 +298,9 @@ func (e *Error) isUnwritten() bool {
 
 // enqueueError: a new call of the program has a new request id, so after an unknown outcome only an id
 // makes it harmless.
-func enqueueError(err error, wire *millracepb.EnqueueJobRequest, isUnwritten bool) error {
+func enqueueError(err error, job api.EnqueueJobRequest, isUnwritten bool) error {
 	var failure *Error
-	if isUnwritten || (wire.Id != "" && wire.IfExists == nil) || !errors.As(err, &failure) || !failure.Retryable {
+	if isUnwritten || (job.ID != "" && job.IfExists == "") || !errors.As(err, &failure) || !failure.Retryable {
 		return err
 	}
 	unknown := *failure

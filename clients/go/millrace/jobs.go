@@ -2,15 +2,21 @@ package millrace
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"millrace.dev/clients/go/api"
+	"millrace.dev/clients/go/internal/variables"
 )
 
 // CompleteJob completes a job, for example one that a person or another system has worked on. Jobs
-// of a worker are completed when their handler returns.
+// of a worker are completed when their handler returns. The result is an object or nil; for other
+// results of an enqueued job, see [JobDefinition.Complete].
 func (c *Client) CompleteJob(ctx context.Context, jobKey int64, result any) error {
 	_, err := c.API().CompleteJob(ctx, api.CompleteJobRequest{JobKey: jobKey, Variables: result})
+	if refusal := (*Error)(nil); errors.Is(err, variables.ErrNoObject) && errors.As(err, &refusal) {
+		refusal.Reason += ". For such a result of an enqueued job, use JobDefinition.Complete"
+	}
 	return err
 }
 

@@ -42,11 +42,11 @@ func (c *Client) Deploy(ctx context.Context, files ...string) (*Deployment, erro
 
 // DeployResources deploys files from memory, such as those of package embed.
 func (c *Client) DeployResources(ctx context.Context, resources ...Resource) (*Deployment, error) {
-	request := &gatewaypb.DeployResourceRequest{TenantId: c.tenant("")}
+	var request api.DeployResourceRequest
 	for _, resource := range resources {
-		request.Resources = append(request.Resources, &gatewaypb.Resource{Name: resource.Name, Content: resource.Content})
+		request.Resources = append(request.Resources, api.Resource{Name: resource.Name, Content: resource.Content})
 	}
-	answer, err := c.gateway.DeployResource(ctx, request)
+	answer, err := wireAnswer[gatewaypb.DeployResourceResponse](ctx, c, api.Client.DeployResource, request)
 	if err != nil {
 		return nil, err
 	}
@@ -89,5 +89,5 @@ func (c *Client) EvaluateDecision(ctx context.Context, decisionID string, values
 
 // Topology returns the brokers and partitions of the cluster.
 func (c *Client) Topology(ctx context.Context) (*gatewaypb.TopologyResponse, error) {
-	return c.gateway.Topology(ctx, &gatewaypb.TopologyRequest{})
+	return wireAnswer[gatewaypb.TopologyResponse](ctx, c, api.Client.Topology, api.TopologyRequest{})
 }

@@ -9,7 +9,7 @@ import (
 	rpc "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
-	"millrace.dev/clients/go/millracepb"
+	"millrace.dev/clients/go/api"
 )
 
 func TestTheTimeThatAGatewayNamesIsObeyed(t *testing.T) {
@@ -27,9 +27,9 @@ func TestTheTimeThatAGatewayNamesIsObeyed(t *testing.T) {
 }
 
 func TestARetryCannotOvertakeTheNextInputOfADebounce(t *testing.T) {
-	items := []*millracepb.EnqueueJobRequest{
-		{Type: "save", Id: "a", DebounceMs: 1}, {Type: "save", Id: "b", DebounceMs: 1}, {Type: "index", Id: "a", DebounceMs: 1},
-		{Type: "save", Id: "a"}, {Type: "save", Id: "a", DebounceMs: 1},
+	items := []api.EnqueueJobRequest{
+		{Type: "save", ID: "a", Debounce: 1}, {Type: "save", ID: "b", Debounce: 1}, {Type: "index", ID: "a", Debounce: 1},
+		{Type: "save", ID: "a"}, {Type: "save", ID: "a", Debounce: 1},
 	}
 	if size := len(firstGroup(items)); size != 4 {
 		t.Errorf("expected a call with 4 jobs, but it has %d", size)

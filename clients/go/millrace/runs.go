@@ -3,12 +3,9 @@
 package millrace
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
 
 	"millrace.dev/clients/go/api"
-	"millrace.dev/clients/go/millracepb"
 )
 
 // A RunRef names a run: by its Key, or by its Type and ID.
@@ -19,12 +16,8 @@ type RunRef struct {
 	TenantID string
 }
 
-func (c *Client) runRef(ref RunRef) *millracepb.RunRef {
-	wire := &millracepb.RunRef{Key: ref.Key, Type: ref.Type, Id: ref.ID}
-	if ref.Key == 0 {
-		wire.TenantId = c.tenant(ref.TenantID)
-	}
-	return wire
+func (r RunRef) typed() api.RunRef {
+	return api.RunRef{Key: r.Key, Type: r.Type, ID: r.ID, TenantID: r.TenantID}
 }
 
 // A SendRequest is a message for the mailbox of a run.
@@ -45,24 +38,21 @@ type SendRequest struct {
 // with FailedPrecondition if the mailbox is full.
 func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64, enqueued bool, err error) {
 	to := request.To
-	wire := &millracepb.SendToRunRequest{Ref: c.runRef(to), Name: request.Name, RequestId: cmp.Or(request.RequestID, rand.Text())}
-	if wire.Data, err = c.encodeFor(ctx, to.TenantID, request.Data, request.Name, to.ID, request.RequestID); err != nil {
-		return 0, false, err
-	}
+	message := api.SendToRunRequest{Ref: to.typed(), Name: request.Name, Data: request.Data, RequestID: request.RequestID}
 	if request.OrEnqueue != nil {
 		job := *request.OrEnqueue
 		job.Type, job.ID, job.TenantID = to.Type, to.ID, to.TenantID
-		if wire.OrEnqueue, err = c.enqueueRequest(ctx, &job); err != nil {
+		if message.OrEnqueue, err = job.typed(); err != nil {
 			return 0, false, err
 		}
 	}
-	answer, err := millracepb.NewRunsClient(c.connection).SendToRun(ctx, wire)
-	return answer.GetKey(), answer.GetEnqueued(), err
+	answer, err := c.API().SendToRun(ctx, message)
+	return answer.Key, answer.Enqueued, err
 }
 
 // CancelRun cancels a run and what it has called. Unlike [Client.CancelInstance], it lets a worker undo the steps of the run. It
 // returns false if no such run is open, and needs feature level 4.
 func (c *Client) CancelRun(ctx context.Context, ref RunRef) (canceled bool, err error) {
-	answer, err := c.API().CancelRun(ctx, api.CancelRunRequest{Ref: api.RunRef{Key: ref.Key, Type: ref.Type, ID: ref.ID, TenantID: ref.TenantID}})
+	answer, err := c.API().CancelRun(ctx, api.CancelRunRequest{Ref: ref.typed()})
 	return answer.Run != nil, err
 }

@@ -93,23 +93,11 @@ type StartTimer struct {
 }
 
 func (s ScheduleSettings) typed() api.ScheduleSettings {
-	settings := api.ScheduleSettings{
+	return api.ScheduleSettings{
 		JobType: s.JobType, ProcessID: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone, Every: s.Every, Variables: s.Variables, Jitter: s.Jitter,
 		Overlap: api.ScheduleOverlap(strings.ToLower(string(s.Overlap))), Missed: api.ScheduleMissed(strings.ToLower(string(s.Missed))),
+		JobOptions: s.JobOptions.typed(),
 	}
-	kept := func(duration time.Duration) *time.Duration {
-		if duration < 0 {
-			return new(time.Duration)
-		}
-		return unlessZero(duration)
-	}
-	if o := s.JobOptions; o != (JobOptions{}) {
-		settings.JobOptions = &api.JobOptions{
-			Attempts: unlessZero(o.Attempts), BackoffFrom: unlessZero(o.Backoff.From), BackoffTo: unlessZero(o.Backoff.To), Priority: o.Priority,
-			FailWhenExhausted: unlessZero(o.OnExhausted == ExhaustedFail), KeepCompleted: kept(o.KeepCompleted), KeepFailed: kept(o.KeepFailed),
-		}
-	}
-	return settings
 }
 
 func valueOf[T any](pointer *T) T { return *cmp.Or(pointer, new(T)) }

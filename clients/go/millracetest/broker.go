@@ -27,8 +27,8 @@ import (
 	"testing"
 	"time"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/millrace"
-	"millrace.dev/clients/go/millracepb"
 )
 
 const (
@@ -51,7 +51,8 @@ type Broker struct {
 	process *exec.Cmd
 	ended   chan struct{}
 	// whenIdle is nil until Serve is called. It is replaced, never changed.
-	whenIdle *millracepb.IdleWait
+	whenIdle *api.IdleWait
+	clock    *clock
 }
 
 // Start starts a broker with a data folder of its own.
@@ -66,12 +67,18 @@ func Start(t testing.TB) *Broker {
 
 func (b *Broker) connect() {
 	b.test.Helper()
-	client, err := millrace.New(millrace.Options{Addresses: []string{"grpc://" + b.Address}, Auth: millrace.NoAuth()})
+	b.client = b.newClient(0)
+	b.clock = &clock{api: b.newClient(advanceTimeout).API(), address: b.Address, blockedAfter: blockedAfter, settleTimeout: settleTimeout}
+}
+
+func (b *Broker) newClient(timeout time.Duration) *millrace.Client {
+	b.test.Helper()
+	client, err := millrace.New(millrace.Options{Addresses: []string{"grpc://" + b.Address}, Auth: millrace.NoAuth(), Timeout: timeout})
 	if err != nil {
 		b.test.Fatal(err)
 	}
-	b.client = client
 	b.test.Cleanup(func() { _ = client.Close() })
+	return client
 }
 
 // Client returns a client of this broker. It is closed when the test ends.

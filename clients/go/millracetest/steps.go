@@ -3,13 +3,14 @@
 package millracetest
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"time"
 
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/internal/hooks"
-	"millrace.dev/clients/go/millracepb"
 	"millrace.dev/clients/go/worker"
 )
 
@@ -24,11 +25,11 @@ const (
 func (b *Broker) Serve(w interface{ Run(context.Context) error }) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	jobTypes := slices.Clone(b.whenIdle.GetAwaitedJobTypes())
+	jobTypes := slices.Clone(cmp.Or(b.whenIdle, &api.IdleWait{}).AwaitedJobTypes)
 	if own, hasTypes := w.(interface{ Metrics() worker.Metrics }); hasTypes {
 		jobTypes = slices.AppendSeq(jobTypes, maps.Keys(own.Metrics().Types))
 	}
-	b.whenIdle = &millracepb.IdleWait{TimeoutMs: idleTimeout.Milliseconds(), AwaitedJobTypes: jobTypes}
+	b.whenIdle = &api.IdleWait{Timeout: idleTimeout, AwaitedJobTypes: jobTypes}
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
@@ -43,16 +44,15 @@ func (b *Broker) Serve(w interface{ Run(context.Context) error }) {
 // run ends or fails first, and after a minute.
 func (b *Broker) AwaitSleeping(key int64) {
 	b.test.Helper()
-	runs, endsAt := millracepb.NewRunsClient(b.client.Conn()), time.Now().Add(sleepingTimeout)
-	for ; ; time.Sleep(sleepingCheck) {
-		answer, err := runs.GetRun(b.test.Context(), &millracepb.GetRunRequest{Ref: &millracepb.RunRef{Key: key}})
-		switch run := answer.GetRun(); {
+	for endsAt := time.Now().Add(sleepingTimeout); ; time.Sleep(sleepingCheck) {
+		answer, err := b.client.API().GetRun(b.test.Context(), api.GetRunRequest{Ref: api.RunRef{Key: key}})
+		switch run := answer.Run; {
 		case err != nil:
 			b.test.Fatal(err)
-		case run.GetState() == millracepb.RunState_RUN_STATE_SLEEPING:
+		case run != nil && run.State == api.RunStateSleeping:
 			return
-		case run == nil || run.EndedAtMs != nil || run.HasIncident || time.Now().After(endsAt):
-			b.test.Fatalf("expected the run %d to sleep, but it is %v", key, run)
+		case run == nil || !run.EndedAt.IsZero() || run.HasIncident || time.Now().After(endsAt):
+			b.test.Fatalf("expected the run %d to sleep, but it is %+v", key, run)
 		}
 	}
 }

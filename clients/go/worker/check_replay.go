@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"millrace.dev/clients/go/api"
 	"millrace.dev/clients/go/gatewaypb"
 	"millrace.dev/clients/go/internal/group"
 	"millrace.dev/clients/go/millrace"
@@ -48,19 +49,15 @@ type Departure struct {
 // the handler. Call it before a deployment. No step runs and nothing is written, but the code between steps does run, for up to 32
 // runs at a time. A replay that takes more than 30 s departs. It needs feature level 4, and the permission to read.
 func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, handler Handler) (report ReplayReport, err error) {
-	request := &millracepb.ListRunsRequest{PageSize: checksMax, Filter: &millracepb.RunFilter{
-		Types: []string{jobType}, TenantId: client.TenantID(), States: []millracepb.RunState{
-			millracepb.RunState_RUN_STATE_DELAYED, millracepb.RunState_RUN_STATE_WAITING, millracepb.RunState_RUN_STATE_RUNNING,
-			millracepb.RunState_RUN_STATE_SLEEPING, millracepb.RunState_RUN_STATE_RETRYING, millracepb.RunState_RUN_STATE_FAILED,
-		},
-	}}
-	runs := millracepb.NewRunsClient(client.Conn())
+	request := api.ListRunsRequest{PageSize: checksMax, Filter: api.RunFilter{Types: []string{jobType}, States: []api.RunState{
+		api.RunStateDelayed, api.RunStateWaiting, api.RunStateRunning, api.RunStateSleeping, api.RunStateRetrying, api.RunStateFailed,
+	}}}
 	for {
-		page, err := runs.ListRuns(ctx, request)
+		page, err := client.API().ListRuns(ctx, request)
 		if err != nil {
 			return report, err
 		}
-		open := slices.DeleteFunc(page.Runs, func(run *millracepb.Run) bool { return run.EndedAtMs != nil })
+		open := slices.DeleteFunc(page.Runs, func(run api.Run) bool { return !run.EndedAt.IsZero() })
 		problems, errs := make([]error, len(open)), make([]error, len(open))
 		var checks group.Group
 		for index, run := range open {
@@ -75,7 +72,7 @@ func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, h
 			}
 			report.Checked++
 			if problems[index] != nil {
-				report.Departures = append(report.Departures, Departure{Key: run.Key, ID: run.Id, Problem: problems[index].Error()})
+				report.Departures = append(report.Departures, Departure{Key: run.Key, ID: run.ID, Problem: problems[index].Error()})
 			}
 		}
 		if request.PageToken = page.NextPageToken; request.PageToken == "" {
@@ -85,7 +82,7 @@ func CheckReplay(ctx context.Context, client *millrace.Client, jobType string, h
 }
 
 // checkRun fails with NotFound for a run that has ended, or is being undone.
-func checkRun(ctx context.Context, client *millrace.Client, run *millracepb.Run, handler Handler) (problem, err error) {
+func checkRun(ctx context.Context, client *millrace.Client, run api.Run, handler Handler) (problem, err error) {
 	request := &millracepb.GetRunJournalRequest{Ref: &millracepb.RunRef{Key: run.Key}}
 	stored, err := millracepb.NewRunsClient(client.Conn()).GetRunJournal(ctx, request)
 	state := stored.GetJournal()
@@ -102,9 +99,12 @@ func checkRun(ctx context.Context, client *millrace.Client, run *millracepb.Run,
 		return nil, err
 	}
 	wire := &gatewaypb.ActivatedJob{
-		Key: stored.JobKey, Type: run.Type, ProcessInstanceKey: run.Key, BpmnProcessId: "job." + run.Type, TenantId: run.TenantId,
-		Retries: 1, Variables: stored.Variables, RunId: &run.Id, RunEnqueuedAt: run.EnqueuedAtMs, Tags: run.Tags,
+		Key: stored.JobKey, Type: run.Type, ProcessInstanceKey: run.Key, BpmnProcessId: "job." + run.Type, TenantId: run.TenantID,
+		Retries: 1, Variables: stored.Variables, RunId: &run.ID, Tags: run.Tags,
 		CustomHeaders: fmt.Sprintf(`{%q:%q,%q:"%d"}`, journalHeader, base64.StdEncoding.EncodeToString(header), attemptHeader, run.Attempt),
+	}
+	if !run.EnqueuedAt.IsZero() {
+		wire.RunEnqueuedAt = proto.Int64(run.EnqueuedAt.UnixMilli())
 	}
 	limited, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()

@@ -9,6 +9,18 @@ import (
 	"millrace.dev/clients/go/millracepb"
 )
 
+// A PanicError is the [FailedAttempt.Err] of a handler that has panicked. It does not wrap its Value, because a panic is an ordinary
+// failure even with a [*BPMNError].
+type PanicError struct {
+	// Value is the argument of panic.
+	Value any
+	// Stack is that of the goroutine, as debug.Stack writes it.
+	Stack []byte
+}
+
+// Error has the value and the stack.
+func (e *PanicError) Error() string { return fmt.Sprintf("panic: %v\n%s", e.Value, e.Stack) }
+
 // run works on a job and reports its outcome, whatever the code of the user does. Beside the handler
 // that is Error, MarshalJSON and the backoff function.
 func (s *session) run(held *heldJob) {
@@ -19,7 +31,7 @@ func (s *session) run(held *heldJob) {
 		if !hasReturned {
 			cause = errors.New("the handler called runtime.Goexit")
 			if reason := recover(); reason != nil {
-				cause = fmt.Errorf("panic: %v\n%s", reason, debug.Stack())
+				cause = &PanicError{reason, debug.Stack()}
 			}
 			fail := &millracepb.FailOutcome{Retries: max(0, held.delivery().Retries-1), Message: shortened(cause.Error())}
 			if fail.Retries > 0 && !hasStoredBackoff(held.delivery()) {
@@ -45,6 +57,6 @@ func explainNil(err error) error {
 // logPanic is deferred around a callback of the user, so that its panic does not end the process.
 func (s *session) logPanic(message string, fields ...any) {
 	if reason := recover(); reason != nil {
-		s.log.Error(message, append(fields, "error", fmt.Errorf("panic: %v\n%s", reason, debug.Stack()))...)
+		s.log.Error(message, append(fields, "error", &PanicError{reason, debug.Stack()})...)
 	}
 }

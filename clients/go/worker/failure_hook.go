@@ -10,7 +10,8 @@ import (
 
 // A FailedAttempt is what [Options.OnFailure] learns.
 type FailedAttempt struct {
-	// Err is the error of the handler, or says why its result was refused.
+	// Err is the error of the handler, or says why its result was refused. A panic is a [*PanicError], and a time-out is
+	// context.DeadlineExceeded.
 	Err error
 	// Final: no attempt is left, so the job has an incident or has failed for good.
 	Final bool

@@ -109,7 +109,7 @@ func guarded(handler Handler) Handler {
 				if job.held != nil {
 					stack = *cmp.Or(job.held.panicStack.Load(), &stack)
 				}
-				err = fmt.Errorf("panic: %v\n%s", reason, stack)
+				err = &PanicError{reason, stack}
 			}
 		}()
 		result, err = handler(ctx, job)

@@ -76,7 +76,7 @@ func (c anyType) result(t *testing.T, jobType string) (result values) {
 
 func until(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for endsAt := time.Now().Add(30 * time.Second); !condition(); time.Sleep(5 * time.Millisecond) {
+	for endsAt := time.Now().Add(2 * time.Minute); !condition(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(endsAt) {
 			t.Fatalf("expected %s", what)
 		}

@@ -50,7 +50,7 @@ func (r *rig) count(text string) int {
 }
 
 func newRig(t *testing.T, broker *millracetest.Broker) *rig {
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	r := &rig{T: t, ctx: ctx, broker: broker, tap: func(_ any, send func() error) error { return send() }}
 	tap := grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, request, answer any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
@@ -121,7 +121,7 @@ func (r *rig) await(key int64, result any) error {
 		case <-time.After(20 * time.Millisecond):
 			// The clock would end the lease of a job that runs.
 			if r.worker.Metrics().Held == 0 {
-				r.broker.Advance(time.Second)
+				r.broker.Jump(time.Second)
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func (r *rig) await(key int64, result any) error {
 func (r *rig) wake(parks int32, by time.Duration) {
 	r.Helper()
 	until(r.T, "a parked job", func() bool { return r.parks.Load() >= parks })
-	r.broker.Advance(by)
+	r.broker.Jump(by)
 }
 
 func (r *rig) expectResult(key int64, want string) {

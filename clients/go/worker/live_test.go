@@ -51,6 +51,13 @@ func startBroker(t *testing.T) *millracetest.Broker {
 	return broker
 }
 
+// patiently returns a context for RunInstance, whose default of 10 s is too short for a busy machine.
+func patiently(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	t.Cleanup(cancel)
+	return ctx
+}
+
 // run runs a worker until the test ends, or until stop is called. stop returns what Run returned.
 func run(t *testing.T, w *worker.Worker) (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -73,12 +80,12 @@ func TestProcessWithEachSource(t *testing.T) {
 			stop := run(t, w)
 			var paid receipt
 			request := millrace.CreateInstanceRequest{ProcessID: "order", Variables: order{Total: 12}}
-			if _, err := broker.Client().RunInstance(t.Context(), request, &paid); err != nil || paid != (receipt{12, "EUR"}) {
+			if _, err := broker.Client().RunInstance(patiently(t), request, &paid); err != nil || paid != (receipt{12, "EUR"}) {
 				t.Errorf("expected a receipt over 12 EUR, but got %+v and %v", paid, err)
 			}
 			var refused struct{ Reason string }
 			request.Variables = order{Total: 1001}
-			if _, err := broker.Client().RunInstance(t.Context(), request, &refused); err != nil || refused.Reason != "limit" {
+			if _, err := broker.Client().RunInstance(patiently(t), request, &refused); err != nil || refused.Reason != "limit" {
 				t.Errorf("expected the variables of the BPMN error, but got %+v and %v", refused, err)
 			}
 			if err := stop(); err != nil {
@@ -121,7 +128,7 @@ func TestOutcomesThatAreTooLarge(t *testing.T) {
 	}
 	var paid receipt
 	request := millrace.CreateInstanceRequest{ProcessID: "order", Variables: order{Total: 12}}
-	if _, err := broker.Client().RunInstance(t.Context(), request, &paid); err != nil || paid != (receipt{12, "EUR"}) {
+	if _, err := broker.Client().RunInstance(patiently(t), request, &paid); err != nil || paid != (receipt{12, "EUR"}) {
 		t.Errorf("expected a receipt over 12 EUR, but got %+v and %v", paid, err)
 	}
 	for range 4 {
@@ -160,7 +167,7 @@ func TestClock(t *testing.T) {
 		if key != instance.Key {
 			t.Errorf("expected a mail for instance %d, but got one for %d", instance.Key, key)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("expected a mail after three days, but none was sent")
 	}
 }

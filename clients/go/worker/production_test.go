@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,7 +16,9 @@ import (
 
 func TestProduction(t *testing.T) {
 	broker := startBroker(t)
-	for name, test := range map[string]func(*rig){"pause": testPause, "breaker": testBreaker, "on-failure": testOnFailure, "later": testLater} {
+	for name, test := range map[string]func(*rig){
+		"pause": testPause, "rapid-pauses": testRapidPauses, "breaker": testBreaker, "on-failure": testOnFailure, "later": testLater,
+	} {
 		for _, source := range []worker.Source{worker.JobStream, worker.Push, worker.Poll} {
 			t.Run(name+"-"+string(source), func(t *testing.T) {
 				r := newRig(t, broker)
@@ -28,6 +32,7 @@ func TestProduction(t *testing.T) {
 		}
 	}
 	t.Run("results", func(t *testing.T) { testPlainResults(newRig(t, broker)) })
+	t.Run("panic", func(t *testing.T) { testOnFailureAfterPanic(newRig(t, broker)) })
 	t.Run("options", func(t *testing.T) { testRunOptions(newRig(t, broker)) })
 }
 
@@ -47,7 +52,7 @@ func (r *rig) awaitEnd(key int64) error {
 		if !errors.Is(err, context.DeadlineExceeded) || r.ctx.Err() != nil {
 			return err
 		}
-		r.broker.Advance(2 * time.Minute)
+		r.broker.Jump(2 * time.Minute)
 	}
 }
 
@@ -83,6 +88,25 @@ func testPause(r *rig) {
 	}
 	r.must(stop())
 	r.equal(fmt.Sprint(r.worker.Health()), "the worker is not running")
+}
+
+// No lease ends in this test, so a job that a pause has lost never runs.
+func testRapidPauses(r *rig) {
+	const jobs = 100
+	var handled atomic.Int32
+	r.worker.Handle(r.Name(), func(context.Context, *worker.Job) (any, error) {
+		time.Sleep(time.Millisecond)
+		return handled.Add(1), nil
+	}, worker.WithLease(time.Hour))
+	run(r.T, r.worker)
+	for round := range jobs / 5 {
+		_, err := r.client.EnqueueAll(r.ctx, slices.Repeat([]millrace.EnqueueRequest{{Type: r.Name()}}, 5))
+		r.must(errors.Join(err, r.worker.Pause()))
+		time.Sleep(time.Duration(round) * time.Millisecond)
+		r.must(r.worker.Resume())
+	}
+	until(r.T, "all jobs", func() bool { return r.worker.Metrics().Types[r.Name()].Settled["completed"] == jobs })
+	r.equal(handled.Load(), int32(jobs))
 }
 
 func testBreaker(r *rig) {
@@ -124,6 +148,17 @@ func testOnFailure(r *rig) {
 	r.equal([]int{r.count("<1 true false>"), r.count("<2 true false>"), r.count("<3 true true>"), r.count("worker-on-failure")}, []int{1, 1, 1, 3})
 }
 
+func testOnFailureAfterPanic(r *rig) {
+	thrown := worker.Permanent(errDeclined)
+	r.options.OnFailure = func(_ context.Context, _ *worker.Job, failure worker.FailedAttempt) {
+		var panicked *worker.PanicError
+		fmt.Fprintf(r, "<%v>", errors.As(failure.Err, &panicked) && panicked.Value == thrown)
+	}
+	r.worker = worker.New(r.client, r.options)
+	r.expectIncident(r.start(func(context.Context, *worker.Job) (any, error) { panic(thrown) }), "panic: ")
+	until(r.T, "three attempts", func() bool { return r.count("<true>") == 3 })
+}
+
 func testLater(r *rig) {
 	var jobKey atomic.Int64
 	key := r.start(func(_ context.Context, job *worker.Job) (any, error) {
@@ -134,8 +169,12 @@ func testLater(r *rig) {
 		figures := r.worker.Metrics().Types[r.Name()]
 		return figures.Settled["later"] == 1 && figures.Held == 0
 	})
-	r.must(r.client.CompleteJob(r.ctx, jobKey.Load(), is("elsewhere")))
-	r.expectResult(key, "elsewhere")
+	refusal := r.client.CompleteJob(r.ctx, jobKey.Load(), []int{7})
+	r.equal(errors.Is(refusal, millrace.InvalidArgument) && strings.Contains(refusal.Error(), "JobDefinition.Complete"), true)
+	list := millrace.JobDefinition[order, []int]{Type: r.Name()}
+	r.must(list.Complete(r.ctx, r.client, jobKey.Load(), []int{7}))
+	result, err := list.Result(r.ctx, r.client, key)
+	r.equal([]any{result, err}, []any{[]int{7}, nil})
 }
 
 func testPlainResults(r *rig) {

@@ -244,6 +244,8 @@ func (w *Worker) Run(ctx context.Context) error {
 	s, endDemand, endCommands := w.open(ctx, w.client.Conn(), w.options.Logger.With("cluster", strings.Join(w.client.Addresses(), ",")))
 	defer endDemand()
 	defer endCommands()
+	hooks.Workers.Store(s, hooks.Worker{Addresses: w.client.Addresses(), AddActivity: s.addActivity})
+	defer hooks.Workers.Delete(s)
 	sources := make(chan struct{})
 	go func() {
 		defer close(sources)

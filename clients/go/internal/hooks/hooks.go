@@ -3,6 +3,7 @@ package hooks
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -10,6 +11,24 @@ import (
 
 // ReplayEachStep is a key in the context of a worker's Run. With any value, handlers are replayed between two steps.
 type ReplayEachStep struct{}
+
+// Workers has a [Worker] as the value for each one that runs in this process. The test kit waits for them.
+var Workers sync.Map
+
+// A Worker is what the test kit sees of one.
+type Worker struct {
+	Addresses []string
+	// AddActivity counts a handler as blocked when it has had its job for so long.
+	AddActivity func(to *Activity, blockedAfter time.Duration)
+}
+
+// Activity is what workers do at one moment.
+type Activity struct {
+	// Stalled are those of the served job types whose jobs may not end by themselves.
+	Served, Stalled []string
+	// IsBusy: a job is under way whose handler is not blocked.
+	IsBusy, HasBlocked bool
+}
 
 // Held is the option of a call that the broker may hold. The time is added to its timeout.
 type Held struct {

@@ -130,6 +130,9 @@ func (b *broker) advanceClock(ctx context.Context, request *millracepb.AdvanceCl
 		return &millracepb.AdvanceClockResponse{TimeMs: b.now}, nil
 	}
 	isBusy := func(r *run) bool {
+		if slices.Contains(wait.GetIgnoredJobTypes(), r.jobType) {
+			return false
+		}
 		return r.state == active || (r.isDue() && (b.served[r.jobType] || slices.Contains(wait.GetAwaitedJobTypes(), r.jobType)))
 	}
 	for end := b.now + request.DurationMs; ; b.react() {

@@ -10,12 +10,13 @@ import (
 
 const valueMember = "value"
 
-var errNoObject = errors.New("expected variables that are a JSON object, such as a struct or a map")
+// ErrNoObject is the refusal of any other JSON value.
+var ErrNoObject = errors.New("expected variables that are a JSON object, such as a struct or a map")
 
 // EncodeRunResult wraps a result that encode refuses for being no object.
 func EncodeRunResult(result any, encode func(any) (string, error)) (string, error) {
 	text, err := encode(result)
-	if errors.Is(err, errNoObject) {
+	if errors.Is(err, ErrNoObject) {
 		return encode(map[string]any{valueMember: result})
 	}
 	return text, err

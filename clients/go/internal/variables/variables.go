@@ -15,7 +15,7 @@ import (
 func Encode(value any) (string, error) {
 	text, err := EncodeValue(value)
 	if text != "" && text[0] != '{' {
-		return "", fmt.Errorf("%w, but got %T", errNoObject, value)
+		return "", fmt.Errorf("%w, but got %T", ErrNoObject, value)
 	}
 	return text, err
 }
