@@ -104,6 +104,8 @@ func (j *jobStream) followGate(one *subscription) {
 		one.isLeaving = true
 		one.stream.unsubscribe(one)
 	case !isClosed && one.left != nil && j.session.demand.Err() == nil:
+		// The broker keeps the number in use until its batches are acknowledged.
+		one.left.acknowledge()
 		one.left.subscribe(one)
 		one.left = nil
 	}

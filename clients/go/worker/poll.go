@@ -34,8 +34,9 @@ func (t *task) askForTokens(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "millrace-lost-leases-max", strconv.FormatUint(uint64(t.lostLeasesMax), 10))
 }
 
-// poll asks for jobs with one long poll after another, until the context ends.
-func (s *session) poll(ctx context.Context, t *task) {
+// poll asks for jobs with one long poll after another, until ctx ends. Only the end of demand cancels one that is under
+// way, because jobs that were activated for it would stay leased to nobody.
+func (s *session) poll(ctx, demand context.Context, t *task) {
 	source := s.pool.open(t, nil, nil)
 	defer source.close()
 	// Job types are counted, not open sources: the others may not have opened theirs yet.
@@ -43,7 +44,7 @@ func (s *session) poll(ctx context.Context, t *task) {
 	// Jobs that a poll asks for while other job types use the same credits.
 	window := 1
 	var waits backoff
-	for {
+	for ctx.Err() == nil {
 		limit := pollJobsMax
 		if isShared {
 			limit = window
@@ -61,7 +62,7 @@ func (s *session) poll(ctx context.Context, t *task) {
 			wait = noWait
 		}
 		beganAt := time.Now()
-		received, isHeldBack, err := s.pollOnce(ctx, source, jobs, wait)
+		received, isHeldBack, err := s.pollOnce(demand, source, jobs, wait)
 		switch {
 		case received >= jobs:
 			window = min(max(window, jobs)*windowGrowth, pollJobsMax)
@@ -147,10 +148,10 @@ func (s *session) activate(ctx context.Context, source *credits, jobs int, wait 
 	}
 }
 
-// push opens Zeebe's job streams until the context ends. It returns an error when the broker has none.
-// Polls fetch the jobs that were available before.
-func (s *session) push(demand context.Context, t *task) error {
-	ctx, cancel := context.WithCancel(demand)
+// push opens Zeebe's job streams until ctx ends. It returns an error when the broker has none.
+// Polls fetch the jobs that were available before; see poll for demand.
+func (s *session) push(ctx, demand context.Context, t *task) error {
+	ctx, cancel := context.WithCancel(ctx)
 	polls := backlog{now: make(chan struct{}, 1), polled: make(chan struct{}, 1), emptied: make(chan struct{}, 1)}
 	ended := make(chan struct{})
 	go func() {

@@ -29,7 +29,7 @@ func TestTheFirstPollLeavesCreditsForTypesThatStartLater(t *testing.T) {
 		s, endDemand, endCommands := w.open(t.Context(), nil, slog.New(slog.DiscardHandler))
 		gateway := &onePoll{stop: endDemand}
 		s.gateway, w.tasks[0].metrics = gateway, new(taskMetrics)
-		s.poll(s.demand, w.tasks[0])
+		s.poll(s.demand, s.demand, w.tasks[0])
 		endCommands()
 		if got := gateway.request; got.GetMaxJobsToActivate() != 1 || got.GetRequestTimeout() != wait.Milliseconds() {
 			t.Errorf("expected a poll of %v for 1 of %d jobs, but got %v", wait, credits, got)

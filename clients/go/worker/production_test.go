@@ -92,6 +92,9 @@ func testPause(r *rig) {
 
 // No lease ends in this test, so a job that a pause has lost never runs.
 func testRapidPauses(r *rig) {
+	if testing.Short() && r.options.Source != worker.JobStream {
+		r.Skip("it takes long")
+	}
 	const jobs = 100
 	var handled atomic.Int32
 	r.worker.Handle(r.Name(), func(context.Context, *worker.Job) (any, error) {
@@ -106,7 +109,7 @@ func testRapidPauses(r *rig) {
 		r.must(r.worker.Resume())
 	}
 	until(r.T, "all jobs", func() bool { return r.worker.Metrics().Types[r.Name()].Settled["completed"] == jobs })
-	r.equal(handled.Load(), int32(jobs))
+	r.equal([]int{int(handled.Load()), r.count("worker-subscription-refused")}, []int{jobs, 0})
 }
 
 func testBreaker(r *rig) {

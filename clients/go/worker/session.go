@@ -201,13 +201,28 @@ func (s *session) runJobs() {
 	s.mu.Unlock()
 }
 
-// giveBack returns a job that nobody requested.
+// giveBack returns a job that nobody requested. No worker gets it otherwise until its lease ends, so it tries for that long.
 func (s *session) giveBack(wire *gatewaypb.ActivatedJob, t *task) {
 	defer s.count(&s.givingBack, -1)
-	ctx, cancel := context.WithTimeout(s.commands, lastReport)
-	defer cancel()
-	if err := s.sendWithin(ctx, withToken(givenBack(wire.Key), wire), wire.Retries); err != nil {
-		s.log.Warn("surplus job not given back", "code", "worker-surplus", "type", t.jobType, "jobKey", wire.Key, "error", err)
+	var waits backoff
+	for endsAt := time.Now().Add(t.lease); ; waits.wait(s.demand) {
+		timeout := attemptTimeout
+		if s.demand.Err() != nil {
+			timeout = lastReport
+		}
+		ctx, cancel := context.WithTimeout(s.commands, timeout)
+		err := s.sendWithin(ctx, withToken(givenBack(wire.Key), wire), wire.Retries)
+		cancel()
+		if err == nil || errors.Is(err, millrace.NotFound) {
+			return
+		}
+		// Without a token, a second try could end the attempt of the next worker.
+		known := asError(err)
+		isSafe := wire.GetJobLeaseToken() != "" || known.Unsent || known.Code == millrace.ResourceExhausted
+		if !isSafe || concernsOneCall(known) || s.demand.Err() != nil || time.Now().After(endsAt) {
+			s.log.Warn("surplus job not given back", "code", "worker-surplus", "type", t.jobType, "jobKey", wire.Key, "error", err)
+			return
+		}
 	}
 }
 

@@ -68,9 +68,9 @@ func (s *session) startOthers(tasks []*task) (stop func()) {
 	var running group.Group
 	for _, t := range tasks {
 		running.Go(func() {
-			t.gate.whileOpen(ctx, func(ctx context.Context) {
-				if s.push(ctx, t) != nil {
-					s.poll(ctx, t)
+			t.gate.whileOpen(ctx, func(open context.Context) {
+				if s.push(open, ctx, t) != nil {
+					s.poll(open, ctx, t)
 				}
 			})
 		})
@@ -85,8 +85,8 @@ func (s *session) startOthers(tasks []*task) (stop func()) {
 func (s *session) runAlone(t *task, source Source) {
 	t.gate.whileOpen(s.demand, func(ctx context.Context) {
 		if source == Poll {
-			s.poll(ctx, t)
-		} else if err := s.push(ctx, t); err != nil {
+			s.poll(ctx, s.demand, t)
+		} else if err := s.push(ctx, s.demand, t); err != nil {
 			s.unsupported([]*task{t}, source, err)
 		}
 	})
