@@ -40,6 +40,8 @@ const (
 // A gate is open unless one of the causes holds.
 type gate struct {
 	causes atomic.Uint32
+	// wasClosed: at any time so far.
+	wasClosed atomic.Bool
 
 	mu       sync.Mutex
 	watchers []*func()
@@ -52,6 +54,7 @@ func (g *gate) set(cause uint32, holds bool) {
 	defer g.mu.Unlock()
 	if holds {
 		g.causes.Or(cause)
+		g.wasClosed.Store(true)
 	} else {
 		g.causes.And(^cause)
 	}

@@ -5,6 +5,7 @@ package worker
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,12 +20,18 @@ type overloaded struct {
 	gatewaypb.GatewayClient
 	polls   chan context.Context
 	returns int
+	streams atomic.Int32
 }
 
 func (g *overloaded) ActivateJobs(ctx context.Context, _ *gatewaypb.ActivateJobsRequest, _ ...grpc.CallOption) (gatewaypb.Gateway_ActivateJobsClient, error) {
 	g.polls <- ctx
 	<-ctx.Done()
 	return nil, ctx.Err()
+}
+
+func (g *overloaded) StreamActivatedJobs(context.Context, *gatewaypb.StreamActivatedJobsRequest, ...grpc.CallOption) (gatewaypb.Gateway_StreamActivatedJobsClient, error) {
+	g.streams.Add(1)
+	return nil, &millrace.Error{Code: millrace.Unavailable}
 }
 
 func (g *overloaded) FailJob(context.Context, *gatewaypb.FailJobRequest, ...grpc.CallOption) (*gatewaypb.FailJobResponse, error) {
@@ -55,6 +62,17 @@ func TestAPauseLetsAPollEnd(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		if poll.Err() != context.DeadlineExceeded || len(gateway.polls) > 0 {
 			t.Errorf("expected one poll that lasts to its deadline, but got %v and %d more", poll.Err(), len(gateway.polls))
+		}
+	})
+}
+
+func TestAPauseIsFollowedByPollsBeforeAPushStream(t *testing.T) {
+	withOverloadedGateway(t, func(t *testing.T, s *session, gateway *overloaded) {
+		_, _ = s.worker.Pause(), s.worker.Resume()
+		go s.runAlone(s.worker.tasks[0], Push)
+		synctest.Wait()
+		if len(gateway.polls) != 1 || gateway.streams.Load() != 0 {
+			t.Errorf("expected one poll and no stream, but got %d and %d", len(gateway.polls), gateway.streams.Load())
 		}
 	})
 }

@@ -165,6 +165,10 @@ func (s *session) push(ctx, demand context.Context, t *task) error {
 	granted := make(chan struct{}, 1)
 	source := s.pool.open(t, func(int) { setSignal(granted) }, func(int) int { return 1 })
 	defer source.close()
+	if t.gate.wasClosed.Load() {
+		// A stream would bring all that has gathered during the pause, and the next pause would drop it. Each drop counts as a lost lease.
+		s.catchUp(ctx, polls)
+	}
 	var waits backoff
 	for ctx.Err() == nil {
 		openedAt := time.Now()
