@@ -87,6 +87,18 @@ func TestOnlySafeCallsAreRepeated(t *testing.T) {
 	equal(t, []any{ids, ids[0] != "", errors.Is(err, millrace.Unavailable)}, []any{[]string{ids[0], ids[0], ""}, true, true})
 }
 
+func TestABatchIsRepeatedWithItsRequestIDs(t *testing.T) {
+	var ids []string
+	client := answering(t, func(request, _ any) error {
+		for _, item := range request.(*millracepb.EnqueueJobsRequest).Items {
+			ids = append(ids, item.RequestId)
+		}
+		return status.Error(codes.Unavailable, "lost")
+	})
+	_, _ = client.EnqueueJobs(t.Context(), api.EnqueueJobsRequest{Items: []api.EnqueueJobRequest{{}, {}, {RequestID: "own"}}})
+	equal(t, []any{ids[3:], ids[0] != ids[1]}, []any{[]string{ids[0], ids[1], "own"}, true})
+}
+
 func TestAnUntaggedFieldIsSealedAndOpened(t *testing.T) {
 	var stored string
 	client := answering(t, func(request, response any) error {
