@@ -148,6 +148,6 @@ export const exemptions: readonly Exemption[] = [
   {
     until: '323d9dbb',
     reason: 'It expects no warning for a name that repeats without a key, and for a step that is added in the replayed past.',
-    tests: ['', '/replay'].map((part) => `millrace.dev/clients/go/worker > TestJobsStepsAndSchedules${part}`),
+    tests: ['', '/replay'].map((part) => `release/clients/go/worker > TestJobsStepsAndSchedules${part}`),
   },
 ];
