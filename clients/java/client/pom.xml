@@ -13,6 +13,10 @@
   <name>Millrace client</name>
   <description>Client and job workers</description>
 
+  <properties>
+    <module.name>millrace.client</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

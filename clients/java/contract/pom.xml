@@ -13,6 +13,10 @@
   <name>Millrace contract</name>
   <description>The messages and services of the gateway</description>
 
+  <properties>
+    <module.name>millrace.contract</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -13,6 +13,10 @@
   <name>Millrace starter for Spring Boot</name>
   <description>Job workers as methods of Spring beans</description>
 
+  <properties>
+    <module.name>millrace.spring.boot.starter</module.name>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>

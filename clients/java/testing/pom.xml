@@ -13,6 +13,10 @@
   <name>Millrace test kit</name>
   <description>A broker for tests, with a clock that the test moves</description>
 
+  <properties>
+    <module.name>millrace.testing</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

@@ -1,6 +1,6 @@
 /** Builds what a release publishes. Each package is built from a temporary copy, which gets the metadata. */
 // @ts-check
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { inWords, root } from '../run.mjs';
@@ -63,9 +63,12 @@ async function buildNpm({ stage, repository }) {
     if (folder === 'broker')
       for (const language of ['python', 'go', 'java', 'rust'])
         replaceIn(join(copy, 'dist/templates', language, 'README.md.tmpl'), '{{homepage}}', repository.sources);
+    unlinkMissingMaps(join(copy, 'dist'));
     const published = {
       keywords: ['millrace', 'jobs', 'queue', 'workflow', 'bpmn', 'zeebe'],
       ...manifest,
+      // Only this repository's tests use the condition `source`, and not every package has its sources.
+      exports: JSON.parse(JSON.stringify(manifest.exports, (key, value) => (key === 'source' ? undefined : value))),
       repository: { type: 'git', url: `git+${repository.url}.git`, directory: folder },
       homepage: `${repository.sources}/${folder}/README.md`,
       bugs: repository.issues,
@@ -79,6 +82,18 @@ async function buildNpm({ stage, repository }) {
     // On macOS, tar would add a file with the attributes of each file.
     await execute(['tar', '-czf', archiveOf(manifest.name), 'package'], stage, { COPYFILE_DISABLE: '1' });
     rmSync(copy, { recursive: true });
+  }
+}
+
+/**
+ * Bundlers warn of each file that names a source map which is not shipped.
+ * @param {string} folder
+ */
+function unlinkMissingMaps(folder) {
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    const path = join(folder, name);
+    if (/\.(js|d\.ts)$/.test(name) && !existsSync(`${path}.map`))
+      writeFileSync(path, readFileSync(path, 'utf8').replace(/^\/\/# sourceMappingURL=.*\.map$/m, ''));
   }
 }
 
@@ -138,6 +153,8 @@ async function buildRust({ stage, out, repository }) {
  */
 async function buildJava({ stage, out, repository: { url, issues } }) {
   await copySources('clients/java', stage);
+  for (const [, module] of readFileSync(join(stage, 'pom.xml'), 'utf8').matchAll(/<module>(.+)<\/module>/g))
+    cpSync(join(stage, 'LICENSE'), join(stage, `${module}/src/main/resources/META-INF/LICENSE`));
   const inherited = ['connection', 'developerConnection', 'url'].map((name) => `child.scm.${name}.inherit.append.path="false"`);
   const metadata = `<url>${url}</url>
   <scm ${inherited.join(' ')}>
