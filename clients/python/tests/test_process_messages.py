@@ -1,6 +1,7 @@
 """What a pickle alone cannot carry from a child process."""
 
 import threading
+from typing import Literal
 
 from pydantic import RootModel
 
@@ -23,4 +24,6 @@ def test_an_error_keeps_its_class() -> None:
 
 
 def test_a_model_without_a_name_arrives_as_its_json() -> None:
-    assert parse(frame(RootModel[list[int]]([1, 2]))[LENGTH.size :])[0] == [1, 2]
+    # No other test uses this type: Pydantic names one that a module uses at its top level.
+    model = RootModel[list[Literal[1, 2]]]([1, 2])
+    assert parse(frame(model)[LENGTH.size :])[0] == [1, 2]
