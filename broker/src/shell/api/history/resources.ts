@@ -12,15 +12,16 @@ export const resourcesService = service(wire.ResourcesService, {
     .search,
   searchForms: new TypedCollection<wire.FormInfo>('forms', wire.FormInfo).search,
   searchResources: new TypedCollection<wire.ResourceInfo>('resources', wire.ResourceInfo).search,
+  // These wait for all partitions: in a fleet, the key of a deployed file names one of another cluster.
   getResourceContent: historyCall(
-    ({ resourceKey }: wire.GetResourceContentRequest) => resourceKey,
-    async ({ resourceKey }, ...call) => {
+    () => 'all',
+    async ({ resourceKey }: wire.GetResourceContentRequest, ...call) => {
       const { resourceName, content } = await deployedFile(String(resourceKey), ...call);
       return { resourceName, content: Buffer.from(content) };
     },
   ),
   getStartProcessForm: historyCall<wire.GetStartProcessFormRequest, wire.GetStartProcessFormResponse>(
-    ({ processDefinitionKey }) => processDefinitionKey,
+    () => 'all',
     async ({ processDefinitionKey }, ...call) => (await startForm(String(processDefinitionKey), ...call)) ?? {},
   ),
 });
