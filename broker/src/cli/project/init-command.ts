@@ -7,8 +7,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { brokerVersion } from '../../shell/platform/version.ts';
 import { UsageError } from '../exit.ts';
+import type { Language } from './languages.ts';
 import { addOnPackages, BROKER, copyPackages, IS_PUBLISHED } from './packed-packages.ts';
-import type { Language } from './project-commands.ts';
 
 /** A project in another language needs npm's packages only for the broker of its tests. */
 const FOR_BROKER = ['proto', 'client', 'broker'];

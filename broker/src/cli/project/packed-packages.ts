@@ -9,7 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import { createGzip } from 'node:zlib';
 import { brokerVersion } from '../../shell/platform/version.ts';
-import type { Language } from './project-commands.ts';
+import type { Language } from './languages.ts';
 
 /** The folder of the package @millrace/broker. */
 export const BROKER = fileURLToPath(new URL('../../../', import.meta.url));

@@ -2,10 +2,7 @@
 import { type Command, Option } from 'commander';
 import { configOptions } from '../../app/config/config.ts';
 import { pathArgument } from '../path-argument.ts';
-
-/** The languages that `init` has a template for. */
-export const languages = ['typescript', 'python', 'go', 'java', 'rust'] as const;
-export type Language = (typeof languages)[number];
+import { type Language, languages } from './languages.ts';
 
 /** Adds both commands to the program. They leave their exit code in `outcome`. */
 export function addProjectCommands(program: Command, outcome: { code: number }): void {

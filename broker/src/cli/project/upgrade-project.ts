@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { brokerVersion } from '../../shell/platform/version.ts';
 import { UsageError } from '../exit.ts';
+import { languages } from './languages.ts';
 import { copyPackages, IS_PUBLISHED } from './packed-packages.ts';
-import { languages } from './project-commands.ts';
 
 const ARCHIVE = /^millrace-([a-z-]+)-\d.*\.tgz$/;
 /** Where the files of a project name the version of a copy. */
