@@ -4,7 +4,7 @@
  */
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { TIERS, type Tier, testFiles } from './test/tiers.ts';
-import { simulatorOptions } from './tools/scripts/simulator-options.mjs';
+import { sharedProcessOptions, simulatorOptions } from './tools/scripts/node-options.mjs';
 
 /**
  * Files share a process, because loading the broker takes longer than most tests. They run in any order, so each must leave modules
@@ -12,6 +12,7 @@ import { simulatorOptions } from './tools/scripts/simulator-options.mjs';
  */
 export const sharedProcess = {
   isolate: false,
+  execArgv: sharedProcessOptions,
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // With `--import`, each thread of a broker would load the compiler, too.
   setupFiles: ['tools/scripts/typescript.mjs', 'test/shared-process.ts'],

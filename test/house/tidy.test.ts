@@ -1,6 +1,8 @@
 /**
  * Runs the checks of this folder on the repository. The checks themselves are tested in
  * checkers.test.ts.
+ *
+ * @isolated because the syntax trees of all files would stay in a shared heap, and slow each later garbage collection.
  */
 import { describe, expect, it, vi } from 'vitest';
 import { findImpurity, findRepeatedNames, findSilentFiles } from './comments.ts';

@@ -2,9 +2,10 @@
  * `npm run simulate -- --seeds N --from S`: sets the clone up and runs seeds of the simulator; see
  * test/simulation/README.md.
  */
+
+import { simulatorOptions } from './node-options.mjs';
 import { run } from './run.mjs';
 import { setUp } from './set-up.mjs';
-import { simulatorOptions } from './simulator-options.mjs';
 
 await setUp();
 const command = ['node', '--enable-source-maps', ...simulatorOptions, 'test/simulation/main.ts', ...process.argv.slice(2)];
