@@ -136,19 +136,26 @@ export class EngineCluster {
    * messages.
    */
   pass(seconds: number): void {
-    for (let second = 0; second < seconds; second++) {
-      this.nowMs += 1000;
+    const endMs = this.nowMs + seconds * 1000;
+    while (this.nowMs < endMs) {
+      this.nowMs += 1000 * Math.max(1, Math.ceil((Math.min(endMs, this.#nextWorkAtMs()) - this.nowMs) / 1000));
       for (const late of this.#late.filter(({ atMs }) => atMs <= this.nowMs)) {
         this.#late.splice(this.#late.indexOf(late), 1);
         this.#wire.push(late.sent);
       }
       this.engines.forEach((engine, index) => {
-        // A leader asks this first, too. It is much cheaper, and most seconds have nothing.
+        // A leader asks this first, too.
         if ((engine.nextDueAtMs() ?? Number.POSITIVE_INFINITY) > this.nowMs) return;
         for (const command of engine.due(this.nowMs, 100)) this.run(index + 1, command);
       });
       this.deliver();
     }
+  }
+
+  /** Nothing happens in the seconds before this time, so they can be skipped. */
+  #nextWorkAtMs(): number {
+    if (this.#wire.length > 0) return this.nowMs;
+    return Math.min(...this.#late.map(({ atMs }) => atMs), ...this.engines.flatMap((engine) => engine.nextDueAtMs() ?? []));
   }
 
   /** Counts the events of a kind on all partitions. */
