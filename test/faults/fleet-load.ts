@@ -109,7 +109,7 @@ export class FleetLoad {
         // Every other message comes before its instance waits.
         this.#track(pause(number % 4 === 0 ? 0 : REPEAT_MS).then(() => this.#publish(client, label)));
       }
-      await pause(startMs + (number + 1) * CREATE_MS - performance.now());
+      await pause(Math.max(0, startMs + (number + 1) * CREATE_MS - performance.now()));
     }
   }
 

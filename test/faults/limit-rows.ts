@@ -108,7 +108,7 @@ async function holdRate({ client, starts, startWorkers }: Backlog): Promise<Find
   startWorkers();
   await until(async () => (starts.length === 0 ? 'no job has started' : undefined));
   const fromMs = starts[0]?.atMs ?? 0;
-  await pause(fromMs + MEASURED_MS - performance.now());
+  await pause(Math.max(0, fromMs + MEASURED_MS - performance.now()));
   const rate = (starts.filter(({ atMs }) => atMs < fromMs + MEASURED_MS).length * 1000) / MEASURED_MS;
   const text = `${rate.toFixed(1)} jobs started in a second`;
   return { rounds: 1, ...(Math.abs(rate / RATE - 1) > RATE_TOLERANCE ? { missed: [`${text}, not ${RATE}`] } : { remarks: [text] }) };
