@@ -58,8 +58,10 @@ function shareLine(a: Named, b: Named): boolean {
   );
 }
 
+const moddle = new BpmnModdle({});
+
 async function planeOf(xml: string): Promise<Part & { planeElement: Part[] }> {
-  const { diagrams } = (await new BpmnModdle({}).fromXML(xml)).rootElement as { diagrams: { plane: Part & { planeElement: Part[] } }[] };
+  const { diagrams } = (await moddle.fromXML(xml)).rootElement as { diagrams: { plane: Part & { planeElement: Part[] } }[] };
   return (diagrams[0] as (typeof diagrams)[0]).plane;
 }
 

@@ -1,13 +1,16 @@
 /** How the conformance worker of each SDK is started. */
 import { existsSync } from 'node:fs';
 
+/** With the options for short runs that clients/java/environment.sh explains. */
+const JAVA = 'java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC';
+
 /** For each SDK, a file that `npm run test:clients` builds, and the command line that uses it. */
 const programs: Readonly<Record<string, readonly [built: string, command: (built: string) => string]>> = {
   typescript: ['packages/conformance/clients/millrace-worker.mjs', (built) => `node ${built}`],
   go: ['.cache/clients/go/worker', (built) => built],
   java: [
     'clients/java/client/target',
-    (built) => `java -cp "${built}/classes:${built}/test-classes:$(cat ${built}/classpath)" dev.millrace.ConformanceWorker`,
+    (built) => `${JAVA} -cp "${built}/classes:${built}/test-classes:$(cat ${built}/classpath)" dev.millrace.ConformanceWorker`,
   ],
   python: ['.cache/clients/python/test/bin/python', (built) => `${built} packages/conformance/clients/millrace_worker.py`],
   rust: ['.cache/clients/rust/worker', (built) => built],
