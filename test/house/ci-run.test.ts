@@ -11,7 +11,7 @@ case "$*" in
   test | *test:long) echo '2 passed, 0 failed' ;;
 esac`;
 
-function runCi(failing: string) {
+function runCi(failing: string, ...args: string[]) {
   const top = mkdtempSync(join(tmpdir(), 'millrace-ci-'));
   onTestFinished(() => rmSync(top, { recursive: true }));
   mkdirSync(join(top, '.ci'));
@@ -19,7 +19,7 @@ function runCi(failing: string) {
   writeFileSync(join(top, '.ci/install'), '#!/bin/sh', { mode: 0o755 });
   writeFileSync(join(top, 'npm'), FAKE_NPM, { mode: 0o755 });
   const env = { PATH: `${top}${delimiter}${process.env['PATH']}`, FAILING: failing };
-  return spawnSync('bash', [join(top, '.ci/run')], { env, encoding: 'utf8' });
+  return spawnSync('bash', [join(top, '.ci/run'), ...args], { env, encoding: 'utf8' });
 }
 
 // The script needs GNU's `timeout`.
@@ -57,4 +57,20 @@ test.runIf(isLinux).each(['build', 'check -- lint format', 'check -- types of', 
   expect(status).toBe(1);
   expect(stdout).toContain('the cause');
   expect(stdout).not.toMatch(/^npm (run --silent )?test/m);
+});
+
+test.runIf(isLinux)('the two parts run each gate of a whole run, and share only the set-up', () => {
+  const gatesOf = (...args: string[]) => runCi('nothing', ...args).stdout.match(/^.*(?= \(\d+ s\): ok$)/gm) ?? [];
+  expect([...gatesOf('short'), ...gatesOf('long')].sort()).toEqual([...gatesOf(), 'npm run --silent build', '.ci/install'].sort());
+});
+
+test.runIf(isLinux).each([
+  ['short', 'test:releases'],
+  ['long', 'check -- --skip'],
+])('the part %s is red if %s fails', (part, gate) => {
+  expect(runCi(gate, part).status).toBe(1);
+});
+
+test.runIf(isLinux)('an unknown part is refused', () => {
+  expect(runCi('nothing', 'shrot')).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining('short or long') });
 });
