@@ -11,7 +11,7 @@ test('wraps a client without the newer members, and keeps its type', async () =>
   const { referencedObjects: _, ...older } = createClient({ env: {} });
   onTestFinished(() => older.close());
   const completeJob = vi.fn<Client['completeJob']>();
-  const own: OwnClient = { ...older, completeJob, clusterIdentity: async () => undefined, with: () => own };
+  const own: OwnClient = { ...older, completeJob, clusterIdentity: () => Promise.reject(new Error('no broker')), with: () => own };
   const wrapped: OwnClient = temporaryCodec().codec.wrapClient(own);
   await wrapped.completeJob({ jobKey: '1', variables: { customerId: 7, iban: IBAN } });
   expect(completeJob).toHaveBeenCalledOnce();
