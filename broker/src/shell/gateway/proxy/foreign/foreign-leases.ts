@@ -23,6 +23,8 @@ export class ForeignLeases {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   /** Calls about jobs that are under way. A later change of a lease must not overtake an earlier one. */
   readonly #changing = new Map<bigint, Promise<unknown>>();
+  /** Calls that give a job back, with its type. */
+  readonly #returns = new Map<Promise<unknown>, string>();
 
   constructor(gateway: ForeignGateway, timers: Timers, clock: Pick<Clock, 'monotonicMs'>) {
     this.#gateway = gateway;
@@ -39,7 +41,7 @@ export class ForeignLeases {
   relay(job: ActivatedJob, firstMs: number, wantedMs: number): RelayedJob {
     const startMs = this.#clock.monotonicMs();
     const heldMs = (): number => this.#clock.monotonicMs() - startMs;
-    const { key: jobKey, retries, jobLeaseToken } = job;
+    const { key: jobKey, type, retries, jobLeaseToken } = job;
     let isSettled = false;
     const settle = (change: () => Promise<unknown>): void => {
       // After the lease, another worker may have the job.
@@ -56,6 +58,11 @@ export class ForeignLeases {
     };
     // The protocol has no other way to free a job at once. With its retries unchanged, no incident follows.
     const failure = { jobKey, jobLeaseToken, retries, errorMessage: 'given back by a proxy', retryBackOff: 0n, variables: '' };
+    const giveBack = (): Promise<unknown> => {
+      const call = this.#gateway.call(GatewayService.failJob, failure);
+      this.#returns.set(call, type);
+      return call.then(() => this.#returns.delete(call));
+    };
     const deadline = BigInt.asIntN(64, job.deadline + BigInt(wantedMs - firstMs));
     return {
       bytes: Buffer.from(ActivatedJob.encode({ ...job, deadline }).finish()),
@@ -64,13 +71,18 @@ export class ForeignLeases {
         return heldMs() >= firstMs;
       },
       confirm: () => settle(extend),
-      giveBack: () => settle(() => this.#gateway.call(GatewayService.failJob, failure)),
+      giveBack: () => settle(giveBack),
     };
   }
 
   /** Sets the lease for a worker, counted from now. */
   update(request: UpdateJobTimeoutRequest): Promise<object | Refusal> {
     return this.#inOrder(request.jobKey, () => this.#gateway.call(GatewayService.updateJobTimeout, request));
+  }
+
+  /** The open calls that give jobs of this type back. A poll that overtook them would miss those jobs. */
+  returnsOf(type: string): Promise<unknown>[] {
+    return [...this.#returns].flatMap(([call, returned]) => (returned === type ? [call] : []));
   }
 
   /** Resolves when the changes that are under way have ended. */

@@ -19,6 +19,8 @@ const ANSWER_MS = 15_000;
 const EMPTY_PAUSE_MS = 250;
 /** Longest wait for the last extensions when the proxy stops, ms. */
 const CLOSE_MS_MAX = 1_000;
+/** Longest wait of a question for jobs that are being given back, ms. */
+const RETURNS_MS_MAX = 500;
 const REFUSALS: readonly Status[] = [status.INVALID_ARGUMENT, status.PERMISSION_DENIED, status.UNAUTHENTICATED];
 
 export interface PollParts {
@@ -55,7 +57,10 @@ export class ForeignPolls implements ClusterJobs {
   }
 }
 
-/** A question is answered by a poll that does not wait. The long poll stays open meanwhile, because a job may be on its way in it. */
+/**
+ * A question is answered by a poll that does not wait. The long poll stays open meanwhile, because a job may be on its way in it.
+ * The answer would miss that job, so a long poll begins only for a worker that waits.
+ */
 class PollOffer implements Offer {
   readonly #selection: JobSelection;
   readonly #listener: OfferListener;
@@ -66,6 +71,7 @@ class PollOffer implements Offer {
   #cancelShort: Cancel | undefined;
   /** Also cancels the pause after it. */
   #cancelLong: Cancel | undefined;
+  #isWaiting = true;
   #isEnded = false;
 
   constructor(selection: JobSelection, listener: OfferListener, parts: PollParts) {
@@ -80,6 +86,11 @@ class PollOffer implements Offer {
     this.#poll();
   }
 
+  setWaiting(isWaiting: boolean): void {
+    this.#isWaiting = isWaiting;
+    this.#poll();
+  }
+
   withdraw(): void {
     this.#isEnded = true;
     this.#cancelShort?.();
@@ -88,7 +99,8 @@ class PollOffer implements Offer {
 
   #poll(): void {
     if (this.#isEnded || this.#credits === 0 || this.#cancelShort !== undefined) return;
-    if (this.#question > 0) return this.#ask(this.#question);
+    if (this.#question > 0) return this.#askAfterReturns(this.#question);
+    if (!this.#isWaiting) return;
     const goOn = (): void => {
       this.#cancelLong = undefined;
       this.#poll();
@@ -97,6 +109,21 @@ class PollOffer implements Offer {
       if (jobs > 0) goOn();
       else this.#cancelLong = this.#parts.timers.schedule(EMPTY_PAUSE_MS, goOn);
     });
+  }
+
+  #askAfterReturns(question: number): void {
+    const { leases, timers } = this.#parts;
+    const returns = leases.returnsOf(this.#selection.type);
+    if (returns.length === 0) return this.#ask(question);
+    const ask = (): void => {
+      if (this.#isEnded || this.#cancelShort !== cancel) return;
+      cancel();
+      this.#cancelShort = undefined;
+      if (this.#credits > 0) this.#ask(question);
+    };
+    const cancel = timers.schedule(RETURNS_MS_MAX, ask);
+    this.#cancelShort = cancel;
+    void Promise.all(returns).then(ask);
   }
 
   #ask(question: number): void {

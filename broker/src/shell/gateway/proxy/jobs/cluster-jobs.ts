@@ -30,6 +30,8 @@ export interface OfferListener {
 export interface Offer {
   /** Adds credits, perhaps none. `question`: above 0, and rising, if an answer is wanted. */
   grant(credits: number, question: number): void;
+  /** Says whether a worker waits for jobs that do not exist yet. That is assumed until the first call. */
+  setWaiting?(isWaiting: boolean): void;
   withdraw(): void;
 }
 

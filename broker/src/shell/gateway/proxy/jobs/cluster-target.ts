@@ -116,6 +116,10 @@ export class ClusterTarget implements JobTarget<RelayedJob>, JobDemand, Reach, O
     this.#offer.grant(credits, question);
   }
 
+  setWaiting(isWaiting: boolean): void {
+    this.#offer?.setWaiting?.(isWaiting);
+  }
+
   close(): Promise<void> {
     this.#offer?.withdraw();
     this.#offer = undefined;

@@ -153,10 +153,19 @@ export class DemandKind {
   }
 
   #passed(nowMs: number): boolean {
-    for (const { source } of this.#member.lanes) source.flush(this.#outdated);
+    const isWaiting = this.#isWaiting();
+    for (const { source } of this.#member.lanes) {
+      source.flush(this.#outdated);
+      source.setWaiting(isWaiting);
+    }
     this.#refuse();
     for (const look of this.#probes) look(nowMs);
     return this.#probes.size > 0;
+  }
+
+  #isWaiting(): boolean {
+    for (const { subscription } of this.#waiters) if (subscription.isImmediate !== true) return true;
+    return false;
   }
 
   /** Workers learn of a refusal only when no cluster serves them. */

@@ -39,7 +39,7 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
   }
 
   openDemand(subscription: SourceSubscription<RelayedJob>): JobDemand {
-    const { deliver: _deliver, refused: _refused, ...selection } = subscription;
+    const { deliver: _deliver, refused: _refused, isImmediate: _isImmediate, ...selection } = subscription;
     const name = JSON.stringify(selection);
     const known = this.#kinds.get(selection.type)?.get(name);
     if (known !== undefined) return known.open(subscription);

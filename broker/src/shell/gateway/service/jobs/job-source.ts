@@ -27,6 +27,8 @@ export interface SourceSubscription<Job = LeasedJob> extends JobSelection {
   deliver(jobs: readonly Job[], truncated: boolean): boolean;
   /** The source refuses the selection, and delivers nothing more. A partition never does. */
   refused?: ((refusal: Refusal) => void) | undefined;
+  /** It wants only the jobs that wait now, as a poll with a negative time-out does. */
+  readonly isImmediate?: boolean;
 }
 
 /** How a target responds that may be far away or down. */

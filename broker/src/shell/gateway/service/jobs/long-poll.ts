@@ -71,6 +71,7 @@ export class LongPoll {
       ...request.subscription,
       deliver: (source, jobs, truncated) => this.#deliver(source, jobs, truncated),
       refused: (refusal) => this.#fail(refusal),
+      isImmediate: request.requestTimeout < 0n,
     });
     this.#registration = context.workers.register(caller.origin ?? ANONYMOUS, request.subscription, { freeSlots: () => this.#demand.open });
   }

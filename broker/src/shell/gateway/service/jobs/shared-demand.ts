@@ -6,7 +6,7 @@ import type { JobDemand } from '../../../partition/replica/partition.ts';
 import type { JobOrder, JobSelection, JobSource, JobSources, JobTarget, LeasedJob, SourceSubscription } from './job-source.ts';
 
 /** What a worker requests, from any source. */
-export interface SharedSubscription<Source = JobSource> extends JobSelection, Pick<SourceSubscription, 'refused'> {
+export interface SharedSubscription<Source = JobSource> extends JobSelection, Pick<SourceSubscription, 'refused' | 'isImmediate'> {
   /**
    * Receives jobs of one source, oldest first, and never more than there are credits. Returns
    * false to give all of them back.
