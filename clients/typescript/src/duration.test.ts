@@ -22,6 +22,10 @@ describe('parseDuration', () => {
     expect(() => parseDuration('2')).toThrow("Expected a duration with a unit, such as '500ms', ");
   });
 
+  it.each(['1 month', 'P1M', '30m1h'])('says why the units of %s are refused', (text) => {
+    expect(() => parseDuration(text)).toThrow('largest unit first, and days instead of months or years');
+  });
+
   it.each(['', '10', '10 sec', 's', '30m1h', Number.NaN, Number.POSITIVE_INFINITY, undefined, null])('refuses %s', (duration) => {
     expect(() => parseDuration(duration as never)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   });
