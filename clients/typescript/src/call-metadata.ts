@@ -33,7 +33,7 @@ export class CallMetadata {
     const headers = this.#headers;
     if (typeof headers !== 'function') return { ...headers, ...own };
     try {
-      return { ...(await withDeadline(headers(), Date.now() + this.#deadlineMs, undefined)), ...own };
+      return { ...(await withDeadline(headers(), Date.now() + this.#deadlineMs, undefined, 'headers')), ...own };
     } catch (error) {
       throw MillraceError.from(error, { method, notWritten: true });
     }

@@ -1,5 +1,6 @@
 /** Deadlines and abort signals of calls. Every wait ends, and leaves no listener behind. */
 import { EventEmitter, getMaxListeners, setMaxListeners } from 'node:events';
+import { setTimeout as wait } from 'node:timers/promises';
 import { MillraceError } from './errors.ts';
 
 /** Calls that may listen to one signal at the same time. */
@@ -65,22 +66,44 @@ export function anySignal(callSignal: AbortSignal | undefined, clientSignal: Abo
   };
 }
 
+/** Waits between two attempts. Rejects when the call is aborted or the client closes. */
+export async function pauseCall(spanMs: number, callSignal: AbortSignal | undefined, clientSignal: AbortSignal): Promise<void> {
+  const { signal, release } = anySignal(callSignal, clientSignal);
+  try {
+    await wait(timerMs(spanMs), undefined, { signal });
+  } finally {
+    release();
+  }
+}
+
+/** What a call waits for before it is sent. */
+const OVERDUE = {
+  connection: 'Expected a connection in time, but there was none',
+  token: 'Expected an access token in time, but there was none. Check the token endpoint or the function in auth',
+  headers: 'Expected the headers in time, but their function has not returned',
+} as const;
+
 /**
  * Waits for a value until a moment (ms since the epoch) or until the signal is aborted. A value
  * that is no promise is returned at once. Rejects with DEADLINE_EXCEEDED or CANCELLED, both
  * `notWritten`: callers use it only before they send.
  */
-export function withDeadline<T>(value: T | Promise<T>, untilMs: number, signal: AbortSignal | undefined): T | Promise<T> {
-  return value instanceof Promise ? raceDeadline(value, untilMs, signal) : value;
+export function withDeadline<T>(
+  value: T | Promise<T>,
+  untilMs: number,
+  signal: AbortSignal | undefined,
+  awaited: keyof typeof OVERDUE = 'connection',
+): T | Promise<T> {
+  return value instanceof Promise ? raceDeadline(value, untilMs, signal, OVERDUE[awaited]) : value;
 }
 
-async function raceDeadline<T>(promise: Promise<T>, untilMs: number, signal: AbortSignal | undefined): Promise<T> {
+async function raceDeadline<T>(promise: Promise<T>, untilMs: number, signal: AbortSignal | undefined, overdue: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   let onAbort = () => {};
   const stopped = new Promise<never>((_resolve, reject) => {
     const fail = (code: 'DEADLINE_EXCEEDED' | 'CANCELLED', reason: string) =>
       reject(new MillraceError(code, reason, { details: { reason, notWritten: true } }));
-    const onTimeout = () => fail('DEADLINE_EXCEEDED', 'Expected a connection in time, but there was none');
+    const onTimeout = () => fail('DEADLINE_EXCEEDED', overdue);
     timer = setTimeout(onTimeout, timerMs(Math.max(0, untilMs - Date.now())));
     onAbort = () => fail('CANCELLED', 'Expected to finish the call, but its signal was aborted');
     if (signal?.aborted) onAbort();

@@ -12,7 +12,7 @@ import { createAuthenticator } from './auth.ts';
 import { type BackupCommands, createBackupCommands } from './backup-commands.ts';
 import { withCallDefaults } from './call-defaults.ts';
 import { CallMetadata } from './call-metadata.ts';
-import { timerMs } from './cancellation.ts';
+import { allowManyListeners, timerMs } from './cancellation.ts';
 import { type ClusterCommands, createClusterCommands } from './cluster-commands.ts';
 import type { VariableCodec } from './codec.ts';
 import { Connections, JOB_STREAM_WINDOW_BYTES } from './connections.ts';
@@ -147,7 +147,8 @@ export interface Client
   openJobStream(options?: JobStreamOptions): Promise<JobStream>;
   /**
    * Closes the client. Streams and long calls end at once with CANCELLED. Commands have `grace` to end
-   * (default: 1 s), then they reject with CLOSED, as every later call does. Always resolves.
+   * (default: 1 s), then they reject with CLOSED, as every later command does. Calls of the REST API, such as searches,
+   * finish their attempt, and reject with CLOSED instead of retrying. Always resolves.
    *
    * @example
    * await client.close({ grace: '5s' });
@@ -216,9 +217,13 @@ export function createClient(options: ClientOptions = {}): Client {
     deadlineMs,
     tenantId: options.tenantId ?? env.tenantId ?? '',
   });
+  const closing = new AbortController();
+  allowManyListeners(closing.signal);
   const close: Client['close'] = async (settings) => {
     checkNamesOfCall('options of close', settings ?? {}, CLOSE_OPTION_NAMES);
-    await transport.close(parseDuration(settings?.grace ?? '1s'));
+    const graceMs = parseDuration(settings?.grace ?? '1s');
+    closing.abort();
+    await transport.close(graceMs);
     authenticator.close?.();
   };
   const rest: RestSettings = {
@@ -228,6 +233,7 @@ export function createClient(options: ClientOptions = {}): Client {
     metadata: new CallMetadata(options.headers, authenticator, deadlineMs),
     retry: retryPolicy(options.retry),
     deadlineMs,
+    closing: closing.signal,
   };
   const shared = { codec: options.codec, addresses: gateways.map(({ target }) => target), close, [Symbol.asyncDispose]: () => close() };
   return clientOver(transport, rest, shared);

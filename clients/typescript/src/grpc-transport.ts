@@ -3,11 +3,10 @@
  * connection, adds metadata and sends the message, until it succeeds or may not be retried. Streams
  * are opened once.
  */
-import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type ClientDuplexStream, type ClientReadableStream, type Metadata, status } from '@grpc/grpc-js';
 import type { Authenticator } from './authenticator.ts';
 import { CallMetadata, type PreparedMetadata } from './call-metadata.ts';
-import { allowManyListeners, anySignal, timerMs, withDeadline } from './cancellation.ts';
+import { allowManyListeners, anySignal, pauseCall, timerMs, withDeadline } from './cancellation.ts';
 import type { Connections } from './connections.ts';
 import { parseDuration } from './duration.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -132,7 +131,7 @@ export class GrpcTransport implements Transport {
   }
 
   async #unaryWithRetries<Q, A>(method: Method<Q, A>, call: Call<Q>, traits: CallTraits, policy: RetryPolicy): Promise<A> {
-    const pause = (spanMs: number) => this.#pause(spanMs, call.signal);
+    const pause = (spanMs: number) => pauseCall(spanMs, call.signal, this.#closing.signal);
     const limits = { policy, deadlineMs: call.deadlineMs, idempotent: traits.idempotent, isLong: (traits.waitMs ?? 0) !== 0, pause };
     try {
       return await callWithRetries(() => this.#attempt(method, call, traits), limits);
@@ -140,16 +139,6 @@ export class GrpcTransport implements Transport {
       if (call.signal?.aborted) throw abortedError(call.method);
       const isClosing = this.#closing.signal.aborted && MillraceError.from(error).code === 'CANCELLED';
       throw isClosing ? closedError(call.method) : error;
-    }
-  }
-
-  /** Waits between two attempts. Rejects when the call is aborted or the client closes. */
-  async #pause(spanMs: number, callSignal: AbortSignal | undefined): Promise<void> {
-    const { signal, release } = anySignal(callSignal, this.#closing.signal);
-    try {
-      await wait(timerMs(spanMs), undefined, { signal });
-    } finally {
-      release();
     }
   }
 
@@ -177,7 +166,12 @@ export class GrpcTransport implements Transport {
    */
   async #sendTo<Q, A>(gateways: GatewayList, method: Method<Q, A>, call: Call<Q>, isLong: boolean): Promise<Answered<A>> {
     const untilMs = Date.now() + timerMs(call.deadlineMs);
-    const { metadata, authorization } = await withDeadline(this.#metadata.prepare(call.method, call.headers), untilMs, call.signal);
+    const { metadata, authorization } = await withDeadline(
+      this.#metadata.prepare(call.method, call.headers),
+      untilMs,
+      call.signal,
+      'token',
+    );
     const endpoint = gateways.nextReady() ?? (await this.#connect(gateways, call.method, untilMs, call.signal));
     const { address } = endpoint;
     this.#checkOpen(call.method, call.signal);
@@ -188,7 +182,7 @@ export class GrpcTransport implements Transport {
       // The gateway did not look at a call whose token it refused. With a new token, one more
       // attempt is always safe.
       if (failure.code !== 'UNAUTHENTICATED' || !this.#options.authenticator.invalidate(authorization)) throw failure;
-      const renewed = await withDeadline(this.#metadata.prepare(call.method, call.headers), untilMs, call.signal);
+      const renewed = await withDeadline(this.#metadata.prepare(call.method, call.headers), untilMs, call.signal, 'token');
       return this.#send(endpoint, method, call, { ...renewed, untilMs, isLong });
     }
   }
@@ -244,7 +238,7 @@ export class GrpcTransport implements Transport {
     const signal = options?.signal;
     if (signal !== undefined) allowManyListeners(signal);
     const headers = await this.#metadata.headersOf(name, options?.headers);
-    const { metadata, authorization } = await withDeadline(this.#metadata.prepare(name, headers), connectUntilMs, signal);
+    const { metadata, authorization } = await withDeadline(this.#metadata.prepare(name, headers), connectUntilMs, signal, 'token');
     const slot = this.#options.connections.reserve(name === 'Work');
     try {
       const endpoint = slot.gateways.nextReady() ?? (await this.#connect(slot.gateways, name, connectUntilMs, signal));

@@ -61,6 +61,12 @@ describe('oauth', () => {
     const oauth = new OAuthAuthenticator(options, outside);
     await expect(oauth.authorization()).resolves.toBe('Bearer a');
     expect(oauth.authorization()).toBe('Bearer a');
+    outside.now += 269_000;
+    await oauth.authorization();
+    expect(outside.fetch).toHaveBeenCalledTimes(1);
+    outside.now += 31_000;
+    await oauth.authorization();
+    expect(outside.fetch).toHaveBeenCalledTimes(2);
   });
 
   it('replaces a token before it ends, without making anybody wait', async () => {

@@ -1,6 +1,7 @@
 /** Questions obey the settings of their client, as its commands do. */
 import { once } from 'node:events';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { startStubGateway } from '../../test/stub-gateway.ts';
 import { createClient } from '../client.ts';
 import type { ClientOptions } from '../options.ts';
 
@@ -65,4 +66,34 @@ test('variables of a batch operation keep the digits of large integers', async (
   const { client, requests } = clientWith(() => Response.json({ batchOperationKey: '1', total: 0 }));
   await client.batchOperations.start({ type: 'ADD_VARIABLE', instances: {}, plan: { variables: { id: 12345678901234567890n } } });
   expect(await requests[0]?.text()).toContain('{"id":12345678901234567890}');
+});
+
+test.each(['CANCELLED', 'CLOSED'])('a question that waits for its next attempt ends with %s', async (code) => {
+  const stop = new AbortController();
+  const { client, requests } = clientWith(() => {
+    setImmediate(() => (code === 'CLOSED' ? void client.close() : stop.abort()));
+    return Response.json({}, { status: 503 });
+  });
+  const asked = client.with({ signal: stop.signal, retry: { backoffMin: '1h', backoffMax: '1h', budget: '2h' } }).instances.get('1');
+  await expect(asked).rejects.toMatchObject({ name: 'MillraceError', code });
+  expect(requests).toHaveLength(1);
+});
+
+test('a question of a closed client still gets its first attempt', async () => {
+  const { client } = clientWith(empty);
+  await client.close();
+  expect(await client.statistics('errors')).toMatchObject({ items: [] });
+});
+
+test('a deadline names what did not come, over REST and gRPC', async () => {
+  const never = () => new Promise<never>(() => {});
+  const causes = { 'an access token': { auth: { kind: 'bearer', token: never } }, 'the headers': { headers: never } } as const;
+  for (const [awaited, options] of Object.entries(causes)) {
+    const gateway = await startStubGateway({});
+    onTestFinished(() => gateway.stop());
+    const { client } = clientWith(empty, { ...options, address: gateway.address, deadline: '20ms', retry: false });
+    await expect(client.statistics('errors')).rejects.toThrow(`Expected ${awaited}`);
+    await expect(client.topology()).rejects.toThrow(`Expected ${awaited}`);
+    await client.close();
+  }
 });

@@ -1,11 +1,10 @@
 /** Sends questions to the REST API of the cluster. */
 
-import { setTimeout as wait } from 'node:timers/promises';
 import type { Authenticator } from '../authenticator.ts';
 import type { CallMetadata } from '../call-metadata.ts';
-import { timerMs, withDeadline } from '../cancellation.ts';
+import { pauseCall, timerMs, withDeadline } from '../cancellation.ts';
 import { parseDuration } from '../duration.ts';
-import { type ErrorCode, MillraceError, messageOf } from '../errors.ts';
+import { closedError, type ErrorCode, MillraceError, messageOf } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { callWithRetries, type RetryPolicy, retryPolicy } from '../retry.ts';
 import { reasonDetails } from '../status-details.ts';
@@ -23,6 +22,8 @@ export interface RestSettings {
   readonly retry: RetryPolicy;
   /** How long one attempt may take, ms. */
   readonly deadlineMs: number;
+  /** Ends retries. A first attempt is still made, because programs may return a question and close their client before its answer. */
+  readonly closing: AbortSignal;
   /** What `client.with` has set for all questions. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -97,7 +98,10 @@ export async function askRest(question: RestQuestion, settings: RestSettings): P
     policy: settings.retry,
     deadlineMs: settings.deadlineMs,
     idempotent: question.isCommand !== true,
-    pause: (spanMs: number) => wait(timerMs(spanMs), undefined, signal === undefined ? {} : { signal }),
+    pause: (spanMs: number) =>
+      pauseCall(spanMs, signal, settings.closing).catch((error: unknown) => {
+        throw signal?.aborted ? MillraceError.from(error, { method: request.name }) : closedError(request.name);
+      }),
   };
   return callWithRetries(() => attempt(request, settings), limits);
 }
@@ -116,7 +120,7 @@ interface RestRequest {
 async function attempt(request: RestRequest, settings: RestSettings): Promise<RestAnswer> {
   const { authenticator, deadlineMs } = settings;
   const address = await settings.address.find();
-  const authorize = () => withDeadline(authenticator.authorization(), Date.now() + deadlineMs, request.signal);
+  const authorize = () => withDeadline(authenticator.authorization(), Date.now() + deadlineMs, request.signal, 'token');
   const authorization = await authorize();
   try {
     return await send(request, address, authorization, settings);
