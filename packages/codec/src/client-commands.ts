@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   type ApiCodec,
+  type CallOptions,
   type WrappableClient as Commands,
   describeIssues,
   type EnqueueItem,
@@ -14,12 +15,13 @@ import {
   type Schema,
   stringifyJson,
 } from '@millrace/client';
+import { unlessAborted } from './abort.ts';
 import { MEMBER, type Members } from './envelope.ts';
 import { runsOf } from './run-commands.ts';
 import type { Session } from './session.ts';
 
 type Job = string | JobDefinition<unknown, unknown, unknown> | undefined;
-type Send = (request: unknown, options?: unknown) => Promise<unknown>;
+type Send = (request: unknown, options?: CallOptions) => Promise<unknown>;
 /** Makes a session for one set of variables. */
 type Open = (tenantId?: string) => Session;
 /** Finishes the work on a copy that was made during the call, since a caller may change its objects as soon as it has the promise. */
@@ -50,7 +52,7 @@ export function wrapCommands<C extends Commands>(client: C, open: Open): C {
     (send: Send): Send =>
     async (request, options) => {
       const copied = copyOf(options);
-      return send(await encodeRequest(request, open), copied);
+      return send(await unlessAborted(prepareRequest(request, open), copied), copied);
     };
   const more: Partial<Commands> = {
     ...Object.fromEntries(WITH_VARIABLES.map((name) => [name, sending(client[name].bind(client) as Send)])),
@@ -61,7 +63,7 @@ export function wrapCommands<C extends Commands>(client: C, open: Open): C {
     ...(client.api && { api: client.api.withCodec(apiCodecOf(open)) }),
     batchOperations: {
       ...client.batchOperations,
-      start: async (request) => client.batchOperations.start(await encodeRequest(request, open)),
+      start: async (request, options) => client.batchOperations.start(await unlessAborted(prepareRequest(request, open), options), options),
     },
     async openJobStream(options) {
       const stream = await client.openJobStream(options);
@@ -162,7 +164,8 @@ function enqueueCommands(client: Commands, open: Open): Pick<Commands, 'enqueue'
   return {
     async enqueue(job, variables, options) {
       const copied = copyOf(options);
-      const item = await prepareItem({ ...copied, job, variables } as EnqueueItem, variables as object | undefined, open)();
+      const write = prepareItem({ ...copied, job, variables } as EnqueueItem, variables as object | undefined, open);
+      const item = await unlessAborted(write, copied);
       return client.enqueue(item.job as never, item.variables, copied);
     },
     async enqueueAll(items, options) {
@@ -170,7 +173,7 @@ function enqueueCommands(client: Commands, open: Open): Pick<Commands, 'enqueue'
       if (!Array.isArray(given)) return client.enqueueAll(items, options);
       const encoded: (EnqueueItem | MillraceError)[] = [];
       const prepared = (given as EnqueueItem[]).map((item) => prepareItem(item, item?.variables, open));
-      for (const write of prepared) encoded.push(await write().catch((error: unknown) => MillraceError.from(error)));
+      for (const write of prepared) encoded.push(await unlessAborted(write, options).catch((error: unknown) => MillraceError.from(error)));
       const valid = encoded.filter((item): item is EnqueueItem => !MillraceError.is(item));
       const runs = (await client.enqueueAll(valid, options)).values();
       return encoded.map((item) => (MillraceError.is(item) ? item : runs.next().value)) as never;
@@ -185,8 +188,8 @@ function sendingToRun(runs: Runs, open: Open): Runs['send'] {
     const named = typeof ref === 'object' && ref !== null && !('key' in ref) ? ref : undefined;
     const input = options.orEnqueue as object | undefined;
     const message = prepareRequest({ ...named, name, requestId: options.requestId, variables: data }, open);
-    const start = named && input && (await prepareItem({ ...named, variables: input }, input, open)());
-    const { variables } = await message();
+    const start = named && input && (await unlessAborted(prepareItem({ ...named, variables: input }, input, open), options));
+    const { variables } = await unlessAborted(message, options);
     if (!start) return runs.send(ref, name, variables, options);
     return runs.send({ ...named, job: start.job }, name, variables, { ...options, orEnqueue: start.variables as never });
   };
@@ -228,7 +231,10 @@ function schedulesOf({ schedules }: Commands, open: Open): Commands['schedules']
   return {
     ...schedules,
     async set(settings, options) {
-      const encoded = await prepareItem({ ...settings }, { ...settings?.variables, scheduledAt: new Date(0) }, open)();
+      const encoded = await unlessAborted(
+        prepareItem({ ...settings }, { ...settings?.variables, scheduledAt: new Date(0) }, open),
+        options,
+      );
       const { id, tenantId } = encoded;
       const variables = await unchangedOr(encoded.variables, () => schedules.get({ id, tenantId }, options), open);
       return decoded(await schedules.set({ ...encoded, variables }, options));

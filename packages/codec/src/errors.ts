@@ -47,7 +47,8 @@ export async function askStore<T>(store: 'key' | 'object', call: () => Promise<T
     return await call();
   } catch (error) {
     if (CodecError.is(error)) throw error;
-    const reason = error instanceof Error ? error.message || error.name : String(error);
+    const { message, name } = Object(error) as Partial<Error>;
+    const reason = message || name || String(error);
     throw new CodecError('unavailable', `The ${store} store of the codec has failed: ${reason}`, { cause: error });
   }
 }

@@ -35,3 +35,9 @@ test('a deleted key is asked for once', async () => {
   await expect(codec.encode(VARIABLES)).rejects.toMatchObject({ failure: 'key-deleted' });
   expect(current).toHaveBeenCalledTimes(1);
 });
+
+test('a store that throws a plain object is quoted', async () => {
+  const { codec, store } = temporaryCodec();
+  vi.spyOn(store, 'put').mockRejectedValue({ code: 507, message: 'disk full' });
+  await expect(codec.encode(VARIABLES)).rejects.toThrow('has failed: disk full');
+});
