@@ -20,3 +20,15 @@ test.each([new Error('down'), new TypeError('down'), 'down'])(
     expect(vi.getTimerCount()).toBe(0);
   },
 );
+
+test('a relay outlives an onError that rejects', async () => {
+  let reports = 0;
+  const relay = relayOutbox({
+    pool: { query: () => Promise.reject(new Error('down')) },
+    client: { enqueue: vi.fn<() => Promise<never>>() } as never,
+    // Not a mock, which would handle the rejection. An unhandled one fails the run.
+    onError: (): unknown => Promise.reject(new Error(`report ${++reports} was not logged`)),
+  });
+  onTestFinished(() => relay.stop());
+  await expect.poll(() => reports, { timeout: 10_000 }).toBe(2);
+});

@@ -127,6 +127,12 @@ test('each refusal reaches onError, and keeps its status if that throws', async 
   expect(received).toMatchObject(statuses.map((status) => ({ name: 'WebhookRefusal', status })));
 });
 
+test('an onError that rejects leaves no unhandled rejection', async () => {
+  const onError = (): unknown => Promise.reject(new Error('the logger is down'));
+  expect(await post({ message, onError }, '{')).toBe(400);
+  expect(await post({ message: () => Promise.reject(new Error('a bug')), onError }, {})).toBe(500);
+});
+
 test('GitHub may send a large push, Slack gets an empty 200, and a form keeps repeated fields', async () => {
   const sign = (text: string): string => createHmac('sha256', 'secret').update(text).digest('hex');
   const push = JSON.stringify({ id: 'push', key: 'p', commits: 'x'.repeat(1_500_000) });

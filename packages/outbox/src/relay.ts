@@ -70,11 +70,8 @@ export function relayOutbox(options: RelayOptions): Relay {
   }
 
   function report(error: unknown): void {
-    try {
-      onError(error);
-    } catch {
-      // A faulty logger must not end the relay.
-    }
+    // A logger that throws or rejects must not end the relay.
+    new Promise((resolve) => resolve(onError(error))).catch(() => undefined);
   }
 
   /** p-retry gives up at a TypeError and at what is no Error, and a pool may throw anything. */

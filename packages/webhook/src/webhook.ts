@@ -98,8 +98,9 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 export function webhook<Body = Variables>(client: Commands, options: WebhookOptions<Body>): (request: Request) => Promise<Response> {
   checkNames('options of webhook', options, NAMES);
   const sender = senderOf(options.verify);
+  const { verify, message, job, handshake, bodyBytesMax = sender.bodyBytesMax ?? 1024 * 1024 } = options;
   // oxlint-disable-next-line no-console -- Failures must not go unnoticed by default.
-  const { verify, message, job, handshake, bodyBytesMax = sender.bodyBytesMax ?? 1024 * 1024, onError = console.error } = options;
+  const onError = ignoringRejections(options.onError ?? console.error);
   const [keepMs, timeoutMs] = [parseDuration(options.keep ?? '7d'), parseDuration(options.timeout ?? '8s')];
   if (typeof verify !== 'function') throw invalid('Expected the option verify, such as stripe(secret)');
   if (typeof (message ?? job) !== 'function') throw invalid('Expected the option message or job: a function of the body');
@@ -143,6 +144,11 @@ function within(limitMs: number, response: Promise<Response>, onError: (error: u
     const timer = setTimeout(giveUp, limitMs);
     response.finally(() => clearTimeout(timer)).then(resolve, reject);
   });
+}
+
+/** Nobody awaits an async `onError`, so its rejection would end the process. */
+function ignoringRejections(onError: (error: unknown) => unknown): (error: unknown) => void {
+  return (error) => void Promise.resolve(onError(error)).catch(() => undefined);
 }
 
 function refuse(refusal: Refusal, onError: (error: unknown) => void): Response {
