@@ -174,6 +174,7 @@ test.each([
     'abc',
     '[redacted]',
   ]),
+  ...['hmac_key', 'masterKey', 'SSH_KEY'].map((name) => [name, 'abc', '[redacted]']),
   ...['Bearer abc', 'bearer abc', 'postgres://me:abc@db/shop'].map((value) => ['used', value, '[redacted]']),
   ...['inputTokens', 'jobKey', 'author', 'shipping'].map((name) => [name, '7', '7']),
 ])('the field %s with %s is sent as %s', async (name, value, sent) => {

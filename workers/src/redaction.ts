@@ -6,7 +6,7 @@ export const REDACTED = '[redacted]';
 const SEARCHED_LENGTH_MAX = 100_000;
 /** Matches a name in snake case. `tokens` is mostly a count, and a plain `key` an id. */
 const CREDENTIAL_NAME =
-  /token(?!s|_count)|secret|passw(?:or)?d|passphrase|credential|authori[sz]ation|cookie|session_?id|(?:api|access|private|signing|encryption)_?key|(?:^|_)(?:auth|auth_?header|bearer|jwt|pwd|otp|pin|cvv|cvc)$/;
+  /token(?!s|_count)|secret|passw(?:or)?d|passphrase|credential|authori[sz]ation|cookie|session_?id|(?:api|access|private|signing|encryption|hmac|master|ssh)_?key|(?:^|_)(?:auth|auth_?header|bearer|jwt|pwd|otp|pin|cvv|cvc)$/;
 /** With a number, it counts the passes of a loop. */
 const PASS_NAME = /(?:^|_)pass$/;
 /** The value of an Authorization header, and a URL with a password. */
