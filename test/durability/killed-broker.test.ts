@@ -70,7 +70,12 @@ it('keeps the read model as if the broker had never been killed', async () => {
   await broker.stop();
   const { kept, anew } = await readModels(folder, scratch);
   expect(kept['instance']?.length).toBeGreaterThan(ROUNDS * 10);
-  expect(kept).toEqual(anew);
+  // Row by row, because the diff of all tables is too large to be shown.
+  expect(Object.keys(kept)).toEqual(Object.keys(anew));
+  for (const [table, rows] of Object.entries(kept)) {
+    for (const [index, row] of rows.entries()) expect(row, `row ${index} of ${table}`).toEqual(anew[table]?.[index]);
+    expect(rows.length, `rows of ${table}`).toBe(anew[table]?.length);
+  }
 });
 
 async function start(): Promise<BrokerProcess> {

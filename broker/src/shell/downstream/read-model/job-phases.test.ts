@@ -1,6 +1,7 @@
 /** The phases of jobs, from the engine to the answers of the history. */
 import { expect, test } from 'vitest';
 import { sleep } from '../../../core/engine/testing/journal.suite.ts';
+import { wireKey } from '../../../core/protocol/key.ts';
 import { jobsByPhase } from '../../../summaries/job-counts.ts';
 import { JOB_PHASES_MAX } from './job-phase-collection.ts';
 import { journalHistory } from './journal-history.suite.ts';
@@ -102,6 +103,22 @@ test.each([true, false])('a job is counted in its phase, and keeps the state of 
   cluster.ask('JOB', 'FAIL', cluster.attempt().key, { retries: 1, retryBackoff: 5_000 });
   await skipToSnapshot();
   await expectJob('FAILED', 'BACKING_OFF', { backingOff: 1 });
+});
+
+test.each([0, 1, 2, 3])('phases have the keys of their order in the log, if a transaction ends after step %d', async (cut) => {
+  const { cluster, found } = await started();
+  cluster.create();
+  const keys: number[] = [];
+  const activate = () => keys.push(cluster.attempt().key);
+  const fail = (errorMessage: string) => cluster.ask('JOB', 'FAIL', keys.pop() ?? -1, { retries: 2, errorMessage });
+  for (const [index, step] of [activate, activate, () => fail('first'), () => fail('second')].entries()) {
+    step();
+    if (index === cut) await found('jobs');
+  }
+  expect(await found('jobPhases')).toMatchObject([
+    { phaseKey: String(wireKey(1, 1)), errorMessage: 'first' },
+    { phaseKey: String(wireKey(1, 2)), errorMessage: 'second' },
+  ]);
 });
 
 test('a job keeps its latest phases', async () => {

@@ -15,17 +15,24 @@ export const JOB_PHASES_LEVEL = 3;
 /** Characters of its message that each failure keeps. The job has the last one whole. */
 export const FAILURE_MESSAGE_LENGTH = 500;
 
-function insertion(started: string): string {
+const NEXT_KEY = '(SELECT coalesce(max(key), 0) + 1 FROM job_phase WHERE key > 0)';
+
+function insertion(key: string, started: string): string {
   return `INSERT INTO job_phase (key, instance, job, phase, ended, outcome, worker, error_message, due, attempt, started)
-    VALUES ((SELECT coalesce(max(key), 0) + 1 FROM job_phase), ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8,
+    VALUES (${key}, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8,
     (SELECT coalesce(attempt, 1) FROM job WHERE key = ?2), ${started})`;
 }
 
-const ADD = insertion('?9');
-const ADD_STORED_PAUSE = insertion('(SELECT updated FROM job WHERE key = ?2)');
-const ADD_STORED_RUN = insertion('(SELECT CASE WHEN deadline IS NULL THEN ?4 ELSE updated END FROM job WHERE key = ?2)');
+const ADD = insertion(NEXT_KEY, '?9');
+/**
+ * These read the stored job, so they run before all other changes. Their row has a negative key until its turn: keys must follow
+ * the order of the log, or they would depend on where transactions end, and differ between replicas.
+ */
+const ADD_STORED_PAUSE = insertion('?9', '(SELECT updated FROM job WHERE key = ?2)');
+const ADD_STORED_RUN = insertion('?9', '(SELECT CASE WHEN deadline IS NULL THEN ?4 ELSE updated END FROM job WHERE key = ?2)');
+const SET_KEY = `UPDATE job_phase SET key = ${NEXT_KEY} WHERE key = ?1`;
 
-const DELETE_OLDEST = `DELETE FROM job_phase WHERE instance = ?1 AND job = ?2
+const DELETE_OLDEST = `DELETE FROM job_phase WHERE instance = ?1 AND job = ?2 AND key > 0
   AND key <= (SELECT key FROM job_phase WHERE instance = ?1 AND job = ?2 ORDER BY key DESC LIMIT 1 OFFSET ${JOB_PHASES_MAX})`;
 
 export function keepsPhases(tables: Tables): boolean {
@@ -52,12 +59,14 @@ export function pauseEnded(tables: Tables, record: RecordOf<'JOB'>, phase: 'SLEE
 
 function phaseEnded(tables: Tables, record: RecordOf<'JOB'>, phase: (typeof JOB_PHASES)[number], facts: readonly SqlValue[]): void {
   if (!keepsPhases(tables)) return;
-  const { key, value, timestampMs } = record;
+  const { key, position, value, timestampMs } = record;
   const row = [value.processInstanceKey, key, JOB_PHASES.indexOf(phase), timestampMs, ...facts];
   const { updated, deadline = null } = tables.jobs.written(key) ?? {};
   const isRun = phase === 'RUNNING';
-  if (updated === undefined) tables.addFirst(change(isRun ? ADD_STORED_RUN : ADD_STORED_PAUSE, row));
-  else tables.add(change(ADD, [...row, isRun && deadline === null ? timestampMs : updated]));
+  if (updated === undefined) {
+    tables.addFirst(change(isRun ? ADD_STORED_RUN : ADD_STORED_PAUSE, [...row, -position]));
+    tables.add(change(SET_KEY, [-position]));
+  } else tables.add(change(ADD, [...row, isRun && deadline === null ? timestampMs : updated]));
   tables.add(change(DELETE_OLDEST, [value.processInstanceKey, key]));
 }
 
