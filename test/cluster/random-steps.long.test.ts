@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { silentLogger, worker } from '@millrace/worker';
 import { expect, onTestFinished, test } from 'vitest';
 import { createSeededRandom } from '../../broker/src/shell/platform/random.ts';
-import { realTiming } from '../../workers/src/timing.ts';
+import { realTiming } from '../../workers/src/time/timing.ts';
 import { type ChildInput, childResult, DurableLeaves, type News } from '../simulation/steps/durable-leaves.ts';
 import { differenceFromOrdinary, drawProgram, interpret, type Outcome } from '../simulation/steps/program.ts';
 import { model } from '../simulation/steps/sim-fleet.ts';

@@ -5,7 +5,7 @@ import { CommandsService, type IdleWait } from '@millrace/proto/v1/commands';
 import { worker } from '@millrace/worker';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type InProcessBroker, startInProcessBroker } from '../../broker/src/in-process.ts';
-import { silentLogger } from '../../workers/src/log.ts';
+import { silentLogger } from '../../workers/src/telemetry/log.ts';
 import { until } from '../cluster/until.ts';
 import { grpcCalls } from './wire-calls.ts';
 

@@ -6,8 +6,8 @@ import { parsePeriod } from '../../broker/src/core/model/time/period.ts';
 import { readKeep, sharedKeep } from '../../broker/src/shell/downstream/read-model/keep.ts';
 import { parseDurationMs } from '../../broker/src/shell/platform/duration.ts';
 import { durationSettingMs } from '../../packages/agent/src/camunda-settings.ts';
-import { durationMs } from '../../workers/src/duration.ts';
-import { parseRate } from '../../workers/src/token-bucket.ts';
+import { parseRate } from '../../workers/src/flow-control/token-bucket.ts';
+import { durationMs } from '../../workers/src/time/duration.ts';
 import { invalid, valid } from './cases.ts';
 
 const readers: Record<string, (text: string) => number | undefined> = {

@@ -83,7 +83,7 @@ export function findHomelessRpcs(files: readonly SourceFile[]): Finding[] {
 const codeLists: readonly { readonly path: string; readonly list: string }[] = [
   { path: 'broker/src/core/protocol/record.ts', list: 'REJECTION_TYPES' },
   { path: 'broker/src/core/protocol/values/incident.ts', list: 'ERROR_TYPES' },
-  { path: 'clients/typescript/src/errors.ts', list: 'ErrorCode' },
+  { path: 'clients/typescript/src/errors/errors.ts', list: 'ErrorCode' },
 ];
 /** Values of those lists that are no errors. */
 const noError: ReadonlySet<string> = new Set(['NULL_VAL', 'OK']);

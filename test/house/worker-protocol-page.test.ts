@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { createTypeMetrics } from '../../workers/src/metrics.ts';
+import { createTypeMetrics } from '../../workers/src/telemetry/metrics.ts';
 import { top } from './source-file.ts';
 
 const read = (path: string): string => readFileSync(join(top, path), 'utf8');

@@ -1,9 +1,9 @@
 /** Tests the warning for a job that its id drops. */
 import { EnqueueJobRequest, IfExists } from '@millrace/proto/v1/jobs';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { warnOfDroppedWork } from '../../clients/typescript/src/dropped-work.ts';
-import type { HeldJob } from '../../workers/src/held-job.ts';
-import { answerForHeldRuns } from '../../workers/src/held-runs.ts';
+import { warnOfDroppedWork } from '../../clients/typescript/src/runs/dropped-work.ts';
+import type { HeldJob } from '../../workers/src/execution/held-job.ts';
+import { answerForHeldRuns } from '../../workers/src/execution/held-runs.ts';
 
 test('dropped work is warned of once for each cause, unless the program has chosen that', () => {
   const [warn, stop] = [vi.spyOn(process, 'emitWarning').mockImplementation(() => {}), new AbortController()];

@@ -2,9 +2,9 @@
 import type { SetScheduleRequest } from '@millrace/proto/v1/schedules';
 import { expect, test } from 'vitest';
 import { createUncheckedApi } from '../../clients/typescript/src/api/create-api.ts';
-import { journalOutcome } from '../../clients/typescript/src/journal.ts';
-import { scheduleCalls } from '../../clients/typescript/src/schedule-calls.ts';
-import type { Transport } from '../../clients/typescript/src/transport.ts';
+import type { Transport } from '../../clients/typescript/src/calls/transport.ts';
+import { journalOutcome } from '../../clients/typescript/src/jobs/journal.ts';
+import { scheduleCalls } from '../../clients/typescript/src/runs/schedule-calls.ts';
 
 test.each([{ onExhausted: 'fail' }, { keep: { failed: 0 } }, { queue: 'library' }] as const)(
   'setting a schedule fails if its answer lacks %j',

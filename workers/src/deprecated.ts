@@ -1,6 +1,5 @@
 /** Deprecated names of @millrace/worker, as thin forms of what replaces them. */
-import type { BatchResult } from './batch.ts';
-import type { DemandLimit } from './demand-limit.ts';
+
 import type {
   CallLimits,
   JobCommand,
@@ -10,10 +9,12 @@ import type {
   PollRequest,
   RawJob,
   JobGateway as WorkersGateway,
-} from './gateway.ts';
-import type { HandlerResult } from './handler.ts';
-import type { AnyInterceptor, HandlerContext, Layer, TaskContext } from './interceptor.ts';
-import type { SettledJob } from './runner.ts';
+} from './connection/gateway.ts';
+import type { BatchResult } from './execution/batch.ts';
+import type { SettledJob } from './execution/runner.ts';
+import type { DemandLimit } from './flow-control/demand-limit.ts';
+import type { AnyInterceptor, HandlerContext, Layer, TaskContext } from './interceptors/interceptor.ts';
+import type { HandlerResult } from './job/handler.ts';
 
 /** @deprecated Use {@link JobCommand}. */
 export type Answer = JobCommand;

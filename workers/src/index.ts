@@ -1,12 +1,22 @@
 /** The public API of @millrace/worker. */
 
 export { defineJob, type JobDefinition, type Jsonified, type Schema, type SchemaIssue, type SchemaResult } from '@millrace/client';
-export { type BackoffOptions, backoffMs } from './backoff.ts';
-export type { BatchContext, BatchHandler, BatchOptions, BatchResult } from './batch.ts';
-export type { ClusterRole } from './cluster.ts';
-export type { HealthState } from './cluster-health.ts';
-export type { ContextLease, JobContext, ProgressReport, Reports } from './context.ts';
-export type { DemandLimit } from './demand-limit.ts';
+export type { ClusterRole } from './connection/cluster.ts';
+export type { HealthState } from './connection/cluster-health.ts';
+export {
+  type CallLimits,
+  GatewayError,
+  type JobCommand,
+  type JobStream,
+  type JobStreamEvents,
+  type JobStreamSubscription,
+  type PollRequest,
+  type PushSink,
+  type PushStream,
+  type RawJob,
+  type Status,
+  type Subscription,
+} from './connection/gateway.ts';
 export {
   type Answer,
   type Answerable,
@@ -22,24 +32,15 @@ export {
   type WorkStream,
   type WorkStreamSubscription,
 } from './deprecated.ts';
-export type { DrainOptions, DrainReport } from './drain.ts';
-export { BpmnError, type BpmnErrorOptions, LeaseLost, NonRetryable, Retryable, type RetryableOptions, TimedOut } from './errors.ts';
-export {
-  type CallLimits,
-  GatewayError,
-  type JobCommand,
-  type JobStream,
-  type JobStreamEvents,
-  type JobStreamSubscription,
-  type PollRequest,
-  type PushSink,
-  type PushStream,
-  type RawJob,
-  type Status,
-  type Subscription,
-} from './gateway.ts';
-export type { Handler, HandlerResult } from './handler.ts';
-export type { WorkerHealth } from './health.ts';
+export type { BatchContext, BatchHandler, BatchOptions, BatchResult } from './execution/batch.ts';
+export type { FailurePolicy, Settled, SettledKind } from './execution/report.ts';
+export type { SettledJob } from './execution/runner.ts';
+export type { DemandLimit } from './flow-control/demand-limit.ts';
+export type { Rate } from './flow-control/token-bucket.ts';
+export { type BreakerState, type CircuitBreakerOptions, circuitBreaker } from './interceptors/circuit-breaker.ts';
+export { type CrashBarrierOptions, crashBarrier } from './interceptors/crash-barrier.ts';
+export { type DeadLetter, type DeadLetterOptions, deadLetter } from './interceptors/dead-letter.ts';
+export { type Completion, type CompletionStore, type IdempotencyOptions, idempotency, memoryStore } from './interceptors/idempotency.ts';
 export {
   type AnyInterceptor,
   atLayer,
@@ -48,11 +49,7 @@ export {
   type Layer,
   layers,
   type TaskContext,
-} from './interceptor.ts';
-export { type BreakerState, type CircuitBreakerOptions, circuitBreaker } from './interceptors/circuit-breaker.ts';
-export { type CrashBarrierOptions, crashBarrier } from './interceptors/crash-barrier.ts';
-export { type DeadLetter, type DeadLetterOptions, deadLetter } from './interceptors/dead-letter.ts';
-export { type Completion, type CompletionStore, type IdempotencyOptions, idempotency, memoryStore } from './interceptors/idempotency.ts';
+} from './interceptors/interceptor.ts';
 export { type JobRecorder, jobMetrics } from './interceptors/job-metrics.ts';
 export { type LeaseRenewalOptions, leaseRenewal } from './interceptors/lease-renewal.ts';
 export { jobFields, loggingContext } from './interceptors/logging-context.ts';
@@ -62,10 +59,10 @@ export { type RetryOptions, retry } from './interceptors/retry.ts';
 export { type TimeOutOptions, timeOut } from './interceptors/time-out.ts';
 export { type SpanContext, type TraceApi, type TraceSpan, type TracingOptions, tracing } from './interceptors/tracing.ts';
 export { type ValidationOptions, validation } from './interceptors/validation.ts';
-export type { Job, Variables } from './job.ts';
-export { consoleLogger, type LogFields, type Logger, silentLogger } from './log.ts';
-export type { TypeCredits, TypeMetrics, WorkerMetrics } from './metrics.ts';
-export type { ClusterOptions, SourceChoice, WorkerOptions } from './options.ts';
+export type { ContextLease, JobContext, ProgressReport, Reports } from './job/context.ts';
+export { BpmnError, type BpmnErrorOptions, LeaseLost, NonRetryable, Retryable, type RetryableOptions, TimedOut } from './job/errors.ts';
+export type { Handler, HandlerResult } from './job/handler.ts';
+export type { Job, Variables } from './job/job.ts';
 export {
   type CompleteOutcome,
   type ErrorOutcome,
@@ -76,13 +73,14 @@ export {
   type LaterOutcome,
   type Outcome,
   outcome,
-} from './outcome.ts';
-export type { FailurePolicy, Settled, SettledKind } from './report.ts';
-export type { SettledJob } from './runner.ts';
-export type { RunningWorker } from './running-worker.ts';
-export { type Drainable, type DrainOnSignalOptions, drainOnSignal } from './sigterm.ts';
+} from './job/outcome.ts';
+export type { DrainOptions, DrainReport } from './lifecycle/drain.ts';
+export type { WorkerHealth } from './lifecycle/health.ts';
+export type { RunningWorker } from './lifecycle/running-worker.ts';
+export { type Drainable, type DrainOnSignalOptions, drainOnSignal } from './lifecycle/sigterm.ts';
+export type { ClusterStatus, SourceStatus, WorkerState, WorkerStatus } from './lifecycle/status.ts';
+export type { ClusterOptions, SourceChoice, WorkerOptions } from './options.ts';
 export type { SourceMode } from './sources/source.ts';
-export type { ClusterStatus, SourceStatus, WorkerState, WorkerStatus } from './status.ts';
 export { StepFailed } from './steps/step-failed.ts';
 export type {
   CallAllOptions,
@@ -104,8 +102,10 @@ export type {
   WithSteps,
 } from './steps/steps.ts';
 export type { TaskOptions } from './task.ts';
-export { type Cancel, realTiming, type Timing } from './timing.ts';
-export type { Rate } from './token-bucket.ts';
+export { consoleLogger, type LogFields, type Logger, silentLogger } from './telemetry/log.ts';
+export type { TypeCredits, TypeMetrics, WorkerMetrics } from './telemetry/metrics.ts';
+export { type BackoffOptions, backoffMs } from './time/backoff.ts';
+export { type Cancel, realTiming, type Timing } from './time/timing.ts';
 export {
   type HandlerMissingFor,
   type InputsOf,

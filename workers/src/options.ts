@@ -1,12 +1,12 @@
 /** Every option of a worker, with its default. */
 import type { Client, ClientOptions, NamesOf, VariableCodec } from '@millrace/client';
-import type { ClusterRole } from './cluster.ts';
+import type { ClusterRole } from './connection/cluster.ts';
 import type { JobGateway } from './deprecated.ts';
-import type { Duration } from './duration.ts';
-import type { AnyInterceptor } from './interceptor.ts';
-import type { Job } from './job.ts';
-import type { Logger } from './log.ts';
-import type { Timing } from './timing.ts';
+import type { AnyInterceptor } from './interceptors/interceptor.ts';
+import type { Job } from './job/job.ts';
+import type { Logger } from './telemetry/log.ts';
+import type { Duration } from './time/duration.ts';
+import type { Timing } from './time/timing.ts';
 
 /** All ways to fetch jobs. */
 export const sourceChoices = ['auto', 'job-stream', 'push', 'poll'] as const;

@@ -2,24 +2,24 @@
 
 import { checkNames, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
-import { compose, type Work } from './compose.ts';
-import type { JobContext } from './context.ts';
-import type { DemandLimit } from './demand-limit.ts';
 import { demandLimitOf } from './deprecated.ts';
-import { type Duration, durationMs } from './duration.ts';
-import { type Handler, settle } from './handler.ts';
-import { type AnyInterceptor, builtInOf, precedesValidation, type TaskContext } from './interceptor.ts';
+import type { FailurePolicy } from './execution/report.ts';
+import { withAttempts } from './execution/task-attempts.ts';
+import type { DemandLimit } from './flow-control/demand-limit.ts';
+import { createTokenBucket, type Rate, readRate } from './flow-control/token-bucket.ts';
 import { codecInterceptor } from './interceptors/codec.ts';
+import { compose, type Work } from './interceptors/compose.ts';
+import { type AnyInterceptor, builtInOf, precedesValidation, type TaskContext } from './interceptors/interceptor.ts';
 import { timeOut } from './interceptors/time-out.ts';
 import { validation } from './interceptors/validation.ts';
-import type { Job } from './job.ts';
-import type { FailurePolicy } from './report.ts';
-import { dropsOtherVariables, fieldsOf } from './schema-fields.ts';
+import type { JobContext } from './job/context.ts';
+import { type Handler, settle } from './job/handler.ts';
+import type { Job } from './job/job.ts';
+import { dropsOtherVariables, fieldsOf } from './job/schema-fields.ts';
 import { pipelineKey } from './steps/handler-run.ts';
 import { StepRules } from './steps/step-rules.ts';
-import { withAttempts } from './task-attempts.ts';
-import type { Timing } from './timing.ts';
-import { createTokenBucket, type Rate, readRate } from './token-bucket.ts';
+import { type Duration, durationMs } from './time/duration.ts';
+import type { Timing } from './time/timing.ts';
 
 export interface TaskOptions<I = unknown, O = unknown> {
   /** Jobs of this type in hand at once; default the worker's max. */

@@ -3,13 +3,13 @@
  * writes. At run time they are plain workers.
  */
 import type { JobDefinition } from '@millrace/client';
-import type { BatchHandler, BatchOptions } from './batch.ts';
-import type { JobContext } from './context.ts';
-import type { Handler } from './handler.ts';
-import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptor.ts';
-import type { Job, Variables } from './job.ts';
+import type { BatchHandler, BatchOptions } from './execution/batch.ts';
+import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
+import type { JobContext } from './job/context.ts';
+import type { Handler } from './job/handler.ts';
+import type { Job, Variables } from './job/job.ts';
+import type { RunningWorker } from './lifecycle/running-worker.ts';
 import type { WorkerOptions } from './options.ts';
-import type { RunningWorker } from './running-worker.ts';
 import type { WithDurableCalls } from './steps/steps.ts';
 import type { TaskOptions } from './task.ts';
 import { worker as declareWorker, type WorkerBuilder } from './worker.ts';

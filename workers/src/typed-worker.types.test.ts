@@ -5,9 +5,9 @@
 
 import { defineJob, type Schema } from '@millrace/client';
 import { expect, expectTypeOf, test } from 'vitest';
-import type { JobContext } from './context.ts';
-import { outcome } from './outcome.ts';
-import type { RunningWorker } from './running-worker.ts';
+import type { JobContext } from './job/context.ts';
+import { outcome } from './job/outcome.ts';
+import type { RunningWorker } from './lifecycle/running-worker.ts';
 import type { WithDurableCalls } from './steps/steps.ts';
 import { type HandlerMissingFor, worker } from './typed-worker.ts';
 

@@ -1,7 +1,7 @@
 /** The whole worker over a gateway in memory and a virtual clock. */
 import { Observable, of } from 'rxjs';
 import { describe, expect, test } from 'vitest';
-import { BpmnError, NonRetryable, Retryable } from './errors.ts';
+import type { SettledJob } from './execution/runner.ts';
 import { circuitBreaker } from './interceptors/circuit-breaker.ts';
 import { crashBarrier } from './interceptors/crash-barrier.ts';
 import { deadLetter } from './interceptors/dead-letter.ts';
@@ -10,10 +10,10 @@ import { leaseRenewal } from './interceptors/lease-renewal.ts';
 import { timeOut } from './interceptors/time-out.ts';
 import { tracing } from './interceptors/tracing.ts';
 import { validation } from './interceptors/validation.ts';
-import { silentLogger } from './log.ts';
-import { outcome } from './outcome.ts';
-import type { SettledJob } from './runner.ts';
-import { drainOnSignal } from './sigterm.ts';
+import { BpmnError, NonRetryable, Retryable } from './job/errors.ts';
+import { outcome } from './job/outcome.ts';
+import { drainOnSignal } from './lifecycle/sigterm.ts';
+import { silentLogger } from './telemetry/log.ts';
 import { closed, setUpWorker } from './testing/worker-setup.ts';
 
 const never = () => new Promise<never>(() => {});

@@ -1,17 +1,17 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
 import { checkNames, type JobDefinition } from '@millrace/client';
-import { type BatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './batch.ts';
 import { checkCount, checkNumber } from './check-number.ts';
-import type { JobContext } from './context.ts';
-import { durationMs } from './duration.ts';
-import type { Handler } from './handler.ts';
-import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptor.ts';
-import type { Variables } from './job.ts';
+import { type BatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
+import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
+import type { JobContext } from './job/context.ts';
+import type { Handler } from './job/handler.ts';
+import type { Variables } from './job/job.ts';
+import { type RunningWorker, runWorker } from './lifecycle/running-worker.ts';
 import { clusterOptionNames, sourceChoices, type WorkerOptions, workerDefaults, workerOptionNames } from './options.ts';
-import { type RunningWorker, runWorker } from './running-worker.ts';
 import type { WithDurableCalls } from './steps/steps.ts';
 import { createTask, type Task, type TaskDefaults, type TaskOptions, taskOptionNames } from './task.ts';
-import { realTiming } from './timing.ts';
+import { durationMs } from './time/duration.ts';
+import { realTiming } from './time/timing.ts';
 
 /** A worker being declared. `C` is the context of its interceptors; handlers get durable steps as well. */
 export interface WorkerBuilder<C extends object = JobContext> {

@@ -6,11 +6,11 @@
 import { defineJob, type ElementInstanceKey, type JobKey, type Schema } from '@millrace/client';
 import { of } from 'rxjs';
 import { expect, expectTypeOf, test } from 'vitest';
-import type { JobContext } from './context.ts';
-import type { Interceptor } from './interceptor.ts';
+import type { Interceptor } from './interceptors/interceptor.ts';
 import { type TraceSpan, tracing } from './interceptors/tracing.ts';
-import type { Variables } from './job.ts';
-import { outcome } from './outcome.ts';
+import type { JobContext } from './job/context.ts';
+import type { Variables } from './job/job.ts';
+import { outcome } from './job/outcome.ts';
 import type { WithDurableCalls } from './steps/steps.ts';
 import { worker as typedWorker } from './typed-worker.ts';
 import { worker } from './worker.ts';

@@ -7,8 +7,8 @@ import { EvaluateDecisionResponse } from '@millrace/proto/gateway';
 import { afterEach, describe, expect, it } from 'vitest';
 import { fault, type StubGateway, startStubGateway, wireJob } from '../test/stub-gateway.ts';
 import { type Client, createClient } from './client.ts';
-import { type Job, jobFromWire } from './job.ts';
-import { key } from './keys.ts';
+import { type Job, jobFromWire } from './jobs/job.ts';
+import { key } from './values/keys.ts';
 
 const open: { client?: Client; stub?: StubGateway } = {};
 

@@ -1,7 +1,7 @@
 /** Deprecated names of @millrace/client, as thin forms of what replaces them. */
 import type { Client } from './client.ts';
-import type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './instance-creation.ts';
 import type { CallOptions } from './options.ts';
+import type { AwaitResultRequest, CompletedInstance, CreatedInstance, CreateInstanceRequest } from './processes/instance-creation.ts';
 
 /** The deprecated methods of a client. */
 export interface DeprecatedClientMembers {

@@ -2,11 +2,11 @@
  * Reads client options from environment variables. Names of Zeebe's clients count, too, so that a
  * program written for them finds its gateway.
  */
-import type { AuthOptions } from './auth.ts';
-import type { Duration } from './duration.ts';
-import { invalidArgument } from './errors.ts';
+import type { AuthOptions } from './auth/auth.ts';
+import type { TlsOptions } from './connection/tls.ts';
+import { invalidArgument } from './errors/errors.ts';
 import type { ClientOptions } from './options.ts';
-import type { TlsOptions } from './tls.ts';
+import type { Duration } from './values/duration.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

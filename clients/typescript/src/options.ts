@@ -1,10 +1,10 @@
 /** The options of clients and calls, with their units and defaults. Types only. */
 
-import type { AuthOptions } from './auth.ts';
-import type { VariableCodec } from './codec.ts';
-import type { Duration } from './duration.ts';
-import type { Interceptor } from './interceptor.ts';
-import type { TlsOptions } from './tls.ts';
+import type { AuthOptions } from './auth/auth.ts';
+import type { Interceptor } from './calls/interceptor.ts';
+import type { TlsOptions } from './connection/tls.ts';
+import type { VariableCodec } from './values/codec.ts';
+import type { Duration } from './values/duration.ts';
 
 /**
  * How the client repeats a failed command. It repeats a command only when that can do no harm.

@@ -1,7 +1,7 @@
 /** Runs the leaves of one random handler as durable steps, and notices a confirmed step that runs again. */
-import { BpmnError } from '../../../workers/src/errors.ts';
+import { BpmnError } from '../../../workers/src/job/errors.ts';
 import type { StepContext } from '../../../workers/src/steps/steps.ts';
-import { pause, type Timing } from '../../../workers/src/timing.ts';
+import { pause, type Timing } from '../../../workers/src/time/timing.ts';
 import { type Leaf, mix } from './program.ts';
 
 const DAY_MS = 86_400_000;

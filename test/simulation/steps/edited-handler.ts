@@ -1,7 +1,7 @@
 /** Runs the versions of an edited handler in the simulation, and enters what they do into its ledger. */
-import type { Variables } from '../../../workers/src/job.ts';
+import type { Variables } from '../../../workers/src/job/job.ts';
 import type { DurableContext, RunningStep } from '../../../workers/src/steps/steps.ts';
-import { pause, type Timing } from '../../../workers/src/timing.ts';
+import { pause, type Timing } from '../../../workers/src/time/timing.ts';
 import type { Action, EditedProgram, Version } from './edited-program.ts';
 import { deedOf, EffectLedger, failuresOf } from './effect-ledger.ts';
 

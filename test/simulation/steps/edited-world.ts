@@ -1,6 +1,6 @@
 /** One seed: a handler is edited between its replays on real engines. Each effect happens as in ordinary code, or the run stops before it. */
 import { createSeededRandom } from '../../../broker/src/shell/platform/random.ts';
-import { silentLogger } from '../../../workers/src/log.ts';
+import { silentLogger } from '../../../workers/src/telemetry/log.ts';
 import { worker } from '../../../workers/src/worker.ts';
 import type { Outcome } from '../simulation.ts';
 import { Clock } from '../workers/clock.ts';

@@ -4,8 +4,8 @@ import { isProblem } from '../../../broker/src/core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { journalCommand } from '../../../broker/src/shell/gateway/service/commands/write-journal.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import { type WriteJournalRequest, type WrittenJournal, writeJournal } from '../../../clients/typescript/src/journal.ts';
-import type { Transport } from '../../../clients/typescript/src/transport.ts';
+import type { Transport } from '../../../clients/typescript/src/calls/transport.ts';
+import { type WriteJournalRequest, type WrittenJournal, writeJournal } from '../../../clients/typescript/src/jobs/journal.ts';
 import {
   type CallLimits,
   GatewayError,
@@ -13,9 +13,9 @@ import {
   type JobGateway,
   type PollRequest,
   type RawJob,
-} from '../../../workers/src/gateway.ts';
+} from '../../../workers/src/connection/gateway.ts';
 import { testJob } from '../../../workers/src/testing/run-handler.ts';
-import { pause, type Timing } from '../../../workers/src/timing.ts';
+import { pause, type Timing } from '../../../workers/src/time/timing.ts';
 import { pick } from '../workers/plan.ts';
 import type { SimFleet } from './sim-fleet.ts';
 

@@ -2,9 +2,9 @@
 import type { AnyRecord } from '../../../broker/src/core/protocol/record.ts';
 import { createSeededRandom, type Random } from '../../../broker/src/shell/platform/random.ts';
 import { retry } from '../../../workers/src/interceptors/retry.ts';
-import { silentLogger } from '../../../workers/src/log.ts';
-import type { RunningWorker } from '../../../workers/src/running-worker.ts';
-import { pause, type Timing } from '../../../workers/src/timing.ts';
+import type { RunningWorker } from '../../../workers/src/lifecycle/running-worker.ts';
+import { silentLogger } from '../../../workers/src/telemetry/log.ts';
+import { pause, type Timing } from '../../../workers/src/time/timing.ts';
 import { worker } from '../../../workers/src/worker.ts';
 import type { Outcome as SeedOutcome } from '../simulation.ts';
 import { Clock } from '../workers/clock.ts';

@@ -1,5 +1,5 @@
 /** The rules of the worker protocol, "Attempts" to "Checkpoints", judged by what handlers, interceptors and the broker see. */
-import type { JobCommand, Subscription } from '../../../workers/src/gateway.ts';
+import type { JobCommand, Subscription } from '../../../workers/src/connection/gateway.ts';
 import type { Clock } from './clock.ts';
 import { type Plan, RETRIES } from './plan.ts';
 import { ITEMS, type SimBroker, type SimVariables } from './sim-broker.ts';

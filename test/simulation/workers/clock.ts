@@ -1,7 +1,7 @@
 /** Virtual time for a worker and its broker. The worker can stand still while the broker goes on. */
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
-import type { Cancel, Timing } from '../../../workers/src/timing.ts';
+import type { Cancel, Timing } from '../../../workers/src/time/timing.ts';
 import { EventQueue } from '../event-queue.ts';
 
 /** Events of one seed. More mean a loop that never waits. */

@@ -1,7 +1,7 @@
 /** Handlers in the styles of users. Each call draws its own. */
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { type Job, type JobContext, outcome, type Timing } from '../../../workers/src/index.ts';
-import { pause } from '../../../workers/src/timing.ts';
+import { pause } from '../../../workers/src/time/timing.ts';
 import type { Checker, Run } from './checker.ts';
 import { pick } from './plan.ts';
 import type { SimVariables } from './sim-broker.ts';

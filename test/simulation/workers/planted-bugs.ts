@@ -1,10 +1,11 @@
 /** Faults of a worker that the simulation must find, each with the first seed that does. */
-import { AttemptClock } from '../../../workers/src/attempt-clock.ts';
-import { Cluster } from '../../../workers/src/cluster.ts';
-import { CreditCounts } from '../../../workers/src/credit-counts.ts';
-import { CreditPool, type JobTypeOptions } from '../../../workers/src/credit-pool.ts';
-import type { DemandLimit } from '../../../workers/src/demand-limit.ts';
-import { JobRun } from '../../../workers/src/job-run.ts';
+
+import { Cluster } from '../../../workers/src/connection/cluster.ts';
+import { AttemptClock } from '../../../workers/src/execution/attempt-clock.ts';
+import { JobRun } from '../../../workers/src/execution/job-run.ts';
+import { CreditCounts } from '../../../workers/src/flow-control/credit-counts.ts';
+import { CreditPool, type JobTypeOptions } from '../../../workers/src/flow-control/credit-pool.ts';
+import type { DemandLimit } from '../../../workers/src/flow-control/demand-limit.ts';
 import { KeyTurns } from '../../../workers/src/rx/key-turns.ts';
 import { type LeasedJob, watchKey, watchOf } from '../../../workers/src/rx/leased-job.ts';
 import { OpenJobs } from '../../../workers/src/rx/open-jobs.ts';

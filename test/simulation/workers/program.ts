@@ -1,8 +1,8 @@
 /** The program of a seed: a worker or a pipeline with its interceptors, written as a user would. */
 import { concatMap, type Observable } from 'rxjs';
 import * as sdk from '../../../workers/src/index.ts';
-import { outcomeOfError, outcomeOfValue } from '../../../workers/src/outcome.ts';
-import { drainPipelines } from '../../../workers/src/pipelines.ts';
+import { outcomeOfError, outcomeOfValue } from '../../../workers/src/job/outcome.ts';
+import { drainPipelines } from '../../../workers/src/lifecycle/pipelines.ts';
 import * as rx from '../../../workers/src/rx/index.ts';
 import type { Checker } from './checker.ts';
 import type { Handlers } from './handlers.ts';

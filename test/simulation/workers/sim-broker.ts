@@ -1,7 +1,7 @@
 /** The jobs of a broker, by the worker protocol: leases, tokens, checkpoints and lost leases. */
-import { GatewayError, type JobCommand, type RawJob, type Subscription } from '../../../workers/src/gateway.ts';
+import { GatewayError, type JobCommand, type RawJob, type Subscription } from '../../../workers/src/connection/gateway.ts';
 import { testJob } from '../../../workers/src/testing/run-handler.ts';
-import type { Cancel } from '../../../workers/src/timing.ts';
+import type { Cancel } from '../../../workers/src/time/timing.ts';
 import type { Clock } from './clock.ts';
 import type { Plan } from './plan.ts';
 

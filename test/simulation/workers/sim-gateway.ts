@@ -13,7 +13,7 @@ import {
   type PushStream,
   type RawJob,
   type Subscription,
-} from '../../../workers/src/gateway.ts';
+} from '../../../workers/src/connection/gateway.ts';
 import type { Checker } from './checker.ts';
 import type { Clock } from './clock.ts';
 import type { SimBroker, SimVariables } from './sim-broker.ts';

@@ -38,11 +38,11 @@ function apiFile({ calls, messages, enums }: Model): string[] {
     ...(message.isReceived ? interfaceOf(message, false) : []),
   ]);
   return [
-    "import type { Duration } from '../../duration.ts';",
-    "import type { Key, KeyInput } from '../../keys.ts';",
+    "import type { Duration } from '../../values/duration.ts';",
+    "import type { Key, KeyInput } from '../../values/keys.ts';",
     "import type { CallOptions } from '../../options.ts';",
-    "import type { PositionToken, Written } from '../../position-token.ts';",
-    "import type { Variables } from '../../variables.ts';",
+    "import type { PositionToken, Written } from '../../values/position-token.ts';",
+    "import type { Variables } from '../../values/variables.ts';",
     '',
     '/** Every call of the contract for applications. The methods reject with MillraceError, and with the errors of a codec. */',
     'export interface Api {',

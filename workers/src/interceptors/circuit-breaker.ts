@@ -4,11 +4,11 @@
  */
 
 import { checkNames, type NamesOf } from '@millrace/client';
-import type { DemandLimit } from '../demand-limit.ts';
-import { type Duration, durationMs } from '../duration.ts';
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import { outcome } from '../outcome.ts';
-import { realTiming, type Timing } from '../timing.ts';
+import type { DemandLimit } from '../flow-control/demand-limit.ts';
+import { outcome } from '../job/outcome.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+import { realTiming, type Timing } from '../time/timing.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** When the breaker opens and closes. */
 export interface CircuitBreakerOptions {

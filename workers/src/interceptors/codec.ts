@@ -1,9 +1,9 @@
 /** Puts a codec around all other interceptors: they see plain values, and no outcome leaves without being encoded. */
 import type { JobCodec, VariableCodec } from '@millrace/client';
-import { codecFailure } from '../errors.ts';
-import { builtIn, type Conversion, type Interceptor } from '../interceptor.ts';
-import { clients, codecs, concealed, withTexts, withVariables } from '../job-codec.ts';
-import { type Outcome, outcomeOfError } from '../outcome.ts';
+import { codecFailure } from '../job/errors.ts';
+import { clients, codecs, concealed, withTexts, withVariables } from '../job/job-codec.ts';
+import { type Outcome, outcomeOfError } from '../job/outcome.ts';
+import { builtIn, type Conversion, type Interceptor } from './interceptor.ts';
 
 /** `declared`: see `openJob`. `isSent`: the outcome leaves the process, so its texts may be sealed. */
 export function codecInterceptor(codec: VariableCodec, declared: readonly string[] | undefined, isSent = true): Interceptor {

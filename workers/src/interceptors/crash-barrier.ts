@@ -1,9 +1,9 @@
 /** Turns every error that is thrown inside it into a failure of the job, and reports it. */
 import { checkNames, type NamesOf } from '@millrace/client';
-import { isError } from '../errors.ts';
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import type { Job } from '../job.ts';
-import { outcomeOfError } from '../outcome.ts';
+import { isError } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { outcomeOfError } from '../job/outcome.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** What to do with a crash, beside failing the job. */
 export interface CrashBarrierOptions {

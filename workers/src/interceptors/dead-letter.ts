@@ -3,14 +3,14 @@
  * sink fails, so that none is lost.
  */
 import { checkNames, type NamesOf } from '@millrace/client';
-import type { AttemptScope } from '../attempt.ts';
-import type { Duration } from '../duration.ts';
-import { messageOf } from '../errors.ts';
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import type { Job } from '../job.ts';
-import { concealed } from '../job-codec.ts';
-import { isDeparture, type Outcome, outcome } from '../outcome.ts';
-import { passedOn } from '../unopened.ts';
+import type { AttemptScope } from '../execution/attempt.ts';
+import { messageOf } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { concealed } from '../job/job-codec.ts';
+import { isDeparture, type Outcome, outcome } from '../job/outcome.ts';
+import { passedOn } from '../job/unopened.ts';
+import type { Duration } from '../time/duration.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** A job that has used up its retries. */
 export interface DeadLetter {

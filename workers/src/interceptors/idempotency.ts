@@ -3,14 +3,14 @@
  * lease ended, is completed without running the handler again.
  */
 import { checkNames, type JobCodec, type JobResult, type NamesOf, parseJson, stringifyJson } from '@millrace/client';
-import { unlessAbandoned } from '../attempt.ts';
-import { codecFailure } from '../errors.ts';
-import { peekSignal } from '../handler-context.ts';
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import type { Job } from '../job.ts';
-import { withVariables } from '../job-codec.ts';
-import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
-import { realTiming } from '../timing.ts';
+import { unlessAbandoned } from '../execution/attempt.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import { codecFailure } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { withVariables } from '../job/job-codec.ts';
+import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { realTiming } from '../time/timing.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** Where completions are remembered. With a codec it gets their variables as the broker does, with envelopes. */
 export interface CompletionStore {

@@ -4,10 +4,9 @@
  */
 import * as openTelemetry from '@opentelemetry/api';
 import { describe, expect, test, vi } from 'vitest';
-import { LeaseLost } from '../errors.ts';
-import { atLayer, type Interceptor, layers } from '../interceptor.ts';
-import { silentLogger } from '../log.ts';
-import { outcome } from '../outcome.ts';
+import { LeaseLost } from '../job/errors.ts';
+import { outcome } from '../job/outcome.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { runHandler, testJob } from '../testing/run-handler.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
@@ -17,6 +16,7 @@ import { circuitBreaker } from './circuit-breaker.ts';
 import { crashBarrier } from './crash-barrier.ts';
 import { deadLetter } from './dead-letter.ts';
 import { type Completion, type CompletionStore, idempotency, memoryStore } from './idempotency.ts';
+import { atLayer, type Interceptor, layers } from './interceptor.ts';
 import { jobMetrics } from './job-metrics.ts';
 import { leaseRenewal } from './lease-renewal.ts';
 import { jobFields, loggingContext } from './logging-context.ts';

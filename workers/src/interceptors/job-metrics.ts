@@ -1,9 +1,10 @@
 /**
  * Reports the start and the end of each handler to a recorder, for Prometheus or any other library.
  */
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import type { Outcome } from '../outcome.ts';
-import { realTiming, type Timing } from '../timing.ts';
+
+import type { Outcome } from '../job/outcome.ts';
+import { realTiming, type Timing } from '../time/timing.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** Where the figures go. */
 export interface JobRecorder {

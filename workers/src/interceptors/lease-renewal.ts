@@ -3,11 +3,11 @@
  * `renew: false` that need renewals for a part of the work only.
  */
 import { checkNames, type NamesOf } from '@millrace/client';
-import { type Duration, durationMs } from '../duration.ts';
-import { messageOf } from '../errors.ts';
-import { peekSignal } from '../handler-context.ts';
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import { type Cancel, realTiming, type Timing } from '../timing.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import { messageOf } from '../job/errors.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** How to renew. */
 export interface LeaseRenewalOptions {

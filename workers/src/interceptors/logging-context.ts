@@ -3,8 +3,8 @@
  * AsyncLocalStorage.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import type { LogFields } from '../log.ts';
+import type { LogFields } from '../telemetry/log.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 const current = new AsyncLocalStorage<LogFields>();
 

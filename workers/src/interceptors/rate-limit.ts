@@ -1,8 +1,9 @@
 /**
  * A rate limit over tasks. It limits the demand, so that jobs above the limit stay in the broker.
  */
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import { createTokenBucket, type Rate, readRate } from '../token-bucket.ts';
+
+import { createTokenBucket, type Rate, readRate } from '../flow-control/token-bucket.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /**
  * Allows so many jobs in a period, counted for each job type alone. Throws for a rate per tenant, which only the option

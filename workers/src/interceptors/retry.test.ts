@@ -1,6 +1,6 @@
 /** Quick attempts: which failures are repeated, and when that ends. */
 import { expect, test } from 'vitest';
-import { BpmnError, NonRetryable, Retryable } from '../errors.ts';
+import { BpmnError, NonRetryable, Retryable } from '../job/errors.ts';
 import { runHandler } from '../testing/run-handler.ts';
 import { type RetryOptions, retry } from './retry.ts';
 import { timeOut } from './time-out.ts';

@@ -1,13 +1,13 @@
 /** Repeats a failed handler in this process, for faults that pass sooner than a round through the broker. */
 import { checkNames, exponentialBackoffMs, type NamesOf } from '@millrace/client';
-import { openAttempt, type Repetition, repetitionKey } from '../attempt.ts';
 import { checkNumber } from '../check-number.ts';
-import { type Duration, durationMs } from '../duration.ts';
-import { peekSignal } from '../handler-context.ts';
-import { builtIn, type Interceptor } from '../interceptor.ts';
-import type { Job } from '../job.ts';
-import { type FailOutcome, outcome } from '../outcome.ts';
-import { pause, realTiming } from '../timing.ts';
+import { openAttempt, type Repetition, repetitionKey } from '../execution/attempt.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import type { Job } from '../job/job.ts';
+import { type FailOutcome, outcome } from '../job/outcome.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+import { pause, realTiming } from '../time/timing.ts';
+import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** How often and how soon a handler runs again. */
 export interface RetryOptions {

@@ -3,14 +3,14 @@
  * abandoned.
  */
 import { checkNames, type NamesOf } from '@millrace/client';
-import { logAbandoned, openAttempt, STOP_MS_MAX } from '../attempt.ts';
-import { AttemptClock, clockKey } from '../attempt-clock.ts';
-import { type Duration, durationMs } from '../duration.ts';
-import { LeaseLost, TimedOut } from '../errors.ts';
-import { peekSignal } from '../handler-context.ts';
-import { builtInTimeOut, type Interceptor } from '../interceptor.ts';
-import { type Outcome, outcome } from '../outcome.ts';
-import { type Cancel, realTiming, type Timing } from '../timing.ts';
+import { logAbandoned, openAttempt, STOP_MS_MAX } from '../execution/attempt.ts';
+import { AttemptClock, clockKey } from '../execution/attempt-clock.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import { LeaseLost, TimedOut } from '../job/errors.ts';
+import { type Outcome, outcome } from '../job/outcome.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
+import { builtInTimeOut, type Interceptor } from './interceptor.ts';
 
 /** How long is too long. */
 export interface TimeOutOptions {

@@ -3,9 +3,9 @@
  * does not depend on it.
  */
 import { checkNames, type NamesOf } from '@millrace/client';
-import { BpmnError, isError, messageOf } from '../errors.ts';
-import { contextWith } from '../handler-context.ts';
-import { type BuiltIn, builtIn, type Interceptor } from '../interceptor.ts';
+import { contextWith } from '../execution/handler-context.ts';
+import { BpmnError, isError, messageOf } from '../job/errors.ts';
+import { type BuiltIn, builtIn, type Interceptor } from './interceptor.ts';
 
 /** The part of a span that is used. OpenTelemetry's `Span` fits. */
 export interface TraceSpan {

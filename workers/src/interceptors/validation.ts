@@ -3,10 +3,10 @@
  * job without retries, because a retry cannot help.
  */
 import { checkNames, describeIssues, type JobCodec, type NamesOf, type Schema } from '@millrace/client';
-import { type BuiltIn, builtIn, type Conversion, type Interceptor } from '../interceptor.ts';
-import type { Variables } from '../job.ts';
-import { outcome } from '../outcome.ts';
-import { dropsOtherVariables, fieldsOf } from '../schema-fields.ts';
+import type { Variables } from '../job/job.ts';
+import { outcome } from '../job/outcome.ts';
+import { dropsOtherVariables, fieldsOf } from '../job/schema-fields.ts';
+import { type BuiltIn, builtIn, type Conversion, type Interceptor } from './interceptor.ts';
 
 /** What to check with. */
 export interface ValidationOptions {

@@ -3,17 +3,17 @@
  * source: never more than `max` jobs are requested.
  */
 import { Observable } from 'rxjs';
-import { type Duration, durationMs } from '../duration.ts';
-import type { Handler } from '../handler.ts';
-import { peekSignal } from '../handler-context.ts';
-import type { AnyInterceptor, HandlerContext } from '../interceptor.ts';
-import type { Variables } from '../job.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import type { AnyInterceptor, HandlerContext } from '../interceptors/interceptor.ts';
+import type { Handler } from '../job/handler.ts';
+import type { Variables } from '../job/job.ts';
+import { type Outcome, outcome } from '../job/outcome.ts';
+import { type DrainPipeline, pipelines } from '../lifecycle/pipelines.ts';
 import { type ClusterOptions, type SourceChoice, type WorkerOptions, workerDefaults } from '../options.ts';
-import { type Outcome, outcome } from '../outcome.ts';
-import { type DrainPipeline, pipelines } from '../pipelines.ts';
 import { pipelineKey } from '../steps/handler-run.ts';
 import type { TaskOptions } from '../task.ts';
-import { realTiming } from '../timing.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+import { realTiming } from '../time/timing.ts';
 import { worker } from '../worker.ts';
 import type { LeasedJob } from './leased-job.ts';
 import { OpenJobs } from './open-jobs.ts';

@@ -1,9 +1,9 @@
 /** A job on its way through operators. It holds its credit until somebody settles it. */
 import { inspect } from 'node:util';
-import type { JobContext } from '../context.ts';
-import type { Job, Variables } from '../job.ts';
-import type { Outcome } from '../outcome.ts';
-import type { SettledJob } from '../runner.ts';
+import type { SettledJob } from '../execution/runner.ts';
+import type { JobContext } from '../job/context.ts';
+import type { Job, Variables } from '../job/job.ts';
+import type { Outcome } from '../job/outcome.ts';
 
 /**
  * A leased job on its way through operators. `V` are its variables, `C` is its context with what

@@ -1,14 +1,14 @@
 /** The jobs that one pipeline has emitted, until they have ended. None of them stays unsettled in silence. */
 import { exponentialBackoffMs } from '@millrace/client';
-import { onRepetition } from '../attempt.ts';
-import { clockOf } from '../attempt-clock.ts';
-import type { JobContext } from '../context.ts';
-import { LeaseLost } from '../errors.ts';
-import { peekSignal } from '../handler-context.ts';
-import type { Job } from '../job.ts';
-import { type Outcome, outcome } from '../outcome.ts';
-import type { SettledJob } from '../runner.ts';
-import type { Cancel, Timing } from '../timing.ts';
+import { onRepetition } from '../execution/attempt.ts';
+import { clockOf } from '../execution/attempt-clock.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import type { SettledJob } from '../execution/runner.ts';
+import type { JobContext } from '../job/context.ts';
+import { LeaseLost } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { type Outcome, outcome } from '../job/outcome.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
 import { type LeasedJob, noticingReads, type Watch, watchKey } from './leased-job.ts';
 
 /** Time that own code has to settle a job that is not held after its signal, in milliseconds. The worker waits 800. */

@@ -3,17 +3,17 @@
  * beyond `max`.
  */
 import { filter, type MonoTypeOperatorFunction, Observable, type OperatorFunction, tap } from 'rxjs';
-import type { JobContext } from '../context.ts';
-import { type Duration, durationMs } from '../duration.ts';
-import { messageOf } from '../errors.ts';
-import { type Handler, settle } from '../handler.ts';
-import { peekSignal } from '../handler-context.ts';
-import type { Job, Variables } from '../job.ts';
-import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
-import type { SettledJob } from '../runner.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import type { SettledJob } from '../execution/runner.ts';
+import type { JobContext } from '../job/context.ts';
+import { messageOf } from '../job/errors.ts';
+import { type Handler, settle } from '../job/handler.ts';
+import type { Job, Variables } from '../job/job.ts';
+import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
 import { pipelineRunOf } from '../steps/handler-run.ts';
 import type { WithDurableCalls } from '../steps/steps.ts';
-import { type Cancel, realTiming, type Timing } from '../timing.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
 import { KeyTurns, type Turn } from './key-turns.ts';
 import { type LeasedJob, noticingReads, type Watch, watchKey, watchOf } from './leased-job.ts';
 

@@ -1,9 +1,9 @@
 /** Observables with credits: however slow the subscriber is, no more jobs are held than `max`. */
 import { firstValueFrom, map, type Observable, pipe, take, toArray } from 'rxjs';
 import { describe, expect, test } from 'vitest';
-import { silentLogger } from '../log.ts';
-import { outcome } from '../outcome.ts';
-import type { SettledJob } from '../runner.ts';
+import type { SettledJob } from '../execution/runner.ts';
+import { outcome } from '../job/outcome.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
 import { fromPoll, fromStream, mergeClusters } from './from.ts';

@@ -1,6 +1,6 @@
 /** A value that is read at intervals while there is a subscriber. */
 import { Observable } from 'rxjs';
-import type { Cancel, Timing } from '../timing.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
 
 /** Emits what `read` returns, at once and every `everyMs` milliseconds, until the signal aborts. */
 export function sample<T>(read: () => T, everyMs: number, timing: Timing, stop: AbortSignal): Observable<T> {

@@ -16,16 +16,16 @@ import {
   VirtualTimeScheduler,
 } from 'rxjs';
 import { afterEach, expect, expectTypeOf, test } from 'vitest';
-import type { DrainReport } from '../drain.ts';
-import type { Interceptor } from '../interceptor.ts';
+import type { Interceptor } from '../interceptors/interceptor.ts';
 import { retry as retryHandler } from '../interceptors/retry.ts';
-import { silentLogger } from '../log.ts';
-import { outcome } from '../outcome.ts';
-import { drainPipelines } from '../pipelines.ts';
-import { drainOnSignal } from '../sigterm.ts';
+import { outcome } from '../job/outcome.ts';
+import type { DrainReport } from '../lifecycle/drain.ts';
+import { drainPipelines } from '../lifecycle/pipelines.ts';
+import { drainOnSignal } from '../lifecycle/sigterm.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
-import { pause } from '../timing.ts';
+import { pause } from '../time/timing.ts';
 import { type FromOptions, fromStream } from './from.ts';
 import type { LeasedJob } from './leased-job.ts';
 import { batchJobs, filterJobs, groupByKey, holdJobs, mergeJobs } from './operators.ts';

@@ -2,8 +2,8 @@
  * The polls beside Zeebe's job stream. They fetch jobs that were available before the stream was
  * open.
  */
-import { createBackoff } from '../backoff.ts';
-import { pause } from '../timing.ts';
+import { createBackoff } from '../time/backoff.ts';
+import { pause } from '../time/timing.ts';
 import { pollOnce } from './poll-once.ts';
 import { closeOn, type SourceContext } from './source.ts';
 

@@ -1,5 +1,5 @@
 /** Ends the poll or push stream of a source that stops. A job that is sent to a cancelled call stays leased to nobody. */
-import type { Cancel, Timing } from '../timing.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
 import type { SourceContext } from './source.ts';
 
 /** Time for jobs that are on their way to arrive, and then for the cancellation to reach the gateway, in milliseconds. */

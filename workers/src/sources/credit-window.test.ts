@@ -2,8 +2,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CreditPool, type SourceCredits } from '../credit-pool.ts';
-import { realTiming } from '../timing.ts';
+import { CreditPool, type SourceCredits } from '../flow-control/credit-pool.ts';
+import { realTiming } from '../time/timing.ts';
 import type { CreditWindow, RefillingPool } from './credit-window.ts';
 import { StreamPools } from './stream-pools.ts';
 

@@ -1,6 +1,7 @@
 /** The credits that the broker holds for one subscription of a job stream, or for the stream's pool. */
-import type { SourceCredits } from '../credit-pool.ts';
-import type { StreamCredits } from '../gateway.ts';
+
+import type { StreamCredits } from '../connection/gateway.ts';
+import type { SourceCredits } from '../flow-control/credit-pool.ts';
 
 /** The pools of our client have this member, which is no part of its public types. Those of other gateways lack it. */
 export interface RefillingPool extends StreamCredits {

@@ -5,9 +5,9 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { Retryable } from '../errors.ts';
-import { GatewayError, type Status } from '../gateway.ts';
-import { outcome } from '../outcome.ts';
+import { GatewayError, type Status } from '../connection/gateway.ts';
+import { Retryable } from '../job/errors.ts';
+import { outcome } from '../job/outcome.ts';
 import type { GatewayPart } from '../testing/memory-gateway.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
 

@@ -2,9 +2,10 @@
  * Our job stream as a source. The worker gives its credits to the broker, which sends waiting jobs
  * first and never more jobs than it has credits.
  */
-import { type Backoff, createBackoff } from '../backoff.ts';
-import type { GatewayError, JobStreamSubscription, RawJob, StreamCredits } from '../gateway.ts';
-import type { ChannelSubscription, JobStreamListener } from '../job-stream-channel.ts';
+
+import type { GatewayError, JobStreamSubscription, RawJob, StreamCredits } from '../connection/gateway.ts';
+import type { ChannelSubscription, JobStreamListener } from '../connection/job-stream-channel.ts';
+import { type Backoff, createBackoff } from '../time/backoff.ts';
 import { CreditWindow } from './credit-window.ts';
 import { closeOn, type RunSource, type SourceContext, type SourceEnd } from './source.ts';
 

@@ -1,10 +1,11 @@
 /**
  * One poll. It uses credits, passes the jobs on, and reports the result to the cluster's health.
  */
-import type { SourceCredits } from '../credit-pool.ts';
-import { messageOf } from '../errors.ts';
-import { isUnreached, type RawJob, statusOf } from '../gateway.ts';
-import type { Cancel } from '../timing.ts';
+
+import { isUnreached, type RawJob, statusOf } from '../connection/gateway.ts';
+import type { SourceCredits } from '../flow-control/credit-pool.ts';
+import { messageOf } from '../job/errors.ts';
+import type { Cancel } from '../time/timing.ts';
 import { cancelAfterGrace } from './cancel-grace.ts';
 import { closeOn, type SourceContext } from './source.ts';
 

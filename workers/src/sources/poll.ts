@@ -1,5 +1,5 @@
 /** Long polls, one at a time. Every broker offers them. */
-import { createBackoff } from '../backoff.ts';
+import { createBackoff } from '../time/backoff.ts';
 import { pollOnce } from './poll-once.ts';
 import { closeOn, type RunSource } from './source.ts';
 

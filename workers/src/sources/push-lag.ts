@@ -1,5 +1,5 @@
 /** Notices when jobs may have waited in the buffers of a push stream for a good part of their lease. */
-import type { Cancel, Timing } from '../timing.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
 
 /** A stream that was read for so long without a pause has empty buffers, in milliseconds. */
 const CAUGHT_UP_MS = 50;

@@ -2,11 +2,12 @@
  * Zeebe's job stream as a source. That stream knows no credits, so the worker stops reading while
  * it has none. The stream carries only jobs that become available later, so polls fetch the others.
  */
-import { type Backoff, createBackoff } from '../backoff.ts';
-import type { SourceCredits } from '../credit-pool.ts';
-import type { GatewayError, PushStream, RawJob } from '../gateway.ts';
-import { wasOpenForLong } from '../stream-age.ts';
-import type { Cancel } from '../timing.ts';
+
+import type { GatewayError, PushStream, RawJob } from '../connection/gateway.ts';
+import { wasOpenForLong } from '../connection/stream-age.ts';
+import type { SourceCredits } from '../flow-control/credit-pool.ts';
+import { type Backoff, createBackoff } from '../time/backoff.ts';
+import type { Cancel } from '../time/timing.ts';
 import { BacklogPolls } from './backlog-polls.ts';
 import { cancelAfterGrace } from './cancel-grace.ts';
 import { PushLag } from './push-lag.ts';

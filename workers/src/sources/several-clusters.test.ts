@@ -3,8 +3,8 @@
  * tenant.
  */
 import { describe, expect, test } from 'vitest';
-import { GatewayError } from '../gateway.ts';
-import { silentLogger } from '../log.ts';
+import { GatewayError } from '../connection/gateway.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
 import { closed } from '../testing/worker-setup.ts';

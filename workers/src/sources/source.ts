@@ -3,11 +3,11 @@
  * `stop`.
  */
 import type { PoolMembership } from '@millrace/client';
-import type { Cluster } from '../cluster.ts';
-import type { SourceCredits } from '../credit-pool.ts';
-import type { RawJob, Subscription } from '../gateway.ts';
-import type { Logger } from '../log.ts';
-import type { Timing } from '../timing.ts';
+import type { Cluster } from '../connection/cluster.ts';
+import type { RawJob, Subscription } from '../connection/gateway.ts';
+import type { SourceCredits } from '../flow-control/credit-pool.ts';
+import type { Logger } from '../telemetry/log.ts';
+import type { Timing } from '../time/timing.ts';
 import type { StreamPools } from './stream-pools.ts';
 
 /** How jobs come. */

@@ -1,9 +1,9 @@
 /** Every source in a whole worker over a gateway in memory: demand, faults, drain and pause. */
 import { describe, expect, test, vi } from 'vitest';
-import { ClusterHealth } from '../cluster-health.ts';
-import { GatewayError, type JobStream, type JobStreamEvents } from '../gateway.ts';
-import { type Logger, silentLogger } from '../log.ts';
-import { outcome } from '../outcome.ts';
+import { ClusterHealth } from '../connection/cluster-health.ts';
+import { GatewayError, type JobStream, type JobStreamEvents } from '../connection/gateway.ts';
+import { outcome } from '../job/outcome.ts';
+import { type Logger, silentLogger } from '../telemetry/log.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
 
 const never = () => new Promise<never>(() => {});

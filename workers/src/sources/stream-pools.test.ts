@@ -1,10 +1,10 @@
 /** Workers with several job types at a real broker, whose pool they use; and what else needs the real engine. */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import type { JobContext } from '../context.ts';
-import { BpmnError, NonRetryable, Retryable } from '../errors.ts';
-import { silentLogger } from '../log.ts';
+import type { JobContext } from '../job/context.ts';
+import { BpmnError, NonRetryable, Retryable } from '../job/errors.ts';
+import type { RunningWorker } from '../lifecycle/running-worker.ts';
 import type { WorkerOptions } from '../options.ts';
-import type { RunningWorker } from '../running-worker.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { createTestBroker, type TestBroker } from '../testing/broker/test-broker.ts';
 import { worker } from '../worker.ts';
 

@@ -1,8 +1,8 @@
 /** The credit pools at one cluster, one for each job stream, and the job types that use them. */
 import type { PoolMembership } from '@millrace/client';
-import type { SourceCredits } from '../credit-pool.ts';
-import type { StreamCredits } from '../gateway.ts';
-import { SUBSCRIPTIONS_MAX } from '../joined-job-streams.ts';
+import type { StreamCredits } from '../connection/gateway.ts';
+import { SUBSCRIPTIONS_MAX } from '../connection/joined-job-streams.ts';
+import type { SourceCredits } from '../flow-control/credit-pool.ts';
 import type { Task } from '../task.ts';
 import { CreditWindow } from './credit-window.ts';
 

@@ -11,7 +11,7 @@ import {
   timeToWire,
 } from '@millrace/client';
 import { checkNumber } from '../check-number.ts';
-import { type Duration, durationMs } from '../duration.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
 import { type Opening, remainingMs, safe } from './entries.ts';
 import { byCodePoint, shown } from './names.ts';
 import type { CallAllOptions, ChildOptions } from './steps.ts';

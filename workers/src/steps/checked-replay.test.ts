@@ -2,10 +2,10 @@
 import { inspect } from 'node:util';
 import type { NewJournalEntry } from '@millrace/client';
 import { describe, expect, test } from 'vitest';
-import { NonRetryable } from '../errors.ts';
 import { retry } from '../interceptors/retry.ts';
-import type { Variables } from '../job.ts';
-import { type LogFields, silentLogger } from '../log.ts';
+import { NonRetryable } from '../job/errors.ts';
+import type { Variables } from '../job/job.ts';
+import { type LogFields, silentLogger } from '../telemetry/log.ts';
 import { MemoryJournal } from '../testing/memory-journal.ts';
 import { type RunHandlerOptions, runHandler } from '../testing/run-handler.ts';
 import { setUpWorker } from '../testing/worker-setup.ts';

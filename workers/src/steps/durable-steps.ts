@@ -1,10 +1,10 @@
 /** The steps, sleeps, waits and calls of one run of a handler: their names, their tries, and the promises that the handler gets. */
 import { encodeVariables, type JournalEntry, parseJson } from '@millrace/client';
-import type { AttemptScope } from '../attempt.ts';
-import { BpmnError, failureOf, isError, NonRetryable } from '../errors.ts';
-import type { Logger } from '../log.ts';
-import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
-import { withoutEnvelopes } from '../unopened.ts';
+import type { AttemptScope } from '../execution/attempt.ts';
+import { BpmnError, failureOf, isError, NonRetryable } from '../job/errors.ts';
+import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { withoutEnvelopes } from '../job/unopened.ts';
+import type { Logger } from '../telemetry/log.ts';
 import type { Call } from './call-entries.ts';
 import type { CheckpointWatch } from './checkpoint-watch.ts';
 import { askedPauseMs, type Opening, receiveOf, resultText, type Tries, triesOf } from './entries.ts';

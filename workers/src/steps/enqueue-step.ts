@@ -1,9 +1,9 @@
 /** The code of the step that `ctx.enqueue` makes. */
 import { createHash } from 'node:crypto';
 import { type EnqueueOptions, type JobDefinition, MillraceError } from '@millrace/client';
-import type { AttemptScope } from '../attempt.ts';
-import { NonRetryable } from '../errors.ts';
-import { passedOn } from '../unopened.ts';
+import type { AttemptScope } from '../execution/attempt.ts';
+import { NonRetryable } from '../job/errors.ts';
+import { passedOn } from '../job/unopened.ts';
 import type { StepCode } from './step-timeout.ts';
 import type { KeyOption } from './steps.ts';
 

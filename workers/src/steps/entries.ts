@@ -9,8 +9,8 @@ import {
   stringifyJson,
 } from '@millrace/client';
 import { checkNumber } from '../check-number.ts';
-import { type Duration, durationMs } from '../duration.ts';
-import { Retryable } from '../errors.ts';
+import { Retryable } from '../job/errors.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
 import { byCodePoint, shown } from './names.ts';
 import type { KeyOption, ReceiveOptions, StepOptions, UndoOption, WaitOptions } from './steps.ts';
 

@@ -1,10 +1,10 @@
 /** One call of a handler. It adds durable steps and `report` to the context, and makes nothing else until the handler uses one. */
-import type { AttemptScope } from '../attempt.ts';
-import type { JobContext, Reports } from '../context.ts';
-import { NonRetryable } from '../errors.ts';
-import type { Job } from '../job.ts';
-import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../outcome.ts';
-import { passedOn } from '../unopened.ts';
+import type { AttemptScope } from '../execution/attempt.ts';
+import type { JobContext, Reports } from '../job/context.ts';
+import { NonRetryable } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
+import { passedOn } from '../job/unopened.ts';
 import { callAllOf, callOf, restartOf } from './call-entries.ts';
 import { CheckpointWatch } from './checkpoint-watch.ts';
 import { DurableSteps } from './durable-steps.ts';

@@ -8,15 +8,15 @@ import {
   type WriteJournalRequest,
   type WrittenJournal,
 } from '@millrace/client';
-import { backoffMs } from '../backoff.ts';
-import { classifyError } from '../error-class.ts';
-import { codecFailure, messageOf, NonRetryable } from '../errors.ts';
-import { asGatewayError, GatewayError, type JobGateway, type RawJob } from '../gateway.ts';
-import type { JobStreamChannel } from '../job-stream-channel.ts';
-import type { Lease } from '../lease.ts';
-import type { Logger } from '../log.ts';
-import { type Outcome, outcomeOfError } from '../outcome.ts';
-import { pause, type Timing } from '../timing.ts';
+import { classifyError } from '../connection/error-class.ts';
+import { asGatewayError, GatewayError, type JobGateway, type RawJob } from '../connection/gateway.ts';
+import type { JobStreamChannel } from '../connection/job-stream-channel.ts';
+import type { Lease } from '../execution/lease.ts';
+import { codecFailure, messageOf, NonRetryable } from '../job/errors.ts';
+import { type Outcome, outcomeOfError } from '../job/outcome.ts';
+import type { Logger } from '../telemetry/log.ts';
+import { backoffMs } from '../time/backoff.ts';
+import { pause, type Timing } from '../time/timing.ts';
 import { UNDO_WANTED } from './names.ts';
 import { encodeEntries, requestsOf } from './write-parts.ts';
 

@@ -1,9 +1,9 @@
 /** The mailbox, restarts, undo, fan-outs and `checkReplay` together, on a real broker with three partitions. */
 import { defineJob } from '@millrace/client';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { NonRetryable } from '../errors.ts';
-import type { Job } from '../job.ts';
-import { silentLogger } from '../log.ts';
+import { NonRetryable } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { createTestBroker, type TestBroker } from '../testing/broker/test-broker.ts';
 import { checkReplay } from '../testing/check-replay.ts';
 import type { StepFailed } from './step-failed.ts';

@@ -1,6 +1,6 @@
 /** The mailbox, restarts, undo and fan-outs, on a handler that runs alone. */
 import { expect, test } from 'vitest';
-import { BpmnError, NonRetryable } from '../errors.ts';
+import { BpmnError, NonRetryable } from '../job/errors.ts';
 import { runHandler } from '../testing/run-handler.ts';
 import type { DurableContext } from './steps.ts';
 

@@ -1,6 +1,6 @@
 /** Ends a run whose handler must not go on. The handler does not get the error: it would take it for a failure of its step. */
-import { messageOf, NonRetryable } from '../errors.ts';
-import { asDeparture, type Outcome, outcome } from '../outcome.ts';
+import { messageOf, NonRetryable } from '../job/errors.ts';
+import { asDeparture, type Outcome, outcome } from '../job/outcome.ts';
 
 /** The handler does not fit the journal of its run. */
 export class Departure extends Error {}

@@ -1,5 +1,5 @@
 /** Refuses, or warns of, a run that departs from its journal: docs/reference/worker-protocol.md, "Checks of a replay". */
-import type { Logger } from '../log.ts';
+import type { Logger } from '../telemetry/log.ts';
 import type { CheckpointWatch } from './checkpoint-watch.ts';
 import type { Identity } from './names.ts';
 import { Departure, refusalOf } from './refusal.ts';

@@ -3,11 +3,11 @@
  * journal's order, writes what is new, and parks the job. A handler that must not go on stands still: its promises never settle.
  */
 import type { JournalEntry, NewJournalEntry } from '@millrace/client';
-import { type AttemptScope, isFinished } from '../attempt.ts';
-import type { JobContext } from '../context.ts';
-import { whenAborted } from '../handler-context.ts';
-import { type Outcome, outcome, outcomeOfError, parkedOutcome } from '../outcome.ts';
-import type { Cancel } from '../timing.ts';
+import { type AttemptScope, isFinished } from '../execution/attempt.ts';
+import { whenAborted } from '../execution/handler-context.ts';
+import type { JobContext } from '../job/context.ts';
+import { type Outcome, outcome, outcomeOfError, parkedOutcome } from '../job/outcome.ts';
+import type { Cancel } from '../time/timing.ts';
 import { isInsideStep } from './inside-step.ts';
 import { idOf, type Journal } from './journal.ts';
 import { rerunMarkOf, UNDO_ANNOUNCED } from './names.ts';

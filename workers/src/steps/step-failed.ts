@@ -1,6 +1,6 @@
 /** The failures of steps and calls: how the journal keeps them, and what a handler gets for them. */
 import type { JournalEntry, JournalFailure } from '@millrace/client';
-import { BpmnError, isError, messageOf, NonRetryable, shortened } from '../errors.ts';
+import { BpmnError, isError, messageOf, NonRetryable, shortened } from '../job/errors.ts';
 
 /**
  * A step or a call has failed. The handler gets the same in the first run and in each replay, so decide by `type` and `code`:

@@ -1,5 +1,5 @@
 /** How the handler of one task is held to its journal. */
-import type { Logger } from '../log.ts';
+import type { Logger } from '../telemetry/log.ts';
 
 export class StepRules {
   readonly #warned = new Set<string>();

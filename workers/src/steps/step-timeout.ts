@@ -1,5 +1,5 @@
 /** Limits one try of a step. */
-import type { Timing } from '../timing.ts';
+import type { Timing } from '../time/timing.ts';
 import type { RunningStep } from './steps.ts';
 
 export type StepCode = (step: RunningStep) => unknown;

@@ -1,21 +1,21 @@
 /** Durable steps together with the rest of a worker: credits, interceptors, leases, the drain, batches and pipelines. */
 import { concatMap, firstValueFrom } from 'rxjs';
 import { expect, test, vi } from 'vitest';
-import { GatewayError, type JobGateway } from '../gateway.ts';
-import type { Interceptor } from '../interceptor.ts';
+import { GatewayError, type JobGateway } from '../connection/gateway.ts';
 import { circuitBreaker } from '../interceptors/circuit-breaker.ts';
 import { deadLetter } from '../interceptors/dead-letter.ts';
 import { idempotency } from '../interceptors/idempotency.ts';
+import type { Interceptor } from '../interceptors/interceptor.ts';
 import { jobMetrics } from '../interceptors/job-metrics.ts';
 import { retry } from '../interceptors/retry.ts';
-import { type LogFields, silentLogger } from '../log.ts';
+import { outcome, outcomeOfError } from '../job/outcome.ts';
 import type { WorkerOptions } from '../options.ts';
-import { outcome, outcomeOfError } from '../outcome.ts';
 import { fromPoll, groupByKey } from '../rx/index.ts';
 import type { TaskOptions } from '../task.ts';
+import { type LogFields, silentLogger } from '../telemetry/log.ts';
 import { createMemoryGateway, type MemoryGatewayOptions } from '../testing/memory-gateway.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
-import { pause } from '../timing.ts';
+import { pause } from '../time/timing.ts';
 import { worker } from '../worker.ts';
 import type { StepContext } from './steps.ts';
 

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { createClient, defineJob, type Interceptor } from '@millrace/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { straightProcess } from '../../../test/bench/load/straight-process.ts';
-import { BpmnError } from '../errors.ts';
+import { BpmnError } from '../job/errors.ts';
 import { createTestBroker } from '../testing/broker/test-broker.ts';
 import { worker } from '../worker.ts';
 import { StepFailed } from './step-failed.ts';

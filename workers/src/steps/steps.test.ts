@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { defineJob } from '@millrace/client';
 import { describe, expect, test } from 'vitest';
-import { BpmnError, NonRetryable, Retryable } from '../errors.ts';
 import { retry } from '../interceptors/retry.ts';
+import { BpmnError, NonRetryable, Retryable } from '../job/errors.ts';
 import { type RunHandlerOptions, runHandler } from '../testing/run-handler.ts';
 import { createVirtualTiming } from '../testing/virtual-timing.ts';
 import { StepFailed } from './step-failed.ts';

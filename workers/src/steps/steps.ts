@@ -1,9 +1,9 @@
 /** The types of durable steps, as a handler sees them: docs/guide/steps.md. */
 import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
-import type { JobContext, Reports } from '../context.ts';
-import type { Duration } from '../duration.ts';
-import type { BpmnError } from '../errors.ts';
-import type { Variables } from '../job.ts';
+import type { JobContext, Reports } from '../job/context.ts';
+import type { BpmnError } from '../job/errors.ts';
+import type { Variables } from '../job/job.ts';
+import type { Duration } from '../time/duration.ts';
 import type { StepFailed } from './step-failed.ts';
 
 /** What the code of a step gets. */

@@ -1,11 +1,11 @@
 /** What the compiler says about steps, and that contexts of programs without steps keep their types and values. */
 import { defineJob, type Jsonified, type JsonValue } from '@millrace/client';
 import { expect, expectTypeOf, test } from 'vitest';
-import type { JobContext } from '../context.ts';
-import type { Handler } from '../handler.ts';
-import type { Interceptor } from '../interceptor.ts';
-import type { Variables } from '../job.ts';
-import { silentLogger } from '../log.ts';
+import type { Interceptor } from '../interceptors/interceptor.ts';
+import type { JobContext } from '../job/context.ts';
+import type { Handler } from '../job/handler.ts';
+import type { Variables } from '../job/job.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { runHandler, testJob } from '../testing/run-handler.ts';
 import { worker } from '../typed-worker.ts';
 import type { WorkerBuilder } from '../worker.ts';

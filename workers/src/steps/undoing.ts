@@ -1,8 +1,8 @@
 /** Undoes the steps of a run that was canceled or has failed for good. A replay of its handler supplies their code. */
 import type { NewJournalEntry } from '@millrace/client';
-import type { AttemptScope } from '../attempt.ts';
-import { failureOf } from '../errors.ts';
-import { type Outcome, outcome, outcomeOfError } from '../outcome.ts';
+import type { AttemptScope } from '../execution/attempt.ts';
+import { failureOf } from '../job/errors.ts';
+import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { idOf, type Journal } from './journal.ts';
 import { type Identity, undoOf } from './names.ts';
 import { Departure, refusalOf } from './refusal.ts';

@@ -1,7 +1,7 @@
 /** Carries the plain values of a test through the JSON of a handler that runs alone with a codec. */
 import { type JobCodec, parseJson, stringifyJson } from '@millrace/client';
-import { BpmnError } from '../errors.ts';
-import type { Variables } from '../job.ts';
+import { BpmnError } from '../job/errors.ts';
+import type { Variables } from '../job/job.ts';
 import type { StepAnswers } from './memory-journal.ts';
 
 /** What a broker would send back. */

@@ -1,7 +1,8 @@
 /** Deprecated names of @millrace/worker/testing, as thin forms of what replaces them. */
+
+import type { CallLimits, JobCommand, PollRequest, RawJob, Status } from '../connection/gateway.ts';
 import { type JobGateway, renamed, type WorkStream } from '../deprecated.ts';
-import type { CallLimits, JobCommand, PollRequest, RawJob, Status } from '../gateway.ts';
-import type { Timing } from '../timing.ts';
+import type { Timing } from '../time/timing.ts';
 import type { ElementHistory, IncidentHistory, MessageHistory } from './broker/instance-history.ts';
 import type { TestDuration } from './broker/test-duration.ts';
 import type { RpcBehavior } from './fault-gateway/script.ts';

@@ -1,8 +1,8 @@
 /** The journal of a handler that runs alone. Its clock jumps to the next due time whenever the job is parked. */
-import type { Job } from '../job.ts';
-import type { Logger } from '../log.ts';
+import type { Job } from '../job/job.ts';
 import { Journal, type JournalParts } from '../steps/journal.ts';
-import { realTiming, type Timing, within } from '../timing.ts';
+import type { Logger } from '../telemetry/log.ts';
+import { realTiming, type Timing, within } from '../time/timing.ts';
 import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
 
 /** How long a handler that nothing can wake gets to go on by itself, in milliseconds. */

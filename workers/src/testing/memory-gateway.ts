@@ -13,8 +13,8 @@ import {
   type RawJob,
   type Status,
   type Subscription,
-} from '../gateway.ts';
-import { pause, type Timing } from '../timing.ts';
+} from '../connection/gateway.ts';
+import { pause, type Timing } from '../time/timing.ts';
 import { MemoryJobStream } from './memory-job-stream.ts';
 import { type JobConsumer, MemoryJobs } from './memory-jobs.ts';
 import type { StepAnswers } from './memory-journal.ts';

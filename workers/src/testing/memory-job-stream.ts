@@ -7,8 +7,8 @@ import {
   type RawJob,
   type Status,
   type Subscription,
-} from '../gateway.ts';
-import { pause, type Timing } from '../timing.ts';
+} from '../connection/gateway.ts';
+import { pause, type Timing } from '../time/timing.ts';
 import type { JobConsumer, MemoryJobs } from './memory-jobs.ts';
 
 /** Subscriptions on one stream, at most; as at the broker. */

@@ -2,8 +2,8 @@
  * The jobs of the gateway in memory: those that wait, those that a worker holds, and their leases.
  */
 import type { WriteJournalRequest, WrittenJournal } from '@millrace/client';
-import { GatewayError, type JobCommand, type RawJob, type Subscription } from '../gateway.ts';
-import type { Cancel, Timing } from '../timing.ts';
+import { GatewayError, type JobCommand, type RawJob, type Subscription } from '../connection/gateway.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
 import { MemoryJournal, type StepAnswers } from './memory-journal.ts';
 
 /** An open stream that takes jobs of one type as they become available. */

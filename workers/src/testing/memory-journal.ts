@@ -9,9 +9,9 @@ import {
   type WrittenJournal,
 } from '@millrace/client';
 import { EntryKind, JournalState, type JournalEntry as WireEntry } from '@millrace/proto/v1/journal';
-import { BpmnError } from '../errors.ts';
-import { GatewayError } from '../gateway.ts';
-import type { Variables } from '../job.ts';
+import { GatewayError } from '../connection/gateway.ts';
+import { BpmnError } from '../job/errors.ts';
+import type { Variables } from '../job/job.ts';
 import { idOf, JOURNAL_HEADER } from '../steps/journal.ts';
 import { journalFailureOf, retryMarkOf } from '../steps/step-failed.ts';
 

@@ -1,5 +1,5 @@
 /** A clock that moves only when the test says so. */
-import type { Timing } from '../timing.ts';
+import type { Timing } from '../time/timing.ts';
 
 /** A `Timing` under the test's control. */
 export interface VirtualTiming extends Timing {

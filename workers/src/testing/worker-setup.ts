@@ -1,6 +1,7 @@
 /** A worker for tests, with a gateway in memory and a virtual clock. */
-import { silentLogger } from '../log.ts';
+
 import type { WorkerOptions } from '../options.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { worker } from '../worker.ts';
 import { createMemoryGateway, type MemoryGatewayOptions } from './memory-gateway.ts';
 import { createVirtualTiming } from './virtual-timing.ts';

@@ -1,7 +1,7 @@
 /** What the generated calls hand to the transport, and make of its answers. `test/runs/api` has them on a real broker. */
 import { ListRunsResponse } from '@millrace/proto/v1/runs';
 import { expect, test } from 'vitest';
-import type { CallTraits, Method, Transport } from '../transport.ts';
+import type { CallTraits, Method, Transport } from '../calls/transport.ts';
 import { createApi } from './create-api.ts';
 import type { Api } from './gen/api.ts';
 import type { Members } from './shapes.ts';

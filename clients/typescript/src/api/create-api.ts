@@ -1,8 +1,8 @@
 /** Puts the generated calls on top of a transport. */
 import { randomUUID } from 'node:crypto';
-import { checkNames } from '../known-names.ts';
-import { CALL_OPTION_NAMES } from '../request-fields.ts';
-import type { Transport } from '../transport.ts';
+import type { Transport } from '../calls/transport.ts';
+import { checkNames } from '../values/known-names.ts';
+import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
 import { type ApiCodec, coded } from './coded-calls.ts';
 import type { Api } from './gen/api.ts';
 import { apiOver } from './gen/calls.ts';

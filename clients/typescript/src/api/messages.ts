@@ -1,6 +1,6 @@
 /** Checks and converts the messages of generated calls by their tables. */
-import { invalidArgument } from '../errors.ts';
-import { checkNames } from '../known-names.ts';
+import { invalidArgument } from '../errors/errors.ts';
+import { checkNames } from '../values/known-names.ts';
 import type { CallShape, FieldShape, Members, MessageShape } from './shapes.ts';
 import { VALUES } from './values.ts';
 

@@ -1,5 +1,5 @@
 /** Iterates over the pages of a generated call. */
-import { MillraceError } from '../errors.ts';
+import { MillraceError } from '../errors/errors.ts';
 import type { Members } from './shapes.ts';
 
 /** Yields the items in the member `name` of each page. */

@@ -2,9 +2,9 @@
 import { decodeMessage, type MessageDecoder } from '@millrace/proto/fast-reader';
 import { encodeMessage, type MessageEncoder } from '@millrace/proto/fast-writer';
 import { GatewayService } from '@millrace/proto/gateway';
+import type { CallTraits, Transport } from '../calls/transport.ts';
 import type { CallOptions } from '../options.ts';
-import { POSITION_FIELD, type PositionToken, type Written } from '../position-token.ts';
-import type { CallTraits, Transport } from '../transport.ts';
+import { POSITION_FIELD, type PositionToken, type Written } from '../values/position-token.ts';
 import type { CallShape, Members } from './shapes.ts';
 
 /** The options of the program, and what the calling method knows beyond the contract. */

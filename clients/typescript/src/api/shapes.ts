@@ -1,6 +1,7 @@
 /** How the generated tables describe calls and their messages. Types only. */
+
+import type { Method } from '../calls/transport.ts';
 import type { CallOptions } from '../options.ts';
-import type { Method } from '../transport.ts';
 
 export type Members = Record<string, unknown>;
 

@@ -1,10 +1,10 @@
 /** Converts the single values of generated calls. */
 import type { PositionToken as WireToken } from '@millrace/proto/v1/position';
-import { type Duration, parseDuration } from '../duration.ts';
-import { keyFromWire, keyToWire } from '../keys.ts';
-import { type PositionToken, tokensFromWire, tokensToWire } from '../position-token.ts';
-import { decodeValue, decodeVariables, encodeVariablesLeniently } from '../variables.ts';
-import { timeToWire } from '../wire-values.ts';
+import { type Duration, parseDuration } from '../values/duration.ts';
+import { keyFromWire, keyToWire } from '../values/keys.ts';
+import { type PositionToken, tokensFromWire, tokensToWire } from '../values/position-token.ts';
+import { decodeValue, decodeVariables, encodeVariablesLeniently } from '../values/variables.ts';
+import { timeToWire } from '../values/wire-values.ts';
 import type { ValueShape } from './shapes.ts';
 
 const INT32_MAX = 2 ** 31 - 1;

@@ -1,6 +1,7 @@
 /** Actions with many instances or incidents, which the broker works on by itself. */
-import { type IncidentKey, type Key, type KeyInput, keyToWire, type ProcessInstanceKey } from '../keys.ts';
+
 import type { CallOptions } from '../options.ts';
+import { type IncidentKey, type Key, type KeyInput, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
 import type { Incident, ProcessInstance } from './items.ts';
 import { askRest, type RestQuestion, type RestSettings, withQuestionDefaults } from './rest-calls.ts';
 import type { FieldFilter, SearchRequest, SearchResult } from './search.ts';

@@ -1,9 +1,9 @@
 /** Erases the data of one customer. The broker does one step with each call, and this repeats it. */
 import { setTimeout as wait } from 'node:timers/promises';
-import { type Duration, parseDuration } from '../duration.ts';
-import { MillraceError } from '../errors.ts';
-import type { Key, ProcessInstanceKey } from '../keys.ts';
-import { checkNames, type NamesOf } from '../known-names.ts';
+import { MillraceError } from '../errors/errors.ts';
+import { type Duration, parseDuration } from '../values/duration.ts';
+import type { Key, ProcessInstanceKey } from '../values/keys.ts';
+import { checkNames, type NamesOf } from '../values/known-names.ts';
 import type { BatchOperation } from './batch-operations.ts';
 import { askRest, type RestSettings } from './rest-calls.ts';
 

@@ -2,7 +2,15 @@
  * What questions answer: instances, incidents, jobs and more, with the names of the REST API. Dates
  * are ISO 8601 texts in UTC, keys are decimal digits.
  */
-import type { ElementInstanceKey, IncidentKey, JobKey, Key, ProcessDefinitionKey, ProcessInstanceKey, UserTaskKey } from '../keys.ts';
+import type {
+  ElementInstanceKey,
+  IncidentKey,
+  JobKey,
+  Key,
+  ProcessDefinitionKey,
+  ProcessInstanceKey,
+  UserTaskKey,
+} from '../values/keys.ts';
 
 /** A running or finished process instance. */
 export interface ProcessInstance {

@@ -1,8 +1,8 @@
 /** The questions of the client: searches, single items, and counts. They use the REST API. */
-import { invalidArgument } from '../errors.ts';
-import { type KeyInput, keyToWire } from '../keys.ts';
-import { checkNames, type NamesOf } from '../known-names.ts';
-import type { PositionToken } from '../position-token.ts';
+import { invalidArgument } from '../errors/errors.ts';
+import { type KeyInput, keyToWire } from '../values/keys.ts';
+import { checkNames, type NamesOf } from '../values/known-names.ts';
+import type { PositionToken } from '../values/position-token.ts';
 import { type BatchOperationItem, type BatchOperations, createBatchOperations } from './batch-operations.ts';
 import type {
   ElementInstance,

@@ -1,5 +1,5 @@
 /** Asks which objects of the codec a cluster needs. */
-import { type Duration, parseDuration } from '../duration.ts';
+import { type Duration, parseDuration } from '../values/duration.ts';
 import { askRest, type RestSettings } from './rest-calls.ts';
 
 /** Least deadline of a page, for which each partition reads its whole state, ms. */

@@ -1,7 +1,7 @@
 /** Finds the REST API of a cluster. */
 import { AdminService } from '@millrace/proto/v1/admin';
-import { MillraceError } from '../errors.ts';
-import type { AnsweredBy, Transport } from '../transport.ts';
+import type { AnsweredBy, Transport } from '../calls/transport.ts';
+import { MillraceError } from '../errors/errors.ts';
 
 /** Where Camunda's REST API is by default. */
 const REST_PORT = 8080;

@@ -1,15 +1,15 @@
 /** Sends questions to the REST API of the cluster. */
 
-import type { Authenticator } from '../authenticator.ts';
-import type { CallMetadata } from '../call-metadata.ts';
-import { pauseCall, timerMs, withDeadline } from '../cancellation.ts';
-import { parseDuration } from '../duration.ts';
-import { closedError, type ErrorCode, MillraceError, messageOf } from '../errors.ts';
+import type { Authenticator } from '../auth/authenticator.ts';
+import type { CallMetadata } from '../calls/call-metadata.ts';
+import { pauseCall, timerMs, withDeadline } from '../calls/cancellation.ts';
+import { callWithRetries, type RetryPolicy, retryPolicy } from '../calls/retry.ts';
+import { isUntrusted } from '../connection/tls-fetch.ts';
+import { closedError, type ErrorCode, MillraceError, messageOf } from '../errors/errors.ts';
+import { reasonDetails } from '../errors/status-details.ts';
 import type { CallOptions } from '../options.ts';
-import { callWithRetries, type RetryPolicy, retryPolicy } from '../retry.ts';
-import { reasonDetails } from '../status-details.ts';
-import { isUntrusted } from '../tls-fetch.ts';
-import { encodeVariables } from '../variables.ts';
+import { parseDuration } from '../values/duration.ts';
+import { encodeVariables } from '../values/variables.ts';
 import type { RestAddress } from './rest-address.ts';
 
 /** How the questions of a client are sent. */

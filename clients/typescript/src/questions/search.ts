@@ -1,5 +1,5 @@
 /** Searches: what they ask for, and the iteration over their pages. */
-import type { PositionToken } from '../position-token.ts';
+import type { PositionToken } from '../values/position-token.ts';
 
 /** Conditions on one value. All that are given must be true. */
 export interface Comparison<T> {

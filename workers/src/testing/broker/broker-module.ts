@@ -4,7 +4,7 @@
  */
 import type { InProcessBroker, InProcessOptions } from '@millrace/broker/in-process';
 import type { BpmnModel, Diagram } from '@millrace/broker/model';
-import { isError } from '../../errors.ts';
+import { isError } from '../../job/errors.ts';
 
 /** What the kit uses of `@millrace/broker`. */
 export interface BrokerModule {

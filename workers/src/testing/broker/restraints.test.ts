@@ -1,6 +1,6 @@
 /** Tests the clock and the assertions of the test kit with suspensions and limits. */
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { Handler } from '../../handler.ts';
+import type { Handler } from '../../job/handler.ts';
 import { createTestBroker } from './test-broker.ts';
 
 const content = `<b:definitions xmlns:b="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="t">

@@ -4,8 +4,8 @@
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Subscription } from 'rxjs';
-import type { RunningWorker } from '../../running-worker.ts';
-import { type StartedWorker, workerStartedChannel } from '../../worker-started.ts';
+import type { RunningWorker } from '../../lifecycle/running-worker.ts';
+import { type StartedWorker, workerStartedChannel } from '../../lifecycle/worker-started.ts';
 
 /** Workers of a broker. */
 export interface StartedWorkers {

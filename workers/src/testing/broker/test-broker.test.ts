@@ -4,9 +4,9 @@
  */
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { BpmnError, NonRetryable, Retryable } from '../../errors.ts';
-import { silentLogger } from '../../log.ts';
-import type { RunningWorker } from '../../running-worker.ts';
+import { BpmnError, NonRetryable, Retryable } from '../../job/errors.ts';
+import type { RunningWorker } from '../../lifecycle/running-worker.ts';
+import { silentLogger } from '../../telemetry/log.ts';
 import { worker } from '../../worker.ts';
 import { millraceMatchers } from '../vitest.ts';
 import { createTestBroker, type TestBroker } from './test-broker.ts';

@@ -4,13 +4,13 @@
  */
 
 import { type Client, createClient, stringifyJson, type VariableCodec } from '@millrace/client';
-import { durationMs } from '../../duration.ts';
-import { copyOf } from '../../job-copy.ts';
-import { silentLogger } from '../../log.ts';
+import { copyOf } from '../../job/job-copy.ts';
+import { withoutEnvelopes } from '../../job/unopened.ts';
 import type { WorkerOptions } from '../../options.ts';
-import { TIMER_DELAY_MS_MAX } from '../../timing.ts';
+import { silentLogger } from '../../telemetry/log.ts';
+import { durationMs } from '../../time/duration.ts';
+import { TIMER_DELAY_MS_MAX } from '../../time/timing.ts';
 import { worker } from '../../typed-worker.ts';
-import { withoutEnvelopes } from '../../unopened.ts';
 import { type BrokerModule, loadBroker } from './broker-module.ts';
 import { coverageOf, type ProcessCoverage } from './coverage.ts';
 import { expectInstance, type InstanceExpectation, type InstanceView } from './expect-instance.ts';

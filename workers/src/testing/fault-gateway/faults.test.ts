@@ -5,10 +5,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
 import { until } from '../../../../test/cluster/until.ts';
-import { silentLogger } from '../../log.ts';
+import type { RunningWorker } from '../../lifecycle/running-worker.ts';
 import type { WorkerOptions } from '../../options.ts';
-import type { RunningWorker } from '../../running-worker.ts';
-import { realTiming } from '../../timing.ts';
+import { silentLogger } from '../../telemetry/log.ts';
+import { realTiming } from '../../time/timing.ts';
 import { worker } from '../../worker.ts';
 import { fastTiming } from '../fast-timing.ts';
 import { type RecordedGateway, recordedGateway } from './recorded-gateway.ts';

@@ -1,0 +1,97 @@
+/** HTTP requests with the TLS settings of a client. Node's own `fetch` takes no certificates. */
+
+import type { IncomingMessage } from 'node:http';
+import { Agent, request as httpsRequest } from 'node:https';
+import { buffer } from 'node:stream/consumers';
+import { createSecureContext } from 'node:tls';
+import { timerMs } from '../calls/cancellation.ts';
+import { certificatesFrom } from '../environment.ts';
+import type { ClientOptions } from '../options.ts';
+import { parseDuration } from '../values/duration.ts';
+import { type Certificates, fromCertificates } from './tls.ts';
+
+/** An idle connection is closed after this time, before a server with Node's default of 5 s does it. Milliseconds. */
+const IDLE_MS_MAX = 4_000;
+
+/**
+ * Returns the `fetch` with which a client of these options calls the REST API. Wrap it in the option `fetch` to keep the TLS settings.
+ * For `https` addresses it uses `tls`, or else the certificates that the environment names; it then reads the whole response, and
+ * follows no redirect. If these settings give no connection, it uses the global `fetch`, because the REST API may be behind an
+ * ingress with a public certificate. It rejects as `fetch` does.
+ *
+ * @example
+ * const send = createFetch({ tls });
+ * createClient({ tls, fetch: (url, init) => traced(() => send(url, init)) });
+ */
+export function createFetch(options: Pick<ClientOptions, 'tls' | 'env' | 'connectTimeout'> = {}): typeof globalThis.fetch {
+  const { fetch } = globalThis;
+  const tls = options.tls ?? certificatesFrom(options.env ?? process.env);
+  if (typeof tls !== 'object') return fetch;
+  const connectMs = parseDuration(options.connectTimeout ?? '3s');
+  let agent: (() => Agent) | undefined;
+  /** The origin that only the global `fetch` has reached. The first failure there ends this. */
+  let publicOrigin: string | undefined;
+  return async (input, init) => {
+    const { protocol, origin } = new URL(input instanceof Request ? input.url : input);
+    if (protocol !== 'https:') return fetch(input, init);
+    let unconnected: unknown;
+    if (origin !== publicOrigin) {
+      agent ??= fromCertificates(tls, (certificates) => agentOf(certificates, tls.serverName));
+      const request = new Request(input instanceof Request ? input.clone() : input, init);
+      // The signal of a Request stops following the caller's once the Request is collected.
+      const answer = await send(request, { agent: agent(), signal: init?.signal ?? request.signal }, connectMs);
+      if (!(answer instanceof Error)) return responseOf(answer);
+      unconnected = answer;
+    }
+    publicOrigin = undefined;
+    const response = await fetch(input, init).catch((error: unknown) => {
+      // Any other failure may have come after the request was sent, and must not look like a refused connection.
+      throw unconnected !== undefined && isUntrusted(error) ? unconnected : error;
+    });
+    if (response.ok) publicOrigin = origin;
+    return response;
+  };
+}
+
+/** Whether `fetch` has failed because the authority of the server's certificate is unknown. The codes are those of OpenSSL. */
+export function isUntrusted(error: unknown): boolean {
+  const code = (error as { readonly cause?: { readonly code?: string } } | undefined)?.cause?.code ?? '';
+  return /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED|CERT_SIGNATURE/.test(code);
+}
+
+function agentOf({ ca, cert, key }: Certificates, servername: string | undefined): Agent {
+  const secureContext = createSecureContext({ ca: ca ?? undefined, cert: cert ?? undefined, key: key ?? undefined });
+  return new Agent({ keepAlive: true, timeout: IDLE_MS_MAX, secureContext, ...(servername !== undefined && { servername }) });
+}
+
+/** Resolves with an error if no connection came up, so that nothing was sent. */
+async function send(
+  request: Request,
+  options: { readonly agent: Agent; readonly signal: AbortSignal },
+  connectMs: number,
+): Promise<IncomingMessage | Error> {
+  const body = Buffer.from(await request.arrayBuffer());
+  return new Promise((resolve, reject) => {
+    const call = httpsRequest(request.url, { ...options, method: request.method, headers: Object.fromEntries(request.headers) }, resolve);
+    const timer = setTimeout(() => call.destroy(new Error(`no connection within ${connectMs} ms`)), timerMs(connectMs));
+    let isConnected = false;
+    const connected = (): void => {
+      isConnected = true;
+      clearTimeout(timer);
+    };
+    call.on('socket', (socket) => (socket.connecting ? socket.once('secureConnect', connected) : connected()));
+    call.on('error', (cause) => {
+      clearTimeout(timer);
+      if (options.signal.aborted) reject(options.signal.reason as Error);
+      else (isConnected ? reject : resolve)(new TypeError('fetch failed', { cause }));
+    });
+    call.end(body);
+  });
+}
+
+async function responseOf(message: IncomingMessage): Promise<Response> {
+  const headers = new Headers();
+  for (const [name, values = []] of Object.entries(message.headersDistinct)) for (const value of values) headers.append(name, value);
+  const body = await buffer(message);
+  return new Response(body.length === 0 ? null : body, { status: message.statusCode ?? 0, headers });
+}

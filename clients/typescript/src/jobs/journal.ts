@@ -1,0 +1,227 @@
+/** Reads and writes the journal of a job. */
+import { decodeMessage } from '@millrace/proto/fast-reader';
+import { encodeMessage } from '@millrace/proto/fast-writer';
+import type { Outcome } from '@millrace/proto/v1/job_stream';
+import {
+  type CallEntry,
+  JournalService,
+  JournalState,
+  type NewEntry,
+  type JournalEntry as WireEntry,
+  WriteJournalRequest as WireRequest,
+  WriteJournalResponse,
+} from '@millrace/proto/v1/journal';
+import type { Transport } from '../calls/transport.ts';
+import { invalidArgument } from '../errors/errors.ts';
+import type { CallOptions } from '../options.ts';
+import { keyToWire } from '../values/keys.ts';
+import type { HandOverJobRequest } from './job-commands.ts';
+
+/** Why a step or a call has failed. */
+export interface JournalFailure {
+  /** The name of the error's class; `Canceled` for a call whose instance was canceled. */
+  readonly type: string;
+  readonly message: string;
+  /** Empty for none. */
+  readonly code: string;
+}
+
+/** A settled entry of a journal. Kind, name and occurrence identify it. */
+export interface JournalEntry {
+  readonly kind: 'step' | 'sleep' | 'wait' | 'call';
+  readonly name: string;
+  /** Counts the uses of this kind and name by the handler, from 1. */
+  readonly occurrence: number;
+  /** JSON text of the result, or of the variables of a message or a BPMN error. Empty for none. */
+  readonly value: string;
+  readonly failure?: JournalFailure | undefined;
+  /** A step that is undone if its run is canceled or fails for good. */
+  readonly hasUndo?: boolean | undefined;
+  /** Of a call of many jobs. `runs.outcomes` reads their outcomes by its `number`. */
+  readonly fanOut?: { readonly number: number; readonly total: number; readonly digest: number } | undefined;
+}
+
+/** A journal as a handler is replayed with it. */
+export interface JobJournal {
+  /** In the order in which they have settled. */
+  readonly settled: readonly JournalEntry[];
+  /** How long its handler must be idle before the job is parked, in milliseconds. */
+  readonly parkDelayMs: number;
+  /** Entries that have not settled. A job brings only its calls. */
+  readonly open?: readonly JournalEntry[] | undefined;
+  /** The run was canceled or has failed for good, so its steps are to be undone. */
+  readonly isUndoing?: boolean | undefined;
+}
+
+/** A step that has ended, or a sleep, wait or call that begins. `value` and `variables` are JSON text; times are whole milliseconds. */
+export type NewJournalEntry = Pick<JournalEntry, 'name' | 'occurrence'> &
+  (
+    | {
+        readonly kind: 'step';
+        readonly value: string;
+        readonly failure?: JournalFailure | undefined;
+        readonly durationMs?: number;
+        readonly hasUndo?: boolean | undefined;
+        /** In place of a step: steps with `hasUndo` follow, or they are all undone. */
+        readonly undo?: 'announced' | 'finished' | undefined;
+      }
+    | { readonly kind: 'sleep'; readonly durationMs?: number; readonly untilMs?: number }
+    | {
+        readonly kind: 'wait';
+        readonly messageName: string;
+        readonly correlationKey: string;
+        readonly timeoutMs?: number | undefined;
+        /** In place of a published message: one with any of these names from the mailbox of the run. */
+        readonly names?: readonly string[] | undefined;
+      }
+    | {
+        readonly kind: 'call';
+        readonly jobType?: string | undefined;
+        readonly processId?: string | undefined;
+        readonly variables: string;
+        readonly attempts?: number | undefined;
+        readonly backoffFromMs?: number | undefined;
+        readonly backoffToMs?: number | undefined;
+        readonly priority?: number | undefined;
+        readonly failWhenExhausted?: boolean | undefined;
+        readonly queue?: string | undefined;
+        readonly delayMs?: number | undefined;
+        readonly atMs?: number | undefined;
+        readonly tags?: readonly string[] | undefined;
+        readonly keepCompletedMs?: number | undefined;
+        readonly keepFailedMs?: number | undefined;
+        readonly timeoutMs?: number | undefined;
+        /** In place of a call: the run begins anew with `variables`. */
+        readonly restarts?: boolean | undefined;
+        /** In place of `variables`: one part of the inputs of many jobs. See `CallAllEntry` in the contract. */
+        readonly all?:
+          | ({ readonly inputs: readonly string[] } & Readonly<Record<'total' | 'offset' | 'concurrency' | 'digest', number>>)
+          | undefined;
+      }
+  );
+
+/** What a handler has done since its last write. */
+export interface WriteJournalRequest extends HandOverJobRequest {
+  /** How many settled entries the caller knows. Default: 0. */
+  readonly known?: number | undefined;
+  /** Added in this order. Default: none, and the call only reads. */
+  readonly entries?: readonly NewJournalEntry[] | undefined;
+  /** Ends the lease until an open entry settles, unless the answer has settled entries. Default: false. */
+  readonly park?: boolean | undefined;
+  /** Above 0: offers a parked job again at once, and tells its workers to wait so long before they park it. */
+  readonly resumeWithParkDelayMs?: number | undefined;
+  /** With `park`: the broker may first wait so long for an entry to settle, up to 5,000 ms. Default: not at all. */
+  readonly stayMs?: number | undefined;
+}
+
+/** The journal after a write. */
+export interface WrittenJournal {
+  /** The settled entries after the first `known`, in order. */
+  readonly settled: readonly JournalEntry[];
+  /** The job is parked, and needs no outcome. */
+  readonly parked: boolean;
+  /** Time until the next open sleep or time-out is due; undefined if there is none. */
+  readonly nextDueInMs?: number | undefined;
+}
+
+const METHOD = {
+  path: JournalService.writeJournal.path,
+  requestSerialize: (message: WireRequest) => encodeMessage(WireRequest, message),
+  responseDeserialize: (bytes: Buffer) => decodeMessage(WriteJournalResponse, bytes),
+};
+
+export async function writeJournal(transport: Transport, request: WriteJournalRequest, options?: CallOptions): Promise<WrittenJournal> {
+  const { leaseToken, known = 0, entries = [], park = false, resumeWithParkDelayMs = 0, stayMs } = request;
+  const message = {
+    jobKey: keyToWire(request.jobKey),
+    leaseToken,
+    known,
+    entries: entries.map(entryToWire),
+    park,
+    resumeWithParkDelayMs,
+    stayMs,
+  };
+  return journalFromWire(await transport.unary(METHOD, message, { idempotent: true }, options));
+}
+
+/** Converts a write for the job stream. */
+export function journalOutcome({ jobKey, leaseToken, known = 0, entries = [], park = false }: WriteJournalRequest): Outcome {
+  return { jobKey: keyToWire(jobKey), leaseToken, writeJournal: { known, entries: entries.map(entryToWire), park } };
+}
+
+export function journalFromWire({ settled, parked, nextDueInMs }: WriteJournalResponse): WrittenJournal {
+  return { settled: settled.map(entryFromWire), parked, nextDueInMs: nextDueInMs === undefined ? undefined : Number(nextDueInMs) };
+}
+
+/** Reads the header `millrace:journal` of a job. Throws for other text. */
+export function readJournal(header: string): JobJournal {
+  return stateFromWire(decodeMessage(JournalState, Buffer.from(header, 'base64')));
+}
+
+export function stateFromWire({ settled, parkDelayMs, open, undoing }: JournalState): JobJournal {
+  return {
+    settled: settled.map(entryFromWire),
+    parkDelayMs,
+    ...(open && { open: open.entries.map(entryFromWire) }),
+    ...(undoing && { isUndoing: true }),
+  };
+}
+
+/** By the numbers of `EntryKind`. */
+const KINDS: readonly (string | undefined)[] = [undefined, 'step', 'sleep', 'wait', 'call'];
+
+function entryFromWire({ kind, name, occurrence, value, failure, hasUndo, fanOut }: WireEntry): JournalEntry {
+  const entry = { kind: KINDS[kind] as JournalEntry['kind'], name, occurrence, value, failure };
+  return hasUndo || fanOut ? { ...entry, hasUndo, fanOut } : entry;
+}
+
+function entryToWire(entry: NewJournalEntry): NewEntry {
+  const { name, occurrence } = entry;
+  switch (entry.kind) {
+    case 'step':
+      if (entry.undo) return { name, occurrence, undo: { finished: entry.undo === 'finished' } };
+      return {
+        name,
+        occurrence,
+        step: { value: entry.value, failure: entry.failure, durationMs: int64(entry.durationMs) ?? 0n, hasUndo: entry.hasUndo },
+      };
+    case 'sleep':
+      return { name, occurrence, sleep: { durationMs: int64(entry.durationMs), untilMs: int64(entry.untilMs) } };
+    case 'wait': {
+      const { messageName, correlationKey, timeoutMs, names } = entry;
+      if (names) return { name, occurrence, receive: { names: [...names], timeoutMs: int64(timeoutMs) } };
+      return { name, occurrence, wait: { messageName, correlationKey, timeoutMs: int64(timeoutMs) } };
+    }
+    case 'call': {
+      const { all, variables } = entry;
+      if (entry.restarts) return { name, occurrence, restart: { variables } };
+      const call = callToWire(entry);
+      return { name, occurrence, ...(all ? { callAll: { ...all, inputs: [...all.inputs], call: { ...call, variables: '' } } } : { call }) };
+    }
+    default:
+      throw invalidArgument(`Expected the entry '${name}' to be of the kind step, sleep, wait or call`);
+  }
+}
+
+function callToWire(entry: Extract<NewJournalEntry, { readonly kind: 'call' }>): CallEntry {
+  const { jobType, processId, variables, attempts = 0, priority = 0 } = entry;
+  const backoff = { backoffFromMs: int64(entry.backoffFromMs) ?? 0n, backoffToMs: int64(entry.backoffToMs) ?? 0n };
+  const newer = {
+    failWhenExhausted: entry.failWhenExhausted || undefined,
+    queue: entry.queue,
+    delayMs: int64(entry.delayMs),
+    atMs: int64(entry.atMs),
+    tags: entry.tags && { values: [...entry.tags] },
+    keepCompletedMs: int64(entry.keepCompletedMs),
+    keepFailedMs: int64(entry.keepFailedMs),
+    timeoutMs: int64(entry.timeoutMs),
+  };
+  const target = Object.values(newer).some((value) => value !== undefined) ? { newerJobType: jobType } : { jobType };
+  return { ...target, processId, variables, attempts, priority, ...backoff, ...newer };
+}
+
+function int64(milliseconds: number | undefined): bigint | undefined {
+  if (milliseconds === undefined) return undefined;
+  if (!Number.isSafeInteger(milliseconds)) throw invalidArgument(`Expected a whole number of milliseconds, but got ${milliseconds}`);
+  return BigInt(milliseconds);
+}

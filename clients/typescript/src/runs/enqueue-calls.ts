@@ -1,0 +1,333 @@
+/** Sends jobs: alone, or with the others of a list or of one turn of the event loop. Each has a request id, so it is safe to repeat. */
+
+import { randomUUID } from 'node:crypto';
+import {
+  EnqueueJobRequest,
+  type EnqueueJobResponse,
+  EnqueueJobsRequest,
+  EnqueueJobsResponse,
+  type EnqueueJobsResult,
+  IfExists,
+  type JobOptions,
+} from '@millrace/proto/v1/jobs';
+import { CALLS } from '../api/gen/calls.ts';
+import { sendCall, withFastWire } from '../api/send-call.ts';
+import { groupsOf } from '../calls/groups.ts';
+import { mayRetry } from '../calls/retry.ts';
+import type { Transport } from '../calls/transport.ts';
+import { explainMissingMethod } from '../errors/error-texts.ts';
+import { invalidArgument, MillraceError, withRetryable } from '../errors/errors.ts';
+import type { CallOptions } from '../options.ts';
+import { itemError } from '../processes/instance-creation.ts';
+import { awaitResult } from '../processes/instance-result.ts';
+import { CALL_LIMITS, joinTurn } from '../processes/joined-creations.ts';
+import { type Duration, parseDuration } from '../values/duration.ts';
+import { keyFromWire } from '../values/keys.ts';
+import { checkNames, type NamesOf } from '../values/known-names.ts';
+import { type PositionToken, tokensFromWire } from '../values/position-token.ts';
+import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
+import { describeIssues } from '../values/standard-schema.ts';
+import { decodeVariables, encodeVariablesLeniently } from '../values/variables.ts';
+import { numberOf, textsOf, timeToWire } from '../values/wire-values.ts';
+import { warnOfDroppedWork } from './dropped-work.ts';
+import {
+  type EnqueueCommands,
+  type EnqueueItem,
+  type EnqueueOptions,
+  JOB_DEFAULT_NAMES,
+  type JobDefinition,
+  type JobRun,
+} from './job-definition.ts';
+import { checkedQueue } from './queue-names.ts';
+
+const ENQUEUE = withFastWire(CALLS.enqueueJob, EnqueueJobRequest);
+const ENQUEUE_MANY = withFastWire(CALLS.enqueueJobs, EnqueueJobsRequest, EnqueueJobsResponse);
+
+/** In the order of the contract. */
+const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
+/** Is added to the request part of a job with options of feature level 4. An older gateway then refuses it, and does not ignore them. */
+const NEWER_PARTS = 1_000;
+/** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
+const GROUPS_PER_CALL_MAX = 5;
+
+const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, at: true, tags: true, sequence: true };
+const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
+const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
+const NO_OPTIONS: EnqueueOptions = {};
+
+type Job = EnqueueItem['job'];
+type Run = JobRun<never>;
+type Item = { readonly request: EnqueueJobRequest };
+
+const lengthOf = ({ request }: Item): number => request.variables.length;
+// Items of one call are retried in any order, but the last input must win, and a sequence keep its order.
+const replaces = ({ request: a }: Item, { request: b }: Item): boolean =>
+  a.sequence === undefined
+    ? (a.debounceMs > 0 || overridesId(a) || overridesId(b)) && a.id === b.id && a.type === b.type
+    : a.sequence === b.sequence;
+const overridesId = ({ ifExists }: EnqueueJobRequest): boolean => ifExists !== undefined && ifExists !== IfExists.IF_EXISTS_KEEP;
+
+/** A job that waits for the end of the turn, and then for its answer. */
+interface Waiting extends Item {
+  readonly resolve: (run: Run) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+interface Listed extends Waiting {
+  readonly index: number;
+}
+
+export function enqueueCalls(transport: Transport): EnqueueCommands {
+  const join = joinTurn<Waiting>(lengthOf, (group) => void sendGroups(transport, [group]));
+  const send = (request: EnqueueJobRequest, options: CallOptions | undefined): Promise<Run> =>
+    options !== undefined || transport.hasInterceptors
+      ? sendAlone(transport, request, options)
+      : new Promise((resolve, reject) => join({ request, resolve, reject }));
+  return {
+    enqueue(job, variables, options) {
+      try {
+        if (options !== undefined) checkNames('options of enqueue', options, OPTION_NAMES);
+        const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport.tenantId);
+        const { deadline, signal, headers, retry } = options ?? {};
+        const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
+        return checkInput(job, request.variables)?.then(() => send(request, ofCall)) ?? send(request, ofCall);
+      } catch (error) {
+        return Promise.reject(MillraceError.from(error));
+      }
+    },
+    enqueueAll: (items, options) => enqueueAll(transport, items as readonly EnqueueItem[], options),
+    result: (key, options) => awaitResult(transport, key, options),
+  };
+}
+
+/** The calls follow each other, so the jobs keep their order. */
+async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], options?: CallOptions): Promise<(Run | MillraceError)[]> {
+  const given: unknown = items;
+  if (!Array.isArray(given)) throw invalidArgument(`Expected enqueueAll to get a list of items, but got ${typeof items}`);
+  checkNames('options of enqueueAll', options ?? {}, CALL_OPTION_NAMES);
+  const runs: (Run | MillraceError)[] = Array(items.length);
+  const valid = await validItems(items, runs, transport.tenantId);
+  const hasOrder = valid.some(({ request }) => request.sequence !== undefined || request.debounceMs > 0n || overridesId(request));
+  const groups = [...groupsOf(valid, CALL_LIMITS, lengthOf, hasOrder ? replaces : undefined)];
+  // A call carries several groups only after one that has gone well.
+  for (let groupsMax = 1; groups.length > 0; ) {
+    const sent = takeCall(groups, groupsMax);
+    groupsMax = (await sendGroups(transport, sent, options)) && !hasOrder ? GROUPS_PER_CALL_MAX : 1;
+    const outcomes = sent.at(-1)?.map(({ index }) => runs[index]) ?? [];
+    if (!outcomes.every((run) => MillraceError.is(run) && mayRetry(run, true))) continue;
+    // Each further call would take as long to fail.
+    const cause = outcomes[0] as MillraceError;
+    const settings = { retryable: true, details: { notWritten: true }, cause };
+    const unsent = new MillraceError(cause.code, `The job was not sent, because those before it failed: ${cause.message}`, settings);
+    for (const { reject } of groups.splice(0).flat()) reject(unsent);
+  }
+  return runs;
+}
+
+/** Each item settles its place in `runs`; an invalid one does so now. A promise for each would cost as much as its JSON. */
+async function validItems(items: readonly EnqueueItem[], runs: (Run | MillraceError)[], tenantId: string): Promise<Listed[]> {
+  const listed: Listed[] = [];
+  const checks: Promise<void>[] = [];
+  items.forEach((item, index) => {
+    const reject = (error: unknown): void => void (runs[index] ??= MillraceError.from(error));
+    try {
+      checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
+      const request = requestOf(item?.job, item?.variables, item, tenantId);
+      const check = checkInput(item.job, request.variables);
+      if (check !== undefined) checks.push(check.then(undefined, reject));
+      listed.push({ index, request, resolve: (run) => void (runs[index] = run), reject });
+    } catch (error) {
+      reject(error);
+    }
+  });
+  await Promise.all(checks);
+  return listed.filter(({ index }) => runs[index] === undefined);
+}
+
+/** Removes the first groups, as far as they fit one call, and at least one. */
+function takeCall(groups: Listed[][], groupsMax: number): Listed[][] {
+  let length = 0;
+  const end = groups.findIndex((group, at) => {
+    for (const { request } of group) length += request.variables.length + request.type.length + request.id.length;
+    return at === groupsMax || (at > 0 && length > CALL_LIMITS.lengthMax);
+  });
+  return groups.splice(0, end < 0 ? groups.length : end);
+}
+
+/** Sends one call, with a request id for each group. Resolves when each job is settled: with true if none had to be sent again. */
+async function sendGroups(transport: Transport, groups: readonly (readonly Waiting[])[], options?: CallOptions): Promise<boolean> {
+  const only = groups.length === 1 && groups[0]?.length === 1 ? groups[0][0] : undefined;
+  if (only !== undefined) {
+    await sendAlone(transport, only.request, options).then(only.resolve, only.reject);
+    return true;
+  }
+  const items: EnqueueJobRequest[] = [];
+  for (const group of groups) {
+    const requestId = randomUUID();
+    group.forEach(({ request }, part) => {
+      request.requestId = requestId;
+      request.requestPart = firstPartOf(request) + part;
+      items.push(request);
+    });
+  }
+  let isUnwritten = true;
+  const failed = (error: MillraceError): void => void (isUnwritten &&= mayRetry(error, false));
+  try {
+    const answer = await sendCall(transport, ENQUEUE_MANY, { items }, { options, failed });
+    const positions = tokensFromWire(answer.positions);
+    const retries: Promise<void>[] = [];
+    let next = 0;
+    for (const group of groups) {
+      for (const { request, resolve, reject } of group) {
+        const result = answer.results[next++] as EnqueueJobsResult;
+        if (result.run) {
+          resolve(runOf(request, result.run, positions));
+          continue;
+        }
+        const error = itemError('EnqueueJob', { ...result, message: explainMissingMethod(result.message) });
+        if (!mayRetry(error, true)) reject(error);
+        else retries.push(sendAlone(transport, request, options, isUnwritten && mayRetry(error, false)).then(resolve, reject));
+      }
+      // A broker that refuses work gets the retries of one group at a time.
+      await Promise.all(retries);
+    }
+    return retries.length === 0;
+  } catch (error) {
+    for (const { request, reject } of groups.flat()) reject(finalError(error, request, isUnwritten));
+    return false;
+  }
+}
+
+/** While no try can have been written, each has a new request id: that leads past a partition or a cluster that is down. */
+async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isUnwritten = true): Promise<Run> {
+  const renew = (): void => void (isUnwritten && Object.assign(request, { requestId: randomUUID(), requestPart: firstPartOf(request) }));
+  const failed = (error: MillraceError): void => {
+    isUnwritten &&= mayRetry(error, false);
+    renew();
+  };
+  renew();
+  try {
+    const answer = await sendCall(transport, ENQUEUE, request, { options, failed });
+    return runOf(request, answer, tokensFromWire(answer.positions));
+  } catch (error) {
+    throw finalError(error, request, isUnwritten);
+  }
+}
+
+/** A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome. */
+function finalError(thrown: unknown, request: EnqueueJobRequest, isUnwritten: boolean): MillraceError {
+  const error = MillraceError.from(thrown);
+  return isUnwritten || (request.id !== '' && !overridesId(request)) || !error.retryable
+    ? error
+    : withRetryable(error, false, { maybeWritten: true });
+}
+
+function firstPartOf(request: EnqueueJobRequest): number {
+  const { options, atMs, tags, sequence, queue, debounceMaxMs } = request;
+  const newer =
+    atMs ?? tags ?? sequence ?? queue ?? debounceMaxMs ?? options?.failWhenExhausted ?? options?.keepCompletedMs ?? options?.keepFailedMs;
+  return newer !== undefined || overridesId(request) ? NEWER_PARTS : 0;
+}
+
+function runOf(request: EnqueueJobRequest, answer: EnqueueJobResponse, positions: readonly PositionToken[]): Run {
+  const { processInstanceKey, repeated } = answer;
+  if (repeated) warnOfDroppedWork(request, answer);
+  return { key: keyFromWire<'processInstance'>(processInstanceKey), repeated, positions };
+}
+
+/**
+ * Checks the JSON text, since a worker gets nothing else. Throws, or returns a promise if the schema does. So calls with the usual
+ * schemas keep their order.
+ */
+export function checkInput(job: string | JobDefinition<unknown, unknown, unknown>, variables: string): Promise<void> | undefined {
+  if (typeof job === 'string' || job.input === undefined) return undefined;
+  const judge = ({ issues }: Awaited<typeof checked>): undefined => {
+    if (issues)
+      throw invalidArgument(`Expected variables whose JSON fits the input schema of '${job.type}', but ${describeIssues(issues)}`);
+  };
+  const checked = job.input['~standard'].validate(decodeVariables(variables));
+  return 'then' in checked ? checked.then(judge) : judge(checked);
+}
+
+export function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions, tenantId: string): EnqueueJobRequest {
+  const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
+  if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
+  const { id = '' } = own;
+  if (typeof id !== 'string' || own.id === '')
+    throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
+  const { sequence } = own;
+  if (sequence !== undefined && typeof sequence !== 'string')
+    throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
+  const { delayMs, atMs } = dueToWire(own.delay ?? defaults.delay, own.at);
+  const debounceMs = msOf(own.debounce ?? defaults.debounce) ?? 0n;
+  return {
+    type,
+    variables: encodeVariablesLeniently(variables),
+    tenantId: own.tenantId ?? defaults.tenantId ?? tenantId,
+    requestId: '',
+    requestPart: 0,
+    id,
+    keepIdMs: msOf(own.keepId ?? defaults.keepId),
+    delayMs,
+    debounceMs,
+    options: jobOptionsToWire(own, defaults),
+    ifExists: ifExistsToWire(own, defaults),
+    atMs,
+    tags: own.tags === undefined ? undefined : { values: textsOf('tags', own.tags) },
+    sequence,
+    queue: checkedQueue(own.queue ?? defaults.queue),
+    debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
+  };
+}
+
+/** Programs calculate a delay as the due time minus now, which can be negative, or pass that time itself. */
+function dueToWire(delay: EnqueueOptions['delay'], at: EnqueueOptions['at']): Pick<EnqueueJobRequest, 'delayMs' | 'atMs'> {
+  const given: unknown = delay;
+  if (given instanceof Date && at === undefined) return dueToWire(undefined, given);
+  const delayMs = msOf(delay) ?? 0n;
+  return { delayMs: delayMs < 0n ? 0n : delayMs, atMs: at === undefined ? undefined : timeToWire(at, 'at') };
+}
+
+/** The rule of a definition is for those of its jobs that have an id. */
+function ifExistsToWire(own: EnqueueOptions, defaults: EnqueueOptions): IfExists | undefined {
+  const rule = own.ifExists ?? (own.id === undefined ? undefined : defaults.ifExists);
+  return rule === undefined ? undefined : (numberOf('ifExists', IF_EXISTS, rule) as IfExists);
+}
+
+/** Undefined if all have their defaults. */
+export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions): JobOptions | undefined {
+  const [attempts, priority] = [own.attempts ?? defaults.attempts, own.priority ?? defaults.priority];
+  const end = endToWire(own, defaults);
+  if (attempts === undefined && priority === undefined && (own.backoff ?? defaults.backoff ?? end) === undefined) return undefined;
+  for (const [name, value = 0] of Object.entries({ attempts, priority }))
+    if ((value | 0) !== value) throw invalidArgument(`Expected ${name} to be a whole number of 32 bits, but got ${value}`);
+  for (const backoff of [own.backoff ?? {}, defaults.backoff ?? {}]) {
+    if (typeof backoff !== 'object')
+      throw invalidArgument(`Expected a backoff such as { from: '1s', to: '1h' }, but got a ${typeof backoff}`);
+    checkNames('options of backoff', backoff, { from: true, to: true });
+  }
+  const [from, to] = [own.backoff?.from ?? defaults.backoff?.from, own.backoff?.to ?? defaults.backoff?.to];
+  return { attempts, priority: priority ?? 0, backoffFromMs: msOf(from), backoffToMs: msOf(to), ...end };
+}
+
+function endToWire(own: EnqueueOptions, defaults: EnqueueOptions): Omit<JobOptions, 'priority'> | undefined {
+  const onExhausted = own.onExhausted ?? defaults.onExhausted;
+  if ((onExhausted ?? own.keep ?? defaults.keep) === undefined) return undefined;
+  for (const keep of [own.keep ?? {}, defaults.keep ?? {}]) {
+    if (typeof keep !== 'object')
+      throw invalidArgument(`Expected keep to be like { completed: '1h', failed: '7d' }, but got a ${typeof keep}`);
+    checkNames('options of keep', keep, { completed: true, failed: true });
+  }
+  return {
+    failWhenExhausted: numberOf('onExhausted', ['fail', 'incident'], onExhausted) === 1 || undefined,
+    keepCompletedMs: msOf(own.keep?.completed ?? defaults.keep?.completed),
+    keepFailedMs: msOf(own.keep?.failed ?? defaults.keep?.failed),
+  };
+}
+
+export function msOf(duration: Duration | undefined): bigint | undefined {
+  if (duration === undefined) return undefined;
+  const ms = parseDuration(duration);
+  if (Number.isSafeInteger(ms)) return BigInt(ms);
+  throw invalidArgument(`Expected a duration below 2^53 ms, but got ${duration}`);
+}

@@ -1,0 +1,171 @@
+/** Sends the calls of `client.runs`. */
+
+import { randomUUID } from 'node:crypto';
+import { setTimeout } from 'node:timers/promises';
+import { FanOutsService, JournalState } from '@millrace/proto/v1/journal';
+import * as wire from '@millrace/proto/v1/runs';
+import type { Api } from '../api/gen/api.ts';
+import { CALLS } from '../api/gen/calls.ts';
+import { sendCall } from '../api/send-call.ts';
+import type { Method, Transport } from '../calls/transport.ts';
+import { invalidArgument } from '../errors/errors.ts';
+import { stateFromWire } from '../jobs/journal.ts';
+import type { CallOptions } from '../options.ts';
+import { keyFromWire, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
+import { checkNames, type NamesOf } from '../values/known-names.ts';
+import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
+import { encodeVariables } from '../values/variables.ts';
+import { numberOf, textsOf } from '../values/wire-values.ts';
+import { checkInput, requestOf } from './enqueue-calls.ts';
+import type { EnqueueItem } from './job-definition.ts';
+import { checkedQueue } from './queue-names.ts';
+import { watchRuns } from './run-watch.ts';
+import type { ChangedRuns, ChangeRunsOptions, Run, RunFilter, RunRef, RunState, RunSummary, Runs, SendOptions } from './runs.ts';
+
+const { RunsService: service } = wire;
+
+/** In the order of the contract. */
+const STATES: readonly RunState[] = ['delayed', 'waiting', 'running', 'sleeping', 'retrying', 'completed', 'failed', 'canceled'];
+const FILTER_NAMES: NamesOf<RunFilter> = { job: true, queue: true, state: true, tags: true, before: true, tenantId: true };
+const PAGE_SIZE = 250;
+
+export function runCalls(transport: Transport, api: Api): Runs {
+  const read = <Q, A>(method: Method<Q, A>, request: Q, options: CallOptions | undefined): Promise<A> => {
+    checkNames('options of a call', options ?? {}, CALL_OPTION_NAMES);
+    return transport.unary(method, request, { idempotent: true }, options);
+  };
+  const pages = (request: Api.ListRunsRequest, options: CallOptions | undefined) =>
+    api.listRunsAll({ pageSize: PAGE_SIZE, ...request }, options);
+  const changeAll =
+    (change: Api['cancelRuns']) =>
+    async (given: RunFilter, { rate, onProgress, ...options }: ChangeRunsOptions = {}): Promise<ChangedRuns> => {
+      if (rate !== undefined && !(Number.isInteger(rate) && rate >= 1))
+        throw invalidArgument(`Expected a whole number of runs per second from 1 in 'rate', but got ${rate}`);
+      const pageSize = Math.min(rate ?? 0, PAGE_SIZE);
+      const filter = filterOf(given, transport);
+      let [count, skipped, pageToken] = [0, 0, ''];
+      for (;;) {
+        const startMs = performance.now();
+        const page = await change({ filter, pageToken, pageSize }, options);
+        [count, skipped, pageToken] = [count + page.count, skipped + page.skipped, page.nextPageToken];
+        if (pageToken === '') return { count, skipped };
+        onProgress?.({ count, skipped });
+        // At most a second, after which the next call notices an aborted signal.
+        if (rate !== undefined) await setTimeout(Math.max(0, startMs + (1000 * page.count) / rate - performance.now()));
+      }
+    };
+  return {
+    get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options)) as never,
+    cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options)) as never,
+    async retry(ref, { fromStep, ...options } = {}) {
+      if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
+        throw invalidArgument("Expected the name of a step in 'fromStep'");
+      return runOf(await api.retryRun({ ref: refToWire(ref, transport), fromStep }, options)) as never;
+    },
+    send: (ref, name, data, options) => send(transport, ref, name, data, options),
+    async journal(ref, options) {
+      const { jobKey, variables, journal } = await read(service.getRunJournal, { ref: refToWire(ref, transport) }, options);
+      return { ...stateFromWire(journal ?? JournalState.create()), jobKey: keyFromWire<'job'>(jobKey), variablesJson: variables };
+    },
+    async outcomes({ jobKey, leaseToken = '', fanOut, offset }, options) {
+      const page = await read(FanOutsService.readOutcomes, { jobKey: keyToWire(jobKey), leaseToken, fanOut, offset }, options);
+      return page.outcomes.map(({ value, failure }) => ({ value, failure }));
+    },
+    async *list(filter = {}, options) {
+      for await (const run of pages({ filter: filterOf(filter, transport) }, options)) yield summaryOf(run);
+    },
+    count: async (filter = {}, options) => api.countRuns({ filter: filterOf(filter, transport) }, options),
+    async *watch(filter = {}, options) {
+      for await (const run of watchRuns(filterOf(filter, transport), (request) => pages(request, options), options?.signal))
+        yield summaryOf(run);
+    },
+    cancelAll: changeAll(api.cancelRuns),
+    retryAll: changeAll(api.retryRuns),
+  };
+}
+
+async function send(
+  transport: Transport,
+  ref: RunRef<unknown, unknown>,
+  name: string,
+  data: object | undefined,
+  given: SendOptions<unknown> = {},
+): Promise<{ readonly key: ProcessInstanceKey; readonly enqueued: boolean }> {
+  checkNames('options of send', given, { ...CALL_OPTION_NAMES, orEnqueue: true, requestId: true });
+  const { orEnqueue, requestId = randomUUID(), ...options } = given;
+  if (typeof name !== 'string') throw invalidArgument(`Expected the name of the message before its data, but got ${typeof name}`);
+  const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), name, data: encodeVariables(data), requestId };
+  if (orEnqueue !== undefined) {
+    if (typeof ref !== 'object' || 'key' in ref) throw invalidArgument("Expected { job, id } with 'orEnqueue', but got the key of a run");
+    request.orEnqueue = requestOf(
+      ref.job as EnqueueItem['job'],
+      orEnqueue as object,
+      { id: ref.id, tenantId: ref.tenantId },
+      transport.tenantId,
+    );
+    await checkInput(ref.job, request.orEnqueue.variables);
+  }
+  const { key, enqueued } = await sendCall(transport, CALLS.sendToRun, request, { options });
+  return { key: keyFromWire<'processInstance'>(key), enqueued };
+}
+
+function refToWire(ref: RunRef<unknown, unknown>, transport: Transport): wire.RunRef {
+  if (typeof ref !== 'object' || ref === null) return wire.RunRef.create({ key: keyToWire(ref) });
+  if ('key' in ref) return refToWire(ref.key, transport);
+  checkNames('fields that name a run', ref, { job: true, id: true, tenantId: true });
+  const { types, tenantId } = filterOf({ job: ref.job, tenantId: ref.tenantId }, transport);
+  if (types.length !== 1 || typeof ref.id !== 'string')
+    throw invalidArgument('Expected the key of a run, or { job, id } with a text as the id');
+  return { key: 0n, type: types[0] ?? '', id: ref.id, tenantId };
+}
+
+function filterOf(filter: RunFilter, transport: Transport): Api.RunFilter & Pick<wire.RunFilter, 'types' | 'tenantId'> {
+  if (typeof filter !== 'object' || filter === null)
+    throw invalidArgument(`Expected a filter such as { job, state }, but got ${typeof filter}`);
+  checkNames('fields of a filter of runs', filter, FILTER_NAMES);
+  // On the wire an empty list is no condition, and would select all.
+  const empty = (['job', 'state', 'tags'] as const).find((name) => [filter[name]].flat().length === 0);
+  if (empty !== undefined) throw invalidArgument(`Expected at least one value in '${empty}', but the list is empty`);
+  const { job = [], state = [], tags = [], before } = filter;
+  const jobs = [job].flat();
+  const tenants = new Set(
+    jobs.map((one) => filter.tenantId ?? (typeof one === 'string' ? undefined : one?.defaults?.tenantId) ?? transport.tenantId),
+  );
+  if (tenants.size > 1) throw invalidArgument("Expected jobs of one tenant, but their definitions name several: set 'tenantId'");
+  const [tenantId = filter.tenantId ?? transport.tenantId] = tenants;
+  return {
+    types: textsOf(
+      'job',
+      jobs.map((one) => (typeof one === 'string' ? one : one?.type)),
+    ),
+    states: [state].flat().map((one) => STATES[numberOf('state', STATES, one) - 1] ?? 'unspecified'),
+    tags: textsOf('tags', tags),
+    queue: checkedQueue(filter.queue),
+    before,
+    tenantId,
+  };
+}
+
+function summaryOf(run: Api.Run): RunSummary {
+  const { key, tenantId, attempt, tags, queue, error, hasIncident, progress, callerKey } = run;
+  return {
+    key,
+    job: run.type,
+    id: run.id || undefined,
+    tenantId,
+    state: run.state as RunState,
+    attempt,
+    tags,
+    sequence: run.sequence || undefined,
+    queue,
+    error,
+    hasIncident,
+    progress: progress && { done: progress.done, of: progress.of, message: progress.message },
+    times: { enqueuedAt: run.enqueuedAt?.toISOString(), dueAt: run.dueAt?.toISOString(), endedAt: run.endedAt?.toISOString() },
+    callerKey,
+  };
+}
+
+function runOf({ run }: Api.GetRunResponse): Run | undefined {
+  return run && { ...summaryOf(run), input: run.input, result: run.result, isUndoing: run.undoing, unreadMessages: run.unreadMessages };
+}

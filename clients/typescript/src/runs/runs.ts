@@ -1,0 +1,176 @@
+/** The types of `client.runs`. Millrace only, from feature level 4. */
+
+import type { JobJournal, JournalEntry } from '../jobs/journal.ts';
+import type { CallOptions } from '../options.ts';
+import type { Jsonified } from '../values/json.ts';
+import type { JobKey, ProcessInstanceKey } from '../values/keys.ts';
+import type { Variables } from '../values/variables.ts';
+import type { JobDefinition, RunKey } from './job-definition.ts';
+
+/** `waiting` is for a worker, a limit, or the run before it; `sleeping` is in `ctx.sleep`, `ctx.waitFor`, `ctx.receive` or `ctx.call`. */
+export type RunState = 'delayed' | 'waiting' | 'running' | 'sleeping' | 'retrying' | 'completed' | 'failed' | 'canceled';
+
+/** A key that a run has or had, an object with that key, or its job and id. Of several runs with one id, the newest is meant. */
+export type RunRef<Out = Variables, Given = Variables> =
+  | RunKey<Out>
+  | bigint
+  | { readonly key: RunKey<Out> }
+  | { readonly job: string | JobDefinition<unknown, Out, Given>; readonly id: string; readonly tenantId?: string | undefined };
+
+/** One enqueued, scheduled or called job, without its input and result. */
+export interface RunSummary<Out = Variables> {
+  readonly key: RunKey<Out>;
+  /** The job type. */
+  readonly job: string;
+  /** A scheduled run has `schedule:<id of the schedule>`. */
+  readonly id: string | undefined;
+  readonly tenantId: string;
+  readonly state: RunState;
+  /** The number of the running or next attempt, from 1. Of a failed run, that of the last one. */
+  readonly attempt: number;
+  /** A called run has those of its caller. */
+  readonly tags: readonly string[];
+  readonly sequence: string | undefined;
+  readonly queue: string | undefined;
+  /** The message of its last failure, unless it has completed. */
+  readonly error: string | undefined;
+  /** true: it has failed without ending, and waits for a person to retry or cancel it. */
+  readonly hasIncident: boolean;
+  /** What its handler has last passed to `ctx.report`. */
+  readonly progress:
+    | { readonly done: number | undefined; readonly of: number | undefined; readonly message: string | undefined }
+    | undefined;
+  /** ISO 8601 in UTC. `dueAt` is when a delayed run is offered; outside of lists, also a retrying one. */
+  readonly times: Readonly<Record<'enqueuedAt' | 'dueAt' | 'endedAt', string | undefined>>;
+  /** The run or process instance that has called it. */
+  readonly callerKey: ProcessInstanceKey | undefined;
+}
+
+/** A run with its data. */
+export interface Run<Out = Variables, Given = Variables> extends RunSummary<Out> {
+  /** `get` always has it. `cancel` and `retry` may not, as for a caller without the permission to read. */
+  readonly input: Jsonified<Given> | undefined;
+  /** Only of a completed run. */
+  readonly result: Jsonified<Out> | undefined;
+  /** true: it was canceled or has failed for good, and ends when a worker has undone its steps. */
+  readonly isUndoing?: boolean | undefined;
+  /** The messages in its mailbox, if it has any. */
+  readonly unreadMessages?: number | undefined;
+}
+
+/** The options of `runs.send`. */
+export interface SendOptions<Given = Variables> extends CallOptions {
+  /** Unless a run with the id is open, starts one with this input and the options of the job's definition. Needs `{ job, id }`. */
+  readonly orEnqueue?: Given | undefined;
+  /** A second call with this text, such as the `id` of a step, sends nothing while the broker remembers it. Default: one for each call. */
+  readonly requestId?: string | undefined;
+}
+
+/** Selects runs. All conditions must hold. */
+export interface RunFilter {
+  /** A job, or any of several. */
+  readonly job?:
+    | string
+    | JobDefinition<unknown, unknown, unknown>
+    | readonly (string | JobDefinition<unknown, unknown, unknown>)[]
+    | undefined;
+  /** The queue that the run was given. */
+  readonly queue?: string | undefined;
+  /** A state, or any of several. */
+  readonly state?: RunState | readonly RunState[] | undefined;
+  /** The run must have all of them. */
+  readonly tags?: readonly string[] | undefined;
+  /** Enqueued before this time: a date, ms since the epoch, or ISO 8601 text with an offset. */
+  readonly before?: Date | number | string | undefined;
+  /** Default: the tenant of the definition, or else that of the client. */
+  readonly tenantId?: string | undefined;
+}
+
+/** What a command for many runs has done. */
+export interface ChangedRuns {
+  readonly count: number;
+  /** Runs that matched, but had changed meanwhile or do not allow the command. */
+  readonly skipped: number;
+}
+
+/** The options of `cancelAll` and `retryAll`. `deadline` applies to each page. */
+export interface ChangeRunsOptions extends CallOptions {
+  /** The most runs per second, a whole number from 1. Default: as many as the broker has room for. */
+  readonly rate?: number | undefined;
+  /** Is called after each page but the last, with the sums so far. */
+  readonly onProgress?: ((done: ChangedRuns) => void) | undefined;
+}
+
+/**
+ * Finds, cancels and retries runs. Each call sees all that any client had confirmed before it. Filters, and runs that have ended, need
+ * the history: UNIMPLEMENTED without one, as in a test broker without `history: true`.
+ */
+export interface Runs {
+  /**
+   * Resolves with undefined if there is no such run, or the history has deleted it.
+   *
+   * @example
+   * const run = await client.runs.get({ job: 'send-mail', id: 'welcome-ada' });
+   */
+  get<Out = Variables, Given = Variables>(ref: RunRef<Out, Given>, options?: CallOptions): Promise<Run<Out, Given> | undefined>;
+  /**
+   * Cancels a run with all that it has called, frees its id, and resolves with it; with undefined if none was open. By id, it cancels
+   * each run with that id, and also frees the id of one that has ended.
+   */
+  cancel<Out = Variables, Given = Variables>(ref: RunRef<Out, Given>, options?: CallOptions): Promise<Run<Out, Given> | undefined>;
+  /**
+   * Offers a delayed or retrying run now. A failed one gets its attempts again, and goes on behind its finished steps; a completed or
+   * canceled one starts over. One that had ended gets a new key. With `fromStep`, that step and all later ones run again. Errors:
+   * NOT_FOUND; ALREADY_EXISTS while another run has its id; FAILED_PRECONDITION for an unknown step, or a called run that has ended.
+   */
+  retry<Out = Variables, Given = Variables>(
+    ref: RunRef<Out, Given>,
+    options?: CallOptions & { readonly fromStep?: string | undefined },
+  ): Promise<Run<Out, Given>>;
+  /**
+   * Adds a message to the mailbox of a run, where it stays until `ctx.receive` takes it. `enqueued` says whether `orEnqueue` has started
+   * the run. Errors: NOT_FOUND when no such run is open; FAILED_PRECONDITION when the mailbox is full.
+   *
+   * @example
+   * await client.runs.send({ job: 'subscription', id: 'ada' }, 'upgrade', { plan: 'pro' });
+   */
+  send<Out = Variables, Given = object>(
+    ref: RunRef<Out, Given>,
+    name: string,
+    data?: object,
+    options?: SendOptions<NoInfer<Given>>,
+  ): Promise<{ readonly key: RunKey<Out>; readonly enqueued: boolean }>;
+  /** What the handler of a run would be replayed with, as the broker stores it. NOT_FOUND when the run has ended. */
+  journal(
+    ref: RunRef<unknown, unknown>,
+    options?: CallOptions,
+  ): Promise<JobJournal & { readonly jobKey: JobKey; readonly variablesJson: string }>;
+  /** One page of the outcomes of a `ctx.callAll`, from `offset`, as the broker stores them. Without a token it needs the permission to read. */
+  outcomes(
+    request: { readonly jobKey: JobKey; readonly leaseToken?: string | undefined; readonly fanOut: number; readonly offset: number },
+    options?: CallOptions,
+  ): Promise<readonly Pick<JournalEntry, 'value' | 'failure'>[]>;
+  /**
+   * The newest first. It fetches page after page.
+   *
+   * @example
+   * for await (const run of client.runs.list({ job: 'send-mail', state: 'failed' })) console.log(run.id, run.error);
+   */
+  list(filter?: RunFilter, options?: CallOptions): AsyncIterable<RunSummary>;
+  /** The number of runs in each state. */
+  count(filter?: RunFilter, options?: CallOptions): Promise<Readonly<Record<RunState, number>>>;
+  /**
+   * Yields the runs that have not ended, and then each run whose state, attempt or progress changes, until the loop is left or `signal`
+   * aborts. It looks twice a second, so it can miss a state that lasts less. RESOURCE_EXHAUSTED if over 100,000 runs match at once.
+   */
+  watch(filter?: RunFilter, options?: CallOptions): AsyncIterable<RunSummary>;
+  /**
+   * Cancels the runs that match and have not ended. INVALID_ARGUMENT for a filter without a condition. After an error, repeat it.
+   *
+   * @example
+   * const { count } = await client.runs.cancelAll({ job: 'send-mail', state: ['delayed', 'waiting'] });
+   */
+  cancelAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
+  /** Does `retry` for each run that matches, the oldest first. Without a `state`, for the failed ones. */
+  retryAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
+}

@@ -1,0 +1,70 @@
+/** Where `@millrace/codec` plugs into the client and the worker. Types only. */
+import type { Client } from '../client.ts';
+import type { JournalEntry, NewJournalEntry } from '../jobs/journal.ts';
+import type { CallOptions } from '../options.ts';
+
+/** `T` with only the members `Name` required. */
+type Requiring<T, Name extends keyof T> = Pick<T, Name> & Partial<Omit<T, Name>>;
+
+/** This list must not grow, because programs pass clients of their own. A codec wraps a newer member only if the client has it. */
+type WrappedMember =
+  | 'activateAdHocElements'
+  | 'broadcastSignal'
+  | 'completeJob'
+  | 'completeUserTask'
+  | 'correlateMessage'
+  | 'createInstance'
+  | 'createInstances'
+  | 'enqueue'
+  | 'enqueueAll'
+  | 'evaluateConditional'
+  | 'failJob'
+  | 'modifyInstance'
+  | 'openJobStream'
+  | 'publishMessage'
+  | 'result'
+  | 'saveCheckpoint'
+  | 'schedules'
+  | 'setVariables'
+  | 'throwError';
+
+/** What a codec needs of a client: the commands that carry variables. All else is optional, including members that `Client` gains later. */
+export interface WrappableClient extends Requiring<Omit<Client, 'batchOperations' | 'with'>, WrappedMember> {
+  readonly batchOperations: Requiring<Client['batchOperations'], 'start'>;
+  with?(defaults: CallOptions): WrappableClient;
+}
+
+/** What `createCodec` of `@millrace/codec` returns. Do not implement it: it may get more members. */
+export interface VariableCodec {
+  /** Variables that a task fetches beside its own. */
+  readonly alsoFetched: readonly string[];
+  /** Returns a copy of the client that encodes the variables of its commands and decodes their results. */
+  wrapClient<C extends WrappableClient>(client: C): C;
+  /** `declared`: the variables that the task fetches, none for all. Undefined if it does not say what it reads. */
+  openJob(declared: readonly string[] | undefined, tenantId?: string, client?: WrappableClient): JobCodec;
+}
+
+/** Reads and writes the values of one job. Only the worker uses it. */
+export interface JobCodec {
+  decode(variables: object): Promise<object>;
+  open(variables: object): Promise<object>;
+  load<T>(value: T): Promise<T>;
+  redact(text: string): string;
+  /** A codec of an earlier release lacks the optional methods. */
+  sealText?(text: string, bytesMax?: number): string;
+  isSealed?(name: string): boolean;
+  /** Throws or warns if a text that the broker must match has a sealed value of the job, or of variables that `encode` has returned. */
+  checkKeys?(keys: readonly string[], encoded?: object): void;
+  /** Tells that the job has come with a journal, after its entries were decoded. */
+  continueJournal?(): void;
+  /** Like `encodeEntry`, but it may add entries that hold sealed names. */
+  encodeEntries?(entries: readonly NewJournalEntry[]): Promise<NewJournalEntry[]>;
+  /** Tells the object store that these encoded variables are kept in a dead letter. Never rejects. */
+  markDeadLetter?(encoded: object): Promise<void>;
+  encode(variables: object): Promise<object>;
+  pack(value: unknown): unknown;
+  unpack(packed: unknown): unknown;
+  encodeEntry(entry: NewJournalEntry): Promise<NewJournalEntry>;
+  decodeEntry(entry: JournalEntry): Promise<JournalEntry>;
+  isFinal(error: unknown): boolean;
+}

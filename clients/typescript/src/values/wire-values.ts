@@ -1,0 +1,28 @@
+/** Checks the words and times that jobs, runs and schedules take, and converts them for the contract. */
+import { invalidArgument } from '../errors/errors.ts';
+
+/** The place of a word from 1, and 0 for none. */
+export function numberOf(name: string, words: readonly string[], word: string | undefined): number {
+  if (word === undefined || words.includes(word)) return words.indexOf(word ?? '') + 1;
+  throw invalidArgument(`Expected '${name}' to be one of ${words.join(', ')}, but got '${word}'`);
+}
+
+/**
+ * A time of day without an offset would mean that of the machine. A date alone begins at 00:00 UTC. `Date` puts February 30 into March.
+ *
+ * @internal
+ */
+export function timeToWire(time: Date | number | string, name: string): bigint {
+  const isClear =
+    typeof time !== 'string' ||
+    (/^\d{4}-\d\d-\d\d(?:T.+(?:Z|[+-]\d\d:\d\d))?$/.test(time) && new Date(time.slice(0, 10)).getUTCDate() === Number(time.slice(8, 10)));
+  const ms = isClear && time !== null ? new Date(time).getTime() : Number.NaN;
+  if (Number.isNaN(ms)) throw invalidArgument(`Expected '${name}' to be a time such as '2026-03-01T00:00:00Z', but got '${String(time)}'`);
+  return BigInt(ms);
+}
+
+/** A copy of a list of texts. */
+export function textsOf(name: string, given: unknown): string[] {
+  if (Array.isArray(given) && given.every((one): one is string => typeof one === 'string')) return [...given];
+  throw invalidArgument(`Expected '${name}' to be a list of texts`);
+}

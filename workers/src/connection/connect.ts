@@ -1,0 +1,211 @@
+/**
+ * Implements the worker's gateway interface with the typed client. No other file of this package
+ * calls the client.
+ */
+import { type Client, createClient, type JobOutcome, MillraceError, type Written } from '@millrace/client';
+import { workersGatewayOf } from '../deprecated.ts';
+import { messageOf } from '../job/errors.ts';
+import { clients } from '../job/job-codec.ts';
+import type { ClusterOptions } from '../options.ts';
+import {
+  type CallLimits,
+  GatewayError,
+  type JobCommand,
+  type JobGateway,
+  type PushSink,
+  type PushStream,
+  type RawJob,
+  type Status,
+  type Subscription,
+} from './gateway.ts';
+
+/** A gateway, and how to close what belongs to it. */
+export interface Connection {
+  readonly gateway: JobGateway;
+  /** Where it goes, host:port each; none for a transport of the caller's own. */
+  readonly addresses: readonly string[];
+  close(): Promise<void>;
+}
+
+/** Connects to a cluster: lazily, so it never fails here for a cluster that is down. */
+export function connect(options: ClusterOptions): Connection {
+  const { gateway } = options;
+  if (gateway) return { gateway: workersGatewayOf(gateway), addresses: [], close: () => gateway.close() };
+  if (options.client) return { gateway: gatewayOf(options.client), addresses: options.client.addresses, close: async () => {} };
+  const { address, addresses } = options;
+  const client = createClient({
+    ...options.connect,
+    ...(address === undefined ? {} : { address }),
+    ...(addresses === undefined ? {} : { addresses }),
+  });
+  return { gateway: gatewayOf(client), addresses: client.addresses, close: () => client.close() };
+}
+
+/** A client as a gateway of jobs. */
+export function gatewayOf(client: Client): JobGateway {
+  const gateway = callsOf(client);
+  clients.set(gateway, client);
+  return gateway;
+}
+
+function callsOf(client: Client): JobGateway {
+  return {
+    poll: async ({ jobsMax, waitMs, ...subscription }, { deadlineMs, signal }, onJobs) => {
+      const request = { ...requestOf(subscription), max: jobsMax, requestTimeout: waitMs };
+      let isEmpty = true;
+      try {
+        for await (const jobs of client.activateJobs(request, { deadline: deadlineMs, signal }).batches()) {
+          if (jobs.length === 0) continue;
+          isEmpty = false;
+          onJobs(jobs);
+        }
+      } catch (error) {
+        // A fault behind the first jobs will meet the next poll, too.
+        if (isEmpty) throw gatewayErrorOf(error);
+      }
+      if (isEmpty && signal?.aborted) throw new GatewayError('CANCELLED', 'The poll was cancelled');
+    },
+    openPush: (subscription, sink) => openPush(client, subscription, sink),
+    openJobStream: async (events) => {
+      const stream = await translated(() =>
+        client.openJobStream({
+          onRevoked: (keys, reason) => events.onRevoked(keys, reason),
+          onDrain: (graceMs) => events.onDrain(graceMs),
+        }),
+      );
+      return {
+        closed: stream.closed.then((error) => (error ? gatewayErrorOf(error) : undefined)),
+        subscribe: (subscription, onJobs) =>
+          translated(() => stream.subscribe({ ...requestOf(subscription), pool: subscription.pool, onJobs: (jobs) => onJobs(jobs) })),
+        sendCommand: (jobKey, command) => stream.report(outcomeOf(jobKey, command)).then(nothing, rethrow),
+        extendLease: (jobKey, leaseMs, leaseToken) =>
+          stream.report({ kind: 'extend', jobKey, leaseToken, lease: leaseMs }).then(nothing, rethrow),
+        writeJournal: (request) => stream.writeJournal?.(request).catch(rethrow),
+        end: () => stream.end(),
+        cancel: () => stream.cancel(),
+      };
+    },
+    sendCommand: (jobKey, command, limits) => sendCommand(client, jobKey, command, limits).then(nothing, rethrow),
+    extendLease: (jobKey, leaseMs, limits, leaseToken) =>
+      client.updateJobTimeout({ jobKey, leaseToken, timeout: leaseMs }, once(limits)).then(nothing, rethrow),
+    progress: (elementInstanceKey, variables, limits) =>
+      client.setVariables({ elementInstanceKey, variables, local: true }, once(limits)).then(nothing, rethrow),
+    saveCheckpoint: (jobKey, leaseToken, variables, limits) =>
+      client.saveCheckpoint({ jobKey, leaseToken, variables }, once(limits)).then(nothing, rethrow),
+    handOver: (jobKey, leaseToken, limits) => client.handOverJob({ jobKey, leaseToken }, once(limits)).then(nothing, rethrow),
+    reportProgress: (request, limits) => client.reportProgress(request, once(limits)).catch(rethrow),
+    writeJournal: (request, limits) => client.writeJournal(request, once(limits)).catch(rethrow),
+    readOutcomes: (request, limits) => client.runs.outcomes(request, once(limits)).catch(rethrow),
+    close: () => client.close(),
+  };
+}
+
+const requestOf = ({ type, worker, leaseMs, fetch, tenantIds, lostLeasesMax }: Subscription) => ({
+  type,
+  worker,
+  lease: leaseMs,
+  fetchVariables: fetch,
+  maxLostLeases: lostLeasesMax,
+  ...(tenantIds.length > 0 ? { tenantIds } : {}),
+});
+
+/** One attempt: the worker repeats by itself, with the lease as its limit. */
+const once = ({ deadlineMs, signal }: CallLimits) => ({ deadline: deadlineMs, signal, retry: false }) as const;
+
+async function sendCommand(client: Client, jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<Written> {
+  const { leaseToken } = command;
+  switch (command.kind) {
+    case 'complete':
+      return client.completeJob({ jobKey, leaseToken, variables: command.variables, result: command.result }, once(limits));
+    case 'error':
+      return client.throwError(
+        { jobKey, leaseToken, code: command.code, message: command.message, variables: command.variables },
+        once(limits),
+      );
+    case 'fail': {
+      const { retries, message, backoffMs, variables } = command;
+      return client.failJob({ jobKey, leaseToken, retries, message, backoff: backoffMs, variables }, once(limits));
+    }
+    case 'giveBack':
+      // Zeebe has no such command: a failure that leaves the retries as they are makes the job
+      // available at once.
+      return client.failJob({ jobKey, leaseToken, retries: command.retries, message: 'given back by the worker' }, once(limits));
+  }
+}
+
+function openPush(client: Client, subscription: Subscription, sink: PushSink): PushStream {
+  const controller = new AbortController();
+  let wake = () => {};
+  let paused = false;
+  let isCancelled = false;
+  // They are passed on at the end: a job that is given back earlier would be pushed to this stream again.
+  const unread: RawJob[] = [];
+  const run = async (): Promise<void> => {
+    for await (const job of client.streamActivatedJobs(requestOf(subscription), { signal: controller.signal })) {
+      if (isCancelled) unread.push(job);
+      else sink.onJob(job);
+      // Not asking for the next job is what holds the gateway back.
+      while (paused && !isCancelled) await new Promise<void>((resolve) => (wake = resolve));
+    }
+  };
+  const end = (error?: GatewayError): void => {
+    for (const job of unread) sink.onJob(job);
+    sink.onEnd(error);
+  };
+  run().then(
+    () => end(),
+    (error: unknown) => end(gatewayErrorOf(error)),
+  );
+  return {
+    pause() {
+      paused = true;
+    },
+    resume() {
+      paused = false;
+      wake();
+    },
+    cancel() {
+      isCancelled = true;
+      wake();
+      // The abort drops what is in the buffers of HTTP/2 and gRPC. Reading them needs no I/O, so it ends in this round.
+      setImmediate(() => controller.abort());
+    },
+  };
+}
+
+/** A command as our job stream sends it. */
+function outcomeOf(jobKey: RawJob['key'], command: JobCommand): JobOutcome {
+  const { leaseToken } = command;
+  if (command.kind === 'giveBack') return { kind: 'giveBack', jobKey, leaseToken };
+  if (command.kind === 'complete') return { kind: 'complete', jobKey, leaseToken, variables: command.variables, result: command.result };
+  if (command.kind === 'error') return { ...command, jobKey };
+  const { backoffMs, ...failure } = command;
+  return { ...failure, jobKey, backoff: backoffMs };
+}
+
+const nothing = () => {};
+const rethrow = (error: unknown): never => {
+  throw gatewayErrorOf(error);
+};
+
+async function translated<T>(call: () => Promise<T>): Promise<T> {
+  try {
+    return await call();
+  } catch (error) {
+    throw gatewayErrorOf(error);
+  }
+}
+
+/** The client's two codes that are no gRPC status. */
+const ownCodes: Readonly<Record<string, Status>> = { CLOSED: 'CANCELLED', MALFORMED_ANSWER: 'INTERNAL' };
+
+function gatewayErrorOf(error: unknown): GatewayError {
+  const known = MillraceError.from(error);
+  // DEADLINE_EXCEEDED: the time was over before there was a connection.
+  const isUnreached = (known.code === 'UNAVAILABLE' || known.code === 'DEADLINE_EXCEEDED') && known.details.notWritten === true;
+  // The status is a field of its own: the text does not say it once more.
+  return new GatewayError(ownCodes[known.code] ?? (known.code as Status), known.details.reason ?? messageOf(known), {
+    cause: error,
+    isUnreached,
+  });
+}

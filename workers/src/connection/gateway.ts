@@ -1,0 +1,215 @@
+/** The interface between the worker and one cluster. It says nothing about the transport. */
+import type {
+  Job as ClientJob,
+  JobResult,
+  PoolMembership,
+  ReportProgressRequest,
+  Runs,
+  WriteJournalRequest,
+  WrittenJournal,
+} from '@millrace/client';
+import { messageOf } from '../job/errors.ts';
+
+/** Names of the gRPC statuses. */
+export type Status =
+  | 'CANCELLED'
+  | 'UNKNOWN'
+  | 'INVALID_ARGUMENT'
+  | 'DEADLINE_EXCEEDED'
+  | 'NOT_FOUND'
+  | 'ALREADY_EXISTS'
+  | 'PERMISSION_DENIED'
+  | 'RESOURCE_EXHAUSTED'
+  | 'FAILED_PRECONDITION'
+  | 'ABORTED'
+  | 'OUT_OF_RANGE'
+  | 'UNIMPLEMENTED'
+  | 'INTERNAL'
+  | 'UNAVAILABLE'
+  | 'DATA_LOSS'
+  | 'UNAUTHENTICATED';
+
+/** A call that ended with another status than OK. */
+export class GatewayError extends Error {
+  override readonly name = 'GatewayError';
+  readonly status: Status;
+  /** No connection stood: the call never left, and asking again costs the gateway nothing. */
+  readonly isUnreached: boolean;
+
+  constructor(status: Status, message: string, options: ErrorOptions & { readonly isUnreached?: boolean } = {}) {
+    super(message, options);
+    this.status = status;
+    this.isUnreached = options.isUnreached ?? false;
+  }
+}
+
+/** The status of anything thrown; UNKNOWN for what is no gateway error. */
+export function statusOf(error: unknown): Status {
+  return error instanceof GatewayError ? error.status : 'UNKNOWN';
+}
+
+/** A gateway error as it is; anything else as UNKNOWN with its cause. */
+export function asGatewayError(error: unknown): GatewayError {
+  return error instanceof GatewayError ? error : new GatewayError('UNKNOWN', messageOf(error), { cause: error });
+}
+
+/** True when the call failed because no connection stood. */
+export function isUnreached(error: unknown): boolean {
+  return error instanceof GatewayError && error.isUnreached;
+}
+
+/** A job as it arrived. Its variables and headers are JSON text that is not parsed yet. */
+export type RawJob = Omit<ClientJob, 'variables' | 'headers'>;
+
+/** Which jobs a source requests, and for whom. */
+export interface Subscription {
+  readonly type: string;
+  readonly worker: string;
+  /** Lease of each job, in milliseconds. */
+  readonly leaseMs: number;
+  /** Names of the variables wanted; empty for all. */
+  readonly fetch: readonly string[];
+  readonly tenantIds: readonly string[];
+  /** On our job stream: joins the stream's credit pool, if the broker has pools. */
+  readonly pool?: PoolMembership;
+  /** Asks for lease tokens, and for an incident after so many lost leases in a row; 0: never. A transport may ignore it. */
+  readonly lostLeasesMax?: number;
+}
+
+/** A request for jobs by one poll. */
+export interface PollRequest extends Subscription {
+  /** Jobs in the response, at most. */
+  readonly jobsMax: number;
+  /** How long the broker may wait for a first job, in milliseconds; negative for not at all. */
+  readonly waitMs: number;
+}
+
+export interface CallLimits {
+  /** The call ends with DEADLINE_EXCEEDED after so many milliseconds. */
+  readonly deadlineMs: number;
+  /** Cancels the call. */
+  readonly signal?: AbortSignal;
+}
+
+/** Receives the jobs of a push stream. Nothing is called after `onEnd`. */
+export interface PushSink {
+  onJob(job: RawJob): void;
+  /** The stream is over; undefined means it ended with OK. */
+  onEnd(error: GatewayError | undefined): void;
+}
+
+/** An open Zeebe job stream. */
+export interface PushStream {
+  /** Stops reading, so that the transport's flow control holds the broker back. */
+  pause(): void;
+  resume(): void;
+  /** Ends the stream. Jobs that have arrived and were not read may still reach the sink, before its `onEnd`. */
+  cancel(): void;
+}
+
+/** A command that settles a job. `variables` are JSON-ready objects. `leaseToken` is that of the job, if it has one. */
+export type JobCommand =
+  | {
+      readonly kind: 'complete';
+      readonly variables: object | undefined;
+      readonly result: JobResult | undefined;
+      readonly leaseToken?: string;
+    }
+  | {
+      readonly kind: 'fail';
+      readonly retries: number;
+      readonly message: string;
+      /** Only a job stream carries it. */
+      readonly stackTrace?: string | undefined;
+      readonly backoffMs: number;
+      readonly variables: object | undefined;
+      readonly leaseToken?: string;
+    }
+  | {
+      readonly kind: 'error';
+      readonly code: string;
+      readonly message: string;
+      readonly variables: object | undefined;
+      readonly leaseToken?: string;
+    }
+  /** Back to the broker with its retries untouched, at once available to others. */
+  | { readonly kind: 'giveBack'; readonly retries: number; readonly leaseToken?: string };
+
+/** What the broker announces on our job stream. */
+export interface JobStreamEvents {
+  /** Jobs the broker has taken away from this worker. */
+  onRevoked(jobKeys: readonly string[], reason: string): void;
+  /** The broker will shut down. It sends no more jobs, and accepts commands for a while. */
+  onDrain(graceMs: number): void;
+}
+
+/** The credits of a subscription, or of the pool of its stream. */
+export type StreamCredits = Pick<JobStreamSubscription, 'creditsMax' | 'addCredits' | 'takeCredits'>;
+
+/** A subscription on our job stream. */
+export interface JobStreamSubscription {
+  /** The pool that it has joined, the same object for the whole stream. */
+  readonly pool?: Pick<JobStreamSubscription, 'creditsMax' | 'addCredits' | 'takeCredits'> | undefined;
+  /** Credits the broker keeps at most; more would be dropped. */
+  readonly creditsMax: number;
+  /** Allows the broker to send so many more jobs. */
+  addCredits(jobs: number): void;
+  /**
+   * Takes back up to so many unused credits. Resolves with how many there were. Rejects when the
+   * stream ends before.
+   */
+  takeCredits(jobs: number): Promise<number>;
+  /** Ends the subscription. Jobs that are on their way arrive before it resolves. */
+  unsubscribe(): Promise<void>;
+}
+
+/** An open job stream of ours (`millrace.v1.JobStream`). It does not reopen by itself. */
+export interface JobStream {
+  /** Resolves when the stream has ended; undefined means in order. */
+  readonly closed: Promise<GatewayError | undefined>;
+  subscribe(subscription: Subscription, onJobs: (jobs: readonly RawJob[]) => void): Promise<JobStreamSubscription>;
+  /** Sends a command. Commands of the same moment are sent together. */
+  sendCommand(jobKey: RawJob['key'], command: JobCommand): Promise<void>;
+  extendLease(jobKey: RawJob['key'], leaseMs: number, leaseToken?: string): Promise<void>;
+  /** Gives undefined if the write needs a call of its own. */
+  writeJournal?(request: WriteJournalRequest): Promise<WrittenJournal | undefined> | undefined;
+  /** Waits for the results under way, then ends. */
+  end(): Promise<void>;
+  cancel(): void;
+}
+
+/** One cluster as the worker sees it. Every promise rejects with a `GatewayError` only. */
+export interface JobGateway {
+  /**
+   * Requests jobs once. Calls `onJobs` for each message, and resolves when no more will come. A
+   * call that fails after its first jobs resolves too.
+   */
+  poll(request: PollRequest, limits: CallLimits, onJobs: (jobs: readonly RawJob[]) => void): Promise<void>;
+  /** Opens Zeebe's job stream; never throws. */
+  openPush(subscription: Subscription, sink: PushSink): PushStream;
+  /**
+   * Opens our job stream; absent when the transport cannot. A broker without it ends the stream
+   * with UNIMPLEMENTED.
+   */
+  openJobStream?(events: JobStreamEvents): Promise<JobStream>;
+  sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void>;
+  /** Sets the lease to end `leaseMs` milliseconds from now. */
+  extendLease(jobKey: RawJob['key'], leaseMs: number, limits: CallLimits, leaseToken?: string): Promise<void>;
+  /**
+   * Sets variables local to the job's element, for progress reports; absent when the transport
+   * cannot.
+   */
+  progress?(elementInstanceKey: RawJob['elementInstanceKey'], variables: object, limits: CallLimits): Promise<void>;
+  /** Takes the place of `progress` for a job with a lease token. */
+  saveCheckpoint?(jobKey: RawJob['key'], leaseToken: string, variables: object, limits: CallLimits): Promise<void>;
+  /** Says that another program will report the outcome of a job with a lease token. */
+  handOver?(jobKey: RawJob['key'], leaseToken: string, limits: CallLimits): Promise<void>;
+  /** Writes the journal of a job with a lease token. Without it, handlers have no durable steps. */
+  writeJournal?(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal>;
+  /** Reads one page of the outcomes of a `ctx.callAll`. */
+  readOutcomes?(request: Parameters<Runs['outcomes']>[0], limits: CallLimits): ReturnType<Runs['outcomes']>;
+  /** Sends the progress and the log lines of a job with a lease token. */
+  reportProgress?(request: ReportProgressRequest, limits: CallLimits): Promise<void>;
+  /** Closes what the gateway opened. The worker waits for it for a limited time only. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,132 @@
+/** What interceptors and operators share of the model of an attempt: docs/reference/worker-protocol.md, "Attempts". */
+import type { JobCodec } from '@millrace/client';
+import { GatewayError } from '../connection/gateway.ts';
+import type { JobContext, ProgressReport } from '../job/context.ts';
+import type { LeaseLost } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import type { Outcome } from '../job/outcome.ts';
+import type { Enqueue } from '../steps/enqueue-step.ts';
+import type { HandlerRun } from '../steps/handler-run.ts';
+import type { Journal } from '../steps/journal.ts';
+import type { StepRules } from '../steps/step-rules.ts';
+import type { Logger } from '../telemetry/log.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
+import { contextWith } from './handler-context.ts';
+
+/** How long the worker waits for a handler that it has told to stop, in milliseconds. */
+export const STOP_MS_MAX = 800;
+
+export type AroundStep = (name: string, run: () => unknown) => Promise<unknown>;
+
+/** What all attempts of one delivery of a job have in common. */
+export interface AttemptScope {
+  readonly timing: Timing;
+  /** Why no attempt decides any more; undefined while one does. */
+  readonly lost: LeaseLost | undefined;
+  /** A test has aborted the signal beforehand, to see how its handler reacts. Otherwise no handler begins a lost job. */
+  readonly beginsLost?: boolean;
+  /** Code of the user can have learnt that `ctx.signal` has aborted. */
+  readonly isWatched: boolean;
+  /** The worker stops, so no further step begins. */
+  readonly isDraining: boolean;
+  /** The `maxLifetime` of the task, in milliseconds. */
+  readonly lifetimeMsMax?: number;
+  /** Undefined for a gateway without a client. */
+  readonly enqueue: Enqueue | undefined;
+  readonly stepRules: StepRules;
+  /** An earlier call of the handler has used steps. */
+  readonly isReplay: boolean;
+  /** The only call of the handler that may use steps. */
+  latestRun: HandlerRun | undefined;
+  /** Set before any interceptor of the user runs. */
+  codec?: JobCodec | undefined;
+  /** The gateway that the job has come from. */
+  readonly gateway?: object;
+  /** With a codec: the variables of the job as the broker has sent them. */
+  sealedVariables?: Job['variables'];
+  /** Runs each try of the code of a step. Set by `tracing`. */
+  aroundStep?: AroundStep | undefined;
+  /** Resolves when the codec has read the journal that the job came with; with an outcome if it could not. */
+  readJournal?(): Promise<Outcome | undefined>;
+  /** Returns the same journal each time. */
+  openJournal(): Journal;
+  /** Absent where no broker takes the progress. */
+  report?(progress: ProgressReport): void;
+  /** Called when a result is dropped because the lease has ended. */
+  onResultDropped?(): void;
+  /** Sets {@link lost} if the lease is over. */
+  checkLease(): void;
+  /** The job as it was delivered, or a copy of `from`, with the checkpoints so far. */
+  readAgain(from?: Job): Job;
+}
+
+/** Whether an outcome is the result of work that needs no further attempt. */
+export function isFinished({ kind }: Outcome): boolean {
+  return kind === 'complete' || kind === 'error';
+}
+
+/** The context of one attempt among several. */
+export interface OpenAttempt {
+  readonly ctx: JobContext;
+  /** From now on its handler cannot overwrite the checkpoints of a later attempt, nor change its lease. */
+  close(): void;
+}
+
+/** `more` and `signal` are added to the context. */
+export function openAttempt(ctx: JobContext, more: object, signal?: AbortSignal): OpenAttempt {
+  let isClosed = false;
+  const writes: Pick<JobContext, 'progress' | 'lease'> = {
+    progress: (variables) => (isClosed ? undefined : ctx.progress(variables)),
+    lease: {
+      deadline: () => ctx.lease.deadline(),
+      extend: (lease) => (isClosed ? Promise.reject(new GatewayError('CANCELLED', 'The attempt has ended')) : ctx.lease.extend(lease)),
+    },
+  };
+  return { ctx: contextWith(ctx, { ...more, ...writes }, signal), close: () => void (isClosed = true) };
+}
+
+/** The member of a context by which `retry()` announces the next attempt. It survives `{ ...ctx }`. */
+export const repetitionKey: unique symbol = Symbol.for('millrace.repetition');
+
+export interface Repetition {
+  onPlanned?: () => void;
+}
+
+/** Calls the listener when `retry()` begins to wait for the attempt after this one. */
+export function onRepetition(ctx: JobContext, listener: () => void): void {
+  const repetition = (ctx as { [repetitionKey]?: Repetition })[repetitionKey];
+  if (repetition) repetition.onPlanned = listener;
+}
+
+/** Ends like `work`, or with undefined when that goes on for too long after its signal. */
+export function unlessAbandoned<T>(work: Promise<T>, signal: AbortSignal, timing: Timing): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    let cancel: Cancel | undefined;
+    const wait = () => {
+      cancel = timing.after(STOP_MS_MAX, () => resolve(undefined));
+    };
+    if (signal.aborted) wait();
+    else signal.addEventListener('abort', wait, { once: true });
+    void work.then(resolve, reject).then(() => {
+      cancel?.();
+      signal.removeEventListener('abort', wait);
+    });
+  });
+}
+
+export function logAbandoned(log: Logger, { type, key }: Pick<Job, 'type' | 'key'>, reason: string | undefined): void {
+  log.warn('handler abandoned: it still runs after ctx.signal has aborted', {
+    code: 'worker-handler-abandoned',
+    type,
+    jobKey: key,
+    reason,
+  });
+}
+
+export function logResultDropped(log: Logger, { type, key }: Pick<Job, 'type' | 'key'>): void {
+  log.warn('result dropped: the lease has ended, and ctx.signal may have cut the work short. Give the task a longer lease or maxLifetime', {
+    code: 'worker-result-dropped',
+    type,
+    jobKey: key,
+  });
+}

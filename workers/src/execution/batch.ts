@@ -1,0 +1,201 @@
+/**
+ * Collects jobs of one type for a handler that takes many. Each job keeps its own credit, lease and
+ * outcome, so a batch never holds more jobs than the worker may.
+ */
+import type { NamesOf } from '@millrace/client';
+import type { JobContext } from '../job/context.ts';
+import { LeaseLost } from '../job/errors.ts';
+import type { Handler } from '../job/handler.ts';
+import type { Job, Variables } from '../job/job.ts';
+import { codecs, redacted } from '../job/job-codec.ts';
+import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
+import { noSteps } from '../steps/handler-run.ts';
+import { type TaskOptions, taskOptionNames } from '../task.ts';
+import { type Duration, durationMs } from '../time/duration.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
+import { isFinished, logResultDropped, unlessAbandoned } from './attempt.ts';
+import { clockOf } from './attempt-clock.ts';
+import { peekSignal } from './handler-context.ts';
+import { SignalWatch } from './signal-watch.ts';
+
+/** Options of a batch task. */
+export interface BatchOptions<I = unknown, O = unknown> extends Omit<TaskOptions<I, O>, 'max'> {
+  /** Jobs in a batch at most; default 100. */
+  readonly size?: number;
+  /** Longest the first job of a batch waits for others; default '200ms'. */
+  readonly linger?: Duration;
+  /**
+   * Batches at work at once; default 1. Jobs in hand at once are at most `size * max`, and never
+   * more than the worker's max.
+   */
+  readonly max?: number;
+}
+
+/** The compiler compares this table with the type. */
+export const batchOptionNames: NamesOf<BatchOptions> = { ...taskOptionNames, size: true, linger: true };
+
+/** What a batch handler gets beside its jobs. */
+export interface BatchContext {
+  /** Aborts when every job of the batch is lost, or the worker's drain deadline has passed. */
+  readonly signal: AbortSignal;
+  readonly log: JobContext['log'];
+}
+
+/**
+ * Works on many jobs: a map by job key of variables or outcomes; a job without an entry fails.
+ * Nothing returned completes all. An error ends all as it would end a single job.
+ */
+export type BatchHandler<I = Variables, O = object> = (
+  jobs: readonly Job<I>[],
+  ctx: BatchContext,
+) => BatchResult<O> | Promise<BatchResult<O>>;
+
+/** What a batch handler returns. */
+export type BatchResult<O> = ReadonlyMap<string, O | Outcome<O> | undefined> | void;
+
+/** Default size and wait of a batch. */
+export const batchDefaults = { size: 100, lingerMs: 200, max: 1 } as const;
+
+interface Waiting {
+  readonly job: Job<never>;
+  readonly ctx: JobContext;
+  readonly resolve: (outcome: Outcome) => void;
+}
+
+/** A batcher as the handler of single jobs. */
+export interface Batcher {
+  readonly handler: Handler<never, object>;
+  /**
+   * Gives back what waits for a batch to fill; jobs that come later are given back too, until
+   * `open`.
+   */
+  giveBack(): void;
+  /** Takes jobs again. */
+  open(): void;
+}
+
+/** Opens a batcher. */
+export function createBatcher(options: BatchOptions, handler: BatchHandler<never>, timing: Timing): Batcher {
+  const size = Math.max(1, options.size ?? batchDefaults.size);
+  const lingerMs = durationMs(options.linger ?? batchDefaults.lingerMs);
+  const batchesMax = Math.max(1, options.max ?? batchDefaults.max);
+  let waiting: Waiting[] = [];
+  let running = 0;
+  let due = false;
+  let closed = false;
+  let cancel: Cancel | undefined;
+
+  const flush = () => {
+    while (waiting.length > 0 && running < batchesMax && (due || waiting.length >= size)) {
+      const batch = waiting.slice(0, size);
+      waiting = waiting.slice(size);
+      running += 1;
+      void work(batch, handler, timing).finally(() => {
+        running -= 1;
+        flush();
+      });
+    }
+    if (waiting.length > 0) return;
+    cancel?.();
+    cancel = undefined;
+    due = false;
+  };
+  return {
+    handler: (job, ctx) => {
+      const signal = peekSignal(ctx);
+      if (closed || signal.aborted) return outcome.giveBack();
+      clockOf(ctx)?.pause();
+      return new Promise<Outcome>((resolve) => {
+        const one: Waiting = { job, ctx, resolve };
+        waiting.push(one);
+        // Another worker may have a lost job: begun with the next batch, it would run twice.
+        const leave = () => {
+          if (!waiting.includes(one)) return;
+          waiting = waiting.filter((other) => other !== one);
+          resolve(outcome.giveBack());
+        };
+        signal.addEventListener('abort', leave, { once: true });
+        cancel ??= timing.after(lingerMs, () => {
+          due = true;
+          flush();
+        });
+        flush();
+      });
+    },
+    giveBack() {
+      closed = true;
+      cancel?.();
+      cancel = undefined;
+      const unbegun = waiting;
+      waiting = [];
+      for (const { resolve } of unbegun) resolve(outcome.giveBack());
+    },
+    open() {
+      closed = false;
+    },
+  };
+}
+
+/** Resolves when the handler has ended or is abandoned. */
+async function work(batch: readonly Waiting[], handler: BatchHandler<never>, timing: Timing): Promise<void> {
+  const first = batch[0];
+  if (!first) return;
+  for (const { ctx } of batch) clockOf(ctx)?.resume();
+  const { signal, forget } = allAborted(batch.map(({ ctx }) => peekSignal(ctx)));
+  const watch = new SignalWatch();
+  const context: BatchContext = {
+    ...noSteps,
+    get signal() {
+      return watch.signalFor(signal);
+    },
+    log: first.ctx.log,
+  };
+  const ending = outcomesOf(batch, handler, context).then((outcomeOf) => {
+    // Only a handler that was told to stop may have left work undone.
+    const isTold = watch.isNoticed;
+    const reason: unknown = peekSignal(first.ctx).reason;
+    const isLate = LeaseLost.is(reason) && reason.why === 'ended';
+    if (isTold && isLate && isFinished(outcomeOf(first.job.key))) logResultDropped(first.ctx.log, first.job);
+    // The message for one job may have a sealed value of another.
+    const sendable = (end: Outcome): Outcome => batch.reduce((rest, { job }) => redacted(rest, codecs.get(job)), end);
+    for (const { job, resolve } of batch)
+      resolve(isTold ? outcome.giveBack() : codecs.has(job) ? sendable(outcomeOf(job.key)) : outcomeOf(job.key));
+  });
+  await unlessAbandoned(ending, signal, timing);
+  forget();
+}
+
+async function outcomesOf(
+  batch: readonly Waiting[],
+  handler: BatchHandler<never>,
+  ctx: BatchContext,
+): Promise<(key: Job['key']) => Outcome> {
+  try {
+    const jobs = batch.map(({ job }) => job);
+    const results = await handler(jobs, ctx);
+    if (!results) return () => outcome.complete();
+    const given = new Map(
+      batch.flatMap(({ job }) => (results.has(job.key) ? [[job.key, outcomeOfValue(results.get(job.key), job)] as const] : [])),
+    );
+    return (key) => given.get(key) ?? outcome.fail(`The batch handler returned no outcome for job ${key}`);
+  } catch (error) {
+    return () => outcomeOfError(error);
+  }
+}
+
+/** A signal that aborts when all of these have. */
+function allAborted(signals: readonly AbortSignal[]): { readonly signal: AbortSignal; readonly forget: () => void } {
+  const controller = new AbortController();
+  let left = signals.filter((signal) => !signal.aborted).length;
+  const count = () => {
+    left -= 1;
+    if (left <= 0) controller.abort(new Error('Expected to work on, but every job of the batch was aborted'));
+  };
+  for (const signal of signals) signal.addEventListener('abort', count);
+  return {
+    signal: controller.signal,
+    forget: () => {
+      for (const signal of signals) signal.removeEventListener('abort', count);
+    },
+  };
+}

@@ -1,0 +1,188 @@
+/** Sends the progress and the log lines of one job to the broker: docs/reference/worker-protocol.md, "Progress and logs". */
+
+import type { JobCodec, ReportProgressRequest } from '@millrace/client';
+import { type JobGateway, type RawJob, statusOf } from '../connection/gateway.ts';
+import type { ProgressReport } from '../job/context.ts';
+import { failureOf, isError, messageOf } from '../job/errors.ts';
+import type { LogFields, Logger } from '../telemetry/log.ts';
+import { isCredential, REDACTED, withoutCredentials } from '../telemetry/redaction.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
+import type { Lease } from './lease.ts';
+
+/** Least time between two calls, in milliseconds. Only the last call of an attempt comes earlier. */
+const INTERVAL_MS = 1_000;
+/** Longest time of a call, in milliseconds. */
+const CALL_MS_MAX = 10_000;
+/** Longest time for which an outcome waits for the reports before it, in milliseconds. */
+const FLUSH_MS_MAX = 1_000;
+/** Most lines of one call. Older ones are dropped. */
+const LINES_MAX = 100;
+/** The broker keeps so many UTF-16 units of a text, and marks one that is longer. */
+const TEXT_LENGTH_MAX = 1_000;
+/** The envelope of a sealed text with so many bytes is no longer than that. */
+const SEALED_BYTES_MAX = 400;
+
+type Line = NonNullable<ReportProgressRequest['lines']>[number];
+export type LogLevel = Line['level'];
+
+interface ReporterParts {
+  readonly jobKey: RawJob['key'];
+  readonly gateway: Pick<JobGateway, 'reportProgress'>;
+  readonly lease: Pick<Lease, 'token'>;
+  readonly timing: Timing;
+  readonly log: Logger;
+  readonly codec?: JobCodec | undefined;
+  /** Cancels the call that is under way. */
+  readonly stop: AbortSignal;
+}
+
+/** No method throws or rejects. */
+export class JobReporter {
+  readonly #parts: ReporterParts;
+  #progress: ProgressReport | undefined;
+  #lines: Line[] = [];
+  #droppedLines = 0;
+  #cancelTimer: Cancel | undefined;
+  #sending: Promise<void> | undefined;
+  #isUnsupported = false;
+  #hasWarned = false;
+
+  constructor(parts: ReporterParts) {
+    this.#parts = parts;
+  }
+
+  report(progress: ProgressReport): void {
+    const { done, of, message } = inWholeNumbers({ ...progress });
+    if ([done, of ?? 0].every((count) => Number.isSafeInteger(count) && count >= 0)) {
+      this.#progress = { done, of, message: message === undefined ? undefined : this.#sendable(textOf(message)) };
+      return this.#plan();
+    }
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const fields = { code: 'worker-report-ignored', jobKey: this.#parts.jobKey, done, of };
+    this.#parts.log.warn("progress ignored: 'done' and 'of' must be whole numbers from 0", fields);
+  }
+
+  addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
+    if (this.#lines.push({ level, message: this.#sendable(lineOf(message, fields, this.#parts.codec)) }) > LINES_MAX) {
+      this.#lines.shift();
+      this.#droppedLines += 1;
+    }
+    this.#plan();
+  }
+
+  /** Sends what is left. Returns a promise while something is under way, which resolves in a limited time. */
+  flush(): Promise<void> | undefined {
+    if (!this.#sending && !this.#hasNews()) return undefined;
+    return new Promise((resolve) => {
+      const cancel = this.#parts.timing.after(FLUSH_MS_MAX, resolve);
+      void Promise.resolve(this.#sending)
+        .then(() => this.#send())
+        .then(cancel)
+        .then(resolve);
+    });
+  }
+
+  #sendable(text: string): string {
+    const { codec } = this.#parts;
+    const rest = withoutCredentials(codec?.redact(text) ?? text).slice(0, TEXT_LENGTH_MAX + 1);
+    return codec?.sealText?.(rest, SEALED_BYTES_MAX) ?? rest;
+  }
+
+  #hasNews(): boolean {
+    return !this.#isUnsupported && (this.#progress !== undefined || this.#lines.length > 0);
+  }
+
+  /** The first call waits too, so a short job makes only the one before its outcome. */
+  #plan(): void {
+    if (!this.#sending && this.#hasNews()) this.#cancelTimer ??= this.#parts.timing.after(INTERVAL_MS, () => void this.#send());
+  }
+
+  #send(): Promise<void> | undefined {
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    if (this.#sending || !this.#hasNews()) return this.#sending;
+    this.#sending = this.#call().then(() => {
+      this.#sending = undefined;
+      this.#plan();
+    });
+    return this.#sending;
+  }
+
+  /** A call is not repeated, because it may have been written. Its lines count as dropped in the next one. */
+  async #call(): Promise<void> {
+    const { jobKey, gateway, lease, log, stop } = this.#parts;
+    const request = {
+      jobKey,
+      leaseToken: lease.token ?? '',
+      progress: this.#progress,
+      lines: this.#lines,
+      droppedLines: this.#droppedLines,
+    };
+    this.#progress = undefined;
+    this.#lines = [];
+    this.#droppedLines = 0;
+    try {
+      await gateway.reportProgress?.(request, { deadlineMs: CALL_MS_MAX, signal: stop });
+    } catch (error) {
+      this.#droppedLines += request.droppedLines + request.lines.length;
+      this.#isUnsupported = statusOf(error) === 'UNIMPLEMENTED';
+      log.debug('progress and log lines not sent', { jobKey, error: messageOf(error) });
+    }
+  }
+}
+
+/** The broker stores whole numbers, so a fraction of a known total becomes a percentage. */
+function inWholeNumbers(progress: ProgressReport): ProgressReport {
+  const { done, of = 0 } = progress;
+  const isFraction = [done, of].every(Number.isFinite) && ![done, of].every(Number.isInteger) && done >= 0 && of > 0;
+  return isFraction ? { ...progress, done: Math.round((100 * done) / of), of: 100 } : progress;
+}
+
+/** The same logger, which also gives its lines from `info` on to `onLine`. */
+export function withCopies(logger: Logger, onLine: JobReporter['addLine']): Logger {
+  const copying =
+    (name: keyof Logger, level: LogLevel): Logger['info'] =>
+    (message, fields) => {
+      logger[name](message, fields);
+      onLine(level, message, fields);
+    };
+  return { ...logger, info: copying('info', 'INFO'), warn: copying('warn', 'WARN'), error: copying('error', 'ERROR') };
+}
+
+const warnedLoggers = new WeakSet<Logger>();
+
+/** Warns once for each worker. */
+export function warnOfSentFields(log: Logger, type: string): void {
+  if (warnedLoggers.has(log)) return;
+  warnedLoggers.add(log);
+  log.warn("fields of ctx.log are stored in the broker's history without your logger's redaction: set sendLogs to true or false", {
+    code: 'worker-log-fields-sent',
+    type,
+  });
+}
+
+function lineOf(message: string, fields: LogFields | undefined, codec: JobCodec | undefined): string {
+  let line = textOf(message);
+  try {
+    for (const name in fields)
+      if (line.length <= TEXT_LENGTH_MAX && fields[name] !== undefined)
+        line += ` ${name}=${codec?.isSealed?.(name) ? '<sealed>' : fieldText(name, fields[name])}`;
+  } catch {
+    // A getter that throws must not fail the job.
+  }
+  return line;
+}
+
+/** The redaction of the program's logger cannot be seen from here, and the history keeps what it gets. */
+function fieldText(name: string, value: unknown): string {
+  const text = textOf(value);
+  return isCredential(name, value, text) ? REDACTED : text;
+}
+
+/** The content of an object is left out: a request or a response, as in the error of an HTTP client, has credentials. */
+function textOf(value: unknown): string {
+  if (isError(value)) return failureOf(value);
+  if (value instanceof Date) return String(value.toJSON());
+  return value !== null && (typeof value === 'object' || typeof value === 'function') ? '[object]' : String(value);
+}

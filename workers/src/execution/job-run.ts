@@ -1,0 +1,221 @@
+/** One delivery of a job while its interceptors and its handler work: what its attempts start from, and what they save. */
+import { checkVariables, encodeVariablesLeniently, type JobCodec, parseJson } from '@millrace/client';
+import type { Cluster } from '../connection/cluster.ts';
+import type { RawJob } from '../connection/gateway.ts';
+import type { Slot, Slots } from '../flow-control/slots.ts';
+import type { ProgressReport } from '../job/context.ts';
+import { type LeaseLost, messageOf } from '../job/errors.ts';
+import { hasStoredBackoff, type Job, readJob } from '../job/job.ts';
+import { clients } from '../job/job-codec.ts';
+import { copyOfJob } from '../job/job-copy.ts';
+import { type Outcome, outcome } from '../job/outcome.ts';
+import type { HandlerRun } from '../steps/handler-run.ts';
+import { hasJournal, Journal } from '../steps/journal.ts';
+import type { StepRules } from '../steps/step-rules.ts';
+import type { LogFields, Logger } from '../telemetry/log.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
+import { type AttemptScope, logResultDropped } from './attempt.ts';
+import { JobReporter, type LogLevel, warnOfSentFields } from './job-reporter.ts';
+import type { Lease } from './lease.ts';
+import { ProgressWriter } from './progress-writer.ts';
+
+/** How long a waiting handler stays in the worker at most, in milliseconds. */
+const STAY_MS_MAX = 2_000;
+
+interface Subject {
+  readonly task: {
+    readonly fetch: readonly string[];
+    readonly sendsLogs: boolean;
+    readonly warnsOfLogFields: boolean;
+    readonly stepRules: StepRules;
+    readonly stayAgeMsMax: number;
+    readonly canLendSlot: boolean;
+  };
+  readonly slot: Slot;
+  readonly cluster: Pick<Cluster, 'id' | 'gateway' | 'channel'>;
+  readonly lease: Lease;
+  readonly headersJson: string;
+}
+
+interface Surroundings {
+  readonly timing: Timing;
+  readonly slots: Slots;
+  readonly log: Logger;
+  /** Cancels the calls that are under way. */
+  readonly stop: AbortSignal;
+  readonly draining: AbortSignal;
+}
+
+export class JobRun implements AttemptScope {
+  readonly #held: Subject;
+  readonly #raw: RawJob;
+  readonly #worker: Surroundings;
+  #writer: ProgressWriter | undefined;
+  #reporter: JobReporter | undefined;
+  #checkpoints: object | undefined;
+  #hasEnded = false;
+  readonly beganAtMs: number;
+  /** Ends the wait for a handler that was told to stop. */
+  cancelWait: Cancel | undefined;
+  /** The incident that takes the place of the handler's outcome, if JSON could not hold a checkpoint. */
+  refusal: Outcome | undefined;
+  latestRun: HandlerRun | undefined;
+  /** Undefined until the handler uses a step. */
+  journal: Journal | undefined;
+  codec: JobCodec | undefined;
+
+  constructor(held: Subject, raw: RawJob, worker: Surroundings) {
+    this.#held = held;
+    this.#raw = raw;
+    this.#worker = worker;
+    this.beganAtMs = worker.timing.now();
+  }
+
+  get timing(): Timing {
+    return this.#worker.timing;
+  }
+
+  get lost(): LeaseLost | undefined {
+    return this.#held.lease.lost;
+  }
+
+  get isWatched(): boolean {
+    return this.#held.lease.signalWatch?.isNoticed === true;
+  }
+
+  onResultDropped(): void {
+    logResultDropped(this.#worker.log, this.#raw);
+  }
+
+  get isDraining(): boolean {
+    return this.#worker.draining.aborted;
+  }
+
+  get gateway(): object {
+    return this.#held.cluster.gateway;
+  }
+
+  get enqueue(): AttemptScope['enqueue'] {
+    const client = clients.get(this.gateway);
+    return client?.enqueue.bind(client);
+  }
+
+  get stepRules(): StepRules {
+    return this.#held.task.stepRules;
+  }
+
+  get isReplay(): boolean {
+    return this.journal !== undefined || hasJournal(this.#held.headersJson);
+  }
+
+  openJournal(): Journal {
+    const { timing, log, stop } = this.#worker;
+    const { cluster, lease, headersJson, slot, task } = this.#held;
+    const flush = () => this.#flush();
+    const stay = { begin: () => this.#beginStay(), end: () => this.#worker.slots.endStay(slot, task.stayAgeMsMax) };
+    const { gateway, channel } = cluster;
+    this.journal ??= new Journal(
+      { job: this.#raw, gateway, channel, lease, timing, log, stop, flush, stay, codec: this.codec },
+      headersJson,
+    );
+    if (this.#hasEnded) this.journal.close();
+    return this.journal;
+  }
+
+  /** The handler of a task in a process may rely on fresh variables in each replay. */
+  #beginStay(): number {
+    const { task, slot } = this.#held;
+    if (!(task.stepRules.isStrict || hasStoredBackoff(this.#raw))) return 0;
+    const stayMs = Math.min(STAY_MS_MAX, Math.floor(this.beganAtMs + task.stayAgeMsMax - this.timing.now()));
+    return stayMs > 0 && this.#worker.slots.beginStay(slot, task.canLendSlot) ? stayMs : 0;
+  }
+
+  async readJournal(): Promise<Outcome | undefined> {
+    return hasJournal(this.#held.headersJson) ? this.openJournal().whenRead() : undefined;
+  }
+
+  get lifetimeMsMax(): number {
+    return this.#held.lease.lifetimeMsMax;
+  }
+
+  checkLease(): void {
+    this.#held.lease.expire(this.timing.now());
+  }
+
+  readAgain(from?: Job): Job {
+    // The same text has been read before, so it has no problem.
+    const job = from ?? (readJob(this.#raw, this.#held.cluster.id, this.codec !== undefined) as Job);
+    if (!from && !this.#checkpoints) return job;
+    const { fetch } = this.#held.task;
+    const fetched = Object.entries(this.#checkpoints ?? {}).filter(([name]) => fetch.length === 0 || fetch.includes(name));
+    return copyOfJob(job, Object.fromEntries(fetched));
+  }
+
+  progress(variables: object): void {
+    // A handler that outlives its attempt must not overwrite the checkpoints of the next one.
+    if (this.#hasEnded || this.journal?.isParked) return;
+    const { log, stop } = this.#worker;
+    const { cluster, lease } = this.#held;
+    const { codec } = this;
+    let text: string;
+    try {
+      const packed = codec ? (codec.pack(variables) as object) : variables;
+      if (codec) checkVariables(packed);
+      text = encodeVariablesLeniently(packed);
+    } catch (error) {
+      // It is not thrown: a call from a timer of the handler would end the process.
+      this.refusal ??= outcome.fail(`A checkpoint was refused: ${messageOf(error)}`, { retries: 0, cause: error });
+      return;
+    }
+    // The values are those of this moment, in the form in which the broker would deliver them.
+    const saved = parseJson(text || '{}') as object;
+    if (this.latestRun?.admitCheckpoint(saved) === false) return;
+    this.#checkpoints = { ...this.#checkpoints, ...saved };
+    this.#writer ??= new ProgressWriter({ raw: this.#raw, gateway: cluster.gateway, lease, log, stop, codec });
+    this.#writer.write(saved);
+  }
+
+  report(progress: ProgressReport): void {
+    this.#openReporter()?.report(progress);
+  }
+
+  /** Takes what the handler logs. It leaves out lines of interceptors, which may be written for each job, and those that a replay repeats. */
+  addLine(level: LogLevel, message: string, fields: LogFields | undefined): void {
+    const { task, headersJson } = this.#held;
+    if (!task.sendsLogs || !this.latestRun?.isRunning) return;
+    if (level === 'INFO' && !(this.latestRun.isPastJournal ?? !hasJournal(headersJson))) return;
+    const reporter = this.#openReporter();
+    reporter?.addLine(level, message, fields);
+    if (reporter && fields && task.warnsOfLogFields) warnOfSentFields(this.#worker.log, this.#raw.type);
+  }
+
+  /** Undefined if the broker would take no report. */
+  #openReporter(): JobReporter | undefined {
+    const { cluster, lease } = this.#held;
+    if (this.#hasEnded || this.journal?.isParked || lease.token === undefined) return undefined;
+    const { timing, log, stop } = this.#worker;
+    return (this.#reporter ??= new JobReporter({
+      jobKey: this.#raw.key,
+      gateway: cluster.gateway,
+      lease,
+      timing,
+      log,
+      stop,
+      codec: this.codec,
+    }));
+  }
+
+  #flush(): Promise<unknown> | undefined {
+    const checkpoints = this.#writer?.written;
+    const reports = this.#reporter?.flush();
+    return reports ? Promise.all([checkpoints, reports]) : checkpoints;
+  }
+
+  /** Takes no more checkpoints and reports. Returns a promise while some are being written. */
+  end(): Promise<unknown> | undefined {
+    this.#hasEnded = true;
+    this.cancelWait?.();
+    this.journal?.close();
+    return this.#flush();
+  }
+}

@@ -1,0 +1,73 @@
+/** Writes the checkpoints of one job, one call at a time, so that an older one never overwrites a newer one. */
+import type { JobCodec } from '@millrace/client';
+import { type JobGateway, type RawJob, statusOf } from '../connection/gateway.ts';
+import { messageOf } from '../job/errors.ts';
+import type { Logger } from '../telemetry/log.ts';
+import type { Lease } from './lease.ts';
+
+/** Longest time to write a checkpoint, in milliseconds. */
+const PROGRESS_MS_MAX = 10_000;
+
+export interface ProgressParts {
+  readonly raw: RawJob;
+  readonly gateway: JobGateway;
+  readonly lease: Lease;
+  readonly log: Logger;
+  readonly codec?: JobCodec | undefined;
+  /** Cancels the call that is under way. */
+  readonly stop: AbortSignal;
+}
+
+export class ProgressWriter {
+  readonly #parts: ProgressParts;
+  /** Checkpoints that wait for the call under way, merged. */
+  #waiting: object | undefined;
+  #writing: Promise<void> | undefined;
+
+  constructor(parts: ProgressParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves when all checkpoints are written or have failed. Never rejects. */
+  get written(): Promise<void> | undefined {
+    return this.#writing;
+  }
+
+  write(variables: object): void {
+    this.#waiting = { ...this.#waiting, ...variables };
+    this.#writing ??= this.#writeAll();
+  }
+
+  async #writeAll(): Promise<void> {
+    const { raw, log } = this.#parts;
+    for (let variables = this.#waiting; variables !== undefined; variables = this.#waiting) {
+      this.#waiting = undefined;
+      await this.#send(variables).catch((error: unknown) => {
+        log.warn('progress not written', { code: 'worker-progress-failed', jobKey: raw.key, error: messageOf(error) });
+      });
+    }
+    this.#writing = undefined;
+  }
+
+  async #send(saved: object): Promise<void> {
+    const { raw, gateway, lease, stop, codec } = this.#parts;
+    const variables = codec ? await codec.encode(codec.unpack(saved) as object) : saved;
+    const limits = { deadlineMs: PROGRESS_MS_MAX, signal: stop };
+    // Another worker may have the job, and checkpoints of its own.
+    if (lease.lost && lease.lost.why !== 'closing') return;
+    const { token } = lease;
+    try {
+      if (token !== undefined && gateway.saveCheckpoint) return await gateway.saveCheckpoint(raw.key, token, variables, limits);
+    } catch (error) {
+      const status = statusOf(error);
+      if (status !== 'NOT_FOUND' && status !== 'UNIMPLEMENTED') throw error;
+      if (status === 'NOT_FOUND') {
+        lease.refused(token);
+        // A job that has come again meanwhile gets the checkpoint with its new token.
+        if (lease.token !== token) this.#waiting = { ...saved, ...this.#waiting };
+        return;
+      }
+    }
+    await gateway.progress?.(raw.elementInstanceKey, variables, limits);
+  }
+}

@@ -1,0 +1,115 @@
+/** Makes one function of interceptors and a handler. The rules of an attempt hold at each layer, whoever wrote the interceptor. */
+import { type AttemptScope, isFinished } from '../execution/attempt.ts';
+import { clockOf } from '../execution/attempt-clock.ts';
+import type { JobContext } from '../job/context.ts';
+import { isUnread, type Job } from '../job/job.ts';
+import { codecs } from '../job/job-codec.ts';
+import { copyOfJob } from '../job/job-copy.ts';
+import { isOutcome, type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
+import { HandlerRun } from '../steps/handler-run.ts';
+import { type AnyInterceptor, type BuiltIn, builtInOf, type Conversion, inLayerOrder } from './interceptor.ts';
+
+/** The work on a job, ending in an outcome; it never throws or rejects. A bare handler that does not wait costs no promise. */
+export type Work = (job: Job, ctx: JobContext, scope: AttemptScope) => Outcome | Promise<Outcome>;
+
+/**
+ * Makes one function of interceptors, by their layers and then outermost first, and what they wrap.
+ * Whatever one of them throws becomes the outcome of those outside it.
+ */
+export function compose(
+  interceptors: readonly AnyInterceptor[],
+  innermost: (job: Job, ctx: JobContext) => unknown,
+  isPipeline = false,
+): Work {
+  const handle: Work = (job, ctx, scope) => {
+    const run = new HandlerRun(job, ctx, scope, isPipeline);
+    try {
+      const result = innermost(job, run.context());
+      return isThenable(result) || run.hasSteps ? outcomeAfter(result, run, ctx, scope) : decided(run.returned(result), ctx, scope);
+    } catch (error) {
+      // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- it passes on what the handler threw
+      return run.hasSteps ? outcomeAfter(Promise.reject(error), run, ctx, scope) : decided(run.threw(error), ctx, scope);
+    }
+  };
+  if (interceptors.length === 0) return handle;
+  // The attempt may have ended while an interceptor waited.
+  const begin: Work = (job, ctx, scope) =>
+    clockOf(ctx)?.verdict ?? (scope.lost && !scope.beginsLost ? outcome.giveBack() : handle(job, ctx, scope));
+  return inLayerOrder(interceptors).reduceRight((next, interceptor, index, all) => layerOf(interceptor, all.slice(0, index), next), begin);
+}
+
+function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[], next: Work): Work {
+  // The list was checked where it was typed; here every context is just a context.
+  const wrap = interceptor as unknown as BuiltIn;
+  const isBuiltIn = builtInOf(interceptor) !== undefined;
+  const conversions = outside.flatMap((other) => builtInOf(other)?.convert ?? []);
+  // What an interceptor of the user has done to the job cannot be done again, so a layer that may repeat keeps a copy.
+  const keepsCopy = (!isBuiltIn || interceptor.layer === 'retry') && outside.some((other) => builtInOf(other) === undefined);
+  return async (job, ctx, scope) => {
+    let calls = 0;
+    let copy: Job | undefined;
+    let last: Outcome | undefined;
+    const callNext = async (inner: JobContext): Promise<Outcome> => {
+      if (calls++ === 0) {
+        if (keepsCopy && !isUnread(job)) copy = copyOfJob(job);
+        return (last = await next(job, inner, scope));
+      }
+      const again = scope.readAgain(copy);
+      if (scope.codec) codecs.set(again, scope.codec);
+      return (last = (copy ? undefined : await refusalOf(again, conversions, scope)) ?? (await next(again, inner, scope)));
+    };
+    try {
+      const result: unknown = await (isBuiltIn ? wrap(job, ctx, callNext, scope) : wrap(job, ctx, callNext));
+      if (!isOutcome(result)) throw new TypeError('An interceptor must return an outcome: that of next, or its own');
+      // The attempt had ended by itself when the worker lost the job or began to close.
+      const stands = result.kind === 'fail' ? isBuiltIn && scope.lost?.why === 'closing' : last !== undefined && isResult(last);
+      if (stands) return result;
+      return scope.lost && last?.kind === 'giveBack' ? outcome.giveBack() : unlessStopped(result, scope);
+    } catch (error) {
+      return unlessStopped(outcomeOfError(error), scope);
+    }
+  };
+}
+
+/** Converts the variables of a further attempt as those of the first were. */
+async function refusalOf(job: Job, conversions: readonly Conversion[], scope: AttemptScope): Promise<Outcome | undefined> {
+  for (const convert of conversions) {
+    const refusal = await convert(job, scope).catch(outcomeOfError);
+    if (refusal) return refusal;
+  }
+  return undefined;
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+}
+
+/** A run with steps can end while its handler still waits, as when the job is parked. */
+function outcomeAfter(result: unknown, run: HandlerRun, ctx: JobContext, scope: AttemptScope): Promise<Outcome> {
+  return new Promise((resolve) => {
+    run.onEnd = (end) => resolve(decided(end, ctx, scope));
+    void Promise.resolve(result).then(
+      (value) => run.returned(value),
+      (error: unknown) => run.threw(error),
+    );
+  });
+}
+
+function decided(end: Outcome, ctx: JobContext, scope: AttemptScope): Outcome {
+  return unlessStopped(clockOf(ctx)?.verdict ?? end, scope);
+}
+
+/** Code that was told to stop decides nothing. Only work that was finished unaware of the signal is kept. */
+function unlessStopped(end: Outcome, scope: AttemptScope): Outcome {
+  if (end.kind === 'fail') scope.checkLease();
+  const { lost } = scope;
+  if (lost === undefined) return end;
+  const isKept = !scope.isWatched && (lost.why === 'ended' || lost.why === 'closing') && isResult(end);
+  if (!isKept && lost.why === 'ended' && isFinished(end)) scope.onResultDropped?.();
+  return isKept ? end : outcome.giveBack();
+}
+
+/** Finished work, or work that another program will finish. */
+function isResult(end: Outcome): boolean {
+  return isFinished(end) || end.kind === 'later';
+}

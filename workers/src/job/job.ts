@@ -1,0 +1,178 @@
+/**
+ * A job as a handler sees it, and how it is read from the wire. Nothing here throws for what a
+ * broker sent.
+ */
+import { inspect } from 'node:util';
+import { type JobKey, parseJson, splitHeaders } from '@millrace/client';
+import type { RawJob } from '../connection/gateway.ts';
+import { messageOf, NonRetryable } from './errors.ts';
+import { withoutEnvelopes } from './unopened.ts';
+
+/** Process variables whose shape nobody declared. */
+export type Variables = { readonly [name: string]: unknown };
+
+/** One job, leased to this worker. Keys are strings of digits, as the client takes them. */
+export interface Job<V = Variables> {
+  readonly key: JobKey;
+  /** The idempotency key: the job's first key, which stays when its instance moves. Only a job that a test has made can lack it. */
+  readonly id?: string;
+  /** Job type of its element. */
+  readonly type: string;
+  /**
+   * Variables that were fetched, by the task's input schema if it has one. Integers beyond 2^53 are
+   * bigint.
+   */
+  readonly variables: V;
+  /** Headers of its element in the model. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly processInstanceKey: RawJob['processInstanceKey'];
+  /** Id of the process in the model. */
+  readonly processId: string;
+  /** Version of the definition, from 1. */
+  readonly processVersion: number;
+  readonly processDefinitionKey: RawJob['processDefinitionKey'];
+  /** Id of the element in the model. */
+  readonly elementId: string;
+  readonly elementInstanceKey: RawJob['elementInstanceKey'];
+  /**
+   * Counts the attempts of the job over all workers, from 1: a failure that uses a retry and a lost lease end one. It is always 1
+   * from Zeebe and below feature level 3, where `ctx.attempt` is the best guess.
+   * Only a job that a test has made can lack it.
+   */
+  readonly attempt?: number;
+  /** Retries left, this attempt included. */
+  readonly retries: number;
+  /**
+   * When the broker takes the job back as it was handed out, in milliseconds since 1970 by the
+   * broker's clock. `ctx.lease.deadline()` knows of renewals.
+   */
+  readonly deadline: number;
+  /** Whose it is; `<default>` without tenants. */
+  readonly tenantId: string;
+  /** Name of the worker it was handed to. */
+  readonly worker: string;
+  /** Id of the cluster it came from. */
+  readonly cluster: string;
+  /** What it was created for. */
+  readonly kind: RawJob['kind'];
+  /** undefined for jobs that are no listener's. */
+  readonly listenerEvent: RawJob['listenerEvent'];
+  /** Present for task listeners' jobs. */
+  readonly userTask: RawJob['userTask'];
+  /** Tags of the instance. */
+  readonly tags: readonly string[];
+  /** The id, enqueue time, attempts and tags of an enqueued, scheduled or called job. From feature level 4. */
+  readonly run?: RawJob['run'];
+}
+
+/** Why there is no value. */
+export interface Problem {
+  readonly problem: string;
+}
+
+/** Whether a function returned a problem instead of its value. */
+export function isProblem(value: object): value is Problem {
+  return 'problem' in value;
+}
+
+/** Whether the broker chooses the wait after a failure of the job. */
+export function hasStoredBackoff({ headersJson }: RawJob): boolean {
+  return headersJson.includes('"millrace:backoff":');
+}
+
+/** Longer variables are parsed when they are first read. For shorter ones, an accessor saves next to nothing. UTF-16 units. */
+const EAGER_LENGTH_MAX = 1_024;
+
+/**
+ * Reads a job. Returns a problem when its variables or headers are not JSON objects. Of long variables it checks only the
+ * braces: if they turn out to be no JSON, reading `variables` throws `NonRetryable`.
+ */
+export function readJob(raw: RawJob, cluster: string, hasCodec: boolean): Job | Problem {
+  const text = raw.variablesJson;
+  const isLazy = text.length > EAGER_LENGTH_MAX && text.startsWith('{') && text.endsWith('}');
+  const variables = isLazy ? undefined : readObject('variables', text, !hasCodec);
+  if (variables !== undefined && isProblem(variables)) return variables;
+  const all = readObject('headers', raw.headersJson);
+  if (isProblem(all)) return all;
+  const { headers, id, attempt } = splitHeaders(all.object);
+  const job = {
+    key: raw.key,
+    id: id ?? raw.key,
+    type: raw.type,
+    headers,
+    processInstanceKey: raw.processInstanceKey,
+    processId: raw.processId,
+    processVersion: raw.processVersion,
+    processDefinitionKey: raw.processDefinitionKey,
+    elementId: raw.elementId,
+    elementInstanceKey: raw.elementInstanceKey,
+    attempt,
+    retries: raw.retries,
+    deadline: raw.deadline,
+    tenantId: raw.tenantId,
+    worker: raw.worker,
+    cluster,
+    kind: raw.kind,
+    listenerEvent: raw.listenerEvent,
+    userTask: raw.userTask,
+    tags: raw.tags,
+    run: raw.run,
+  };
+  return variables === undefined ? withLazyVariables(job, text, hasCodec) : Object.assign(job, { variables: variables.object });
+}
+
+const SOURCE = Symbol('variables');
+
+/** Has the JSON text until the variables are read. */
+interface LazyJob {
+  readonly [SOURCE]: { text: string | undefined; variables: Variables; readonly hasCodec: boolean };
+}
+
+/** An own, enumerable member, so that copies of the job have the variables. All jobs share the functions, and so their shape. */
+const lazyVariables: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: LazyJob): Variables {
+    const source = this[SOURCE];
+    if (source.text === undefined) return source.variables;
+    const read = readObject('variables', source.text, !source.hasCodec);
+    if (isProblem(read)) throw new NonRetryable(read.problem);
+    source.text = undefined;
+    return (source.variables = read.object);
+  },
+  set(this: LazyJob, variables: Variables) {
+    Object.assign(this[SOURCE], { text: undefined, variables });
+  },
+};
+
+/** Makes `console.log(job)` show the variables, and not their accessor. */
+const inspection: PropertyDescriptor = {
+  value(this: object): object {
+    return { ...this };
+  },
+};
+
+function withLazyVariables(job: Omit<Job, 'variables'>, text: string, hasCodec: boolean): Job {
+  Object.defineProperty(job, SOURCE, { value: { text, variables: empty, hasCodec } });
+  Object.defineProperty(job, inspect.custom, inspection);
+  return Object.defineProperty(job, 'variables', lazyVariables) as Job;
+}
+
+/** Whether nobody has read or replaced the variables of a job, which are then still as they were delivered. */
+export function isUnread(job: Job): boolean {
+  return (job as Partial<LazyJob>)[SOURCE]?.text !== undefined && !('value' in (Object.getOwnPropertyDescriptor(job, 'variables') ?? {}));
+}
+
+const empty: Variables = Object.freeze({});
+
+function readObject(what: string, text: string, hidesEnvelopes = false): { readonly object: Variables } | Problem {
+  if (text === '' || text === '{}') return { object: empty };
+  try {
+    const value = parseJson(text);
+    if (typeof value === 'object' && value !== null && !Array.isArray(value))
+      return { object: (hidesEnvelopes ? withoutEnvelopes(value, text) : value) as Variables };
+    return { problem: `Expected the ${what} to be a JSON object, but they are ${Array.isArray(value) ? 'an array' : typeof value}` };
+  } catch (error) {
+    return { problem: `Expected the ${what} to be JSON, but they cannot be read: ${messageOf(error)}` };
+  }
+}

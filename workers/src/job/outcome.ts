@@ -1,0 +1,188 @@
+/** How a job ends, as a value. `report.ts` sends it to the broker. */
+import { checkNames, type JobResult, type NamesOf } from '@millrace/client';
+import type { Duration } from '../time/duration.ts';
+import { BpmnError, failureOf, NonRetryable, Retryable } from './errors.ts';
+import type { Job } from './job.ts';
+import { codecs, isReference } from './job-codec.ts';
+
+/** Marks outcomes, so that a process variable named `kind` is never taken for one. */
+const outcomeMark: unique symbol = Symbol.for('millrace.outcome');
+
+interface Marked {
+  readonly [outcomeMark]: true;
+}
+
+/** Completes the job. */
+export interface CompleteOutcome<O = unknown> extends Marked {
+  readonly kind: 'complete';
+  readonly variables: O | undefined;
+  /** What a listener's or ad-hoc sub-process's job decided. */
+  readonly result: JobResult | undefined;
+}
+
+/** Fails the job. */
+export interface FailOutcome extends Marked {
+  readonly kind: 'fail';
+  readonly message: string;
+  /** Retries left afterwards; undefined: one less than the job has. */
+  readonly retries: number | undefined;
+  /** Wait before the next attempt; undefined: the task's policy. */
+  readonly backoff: Duration | undefined;
+  readonly variables: object | undefined;
+  /** What was thrown, for interceptors. */
+  readonly cause: unknown;
+}
+
+/** Raises a BPMN error. */
+export interface ErrorOutcome extends Marked {
+  readonly kind: 'error';
+  readonly code: string;
+  readonly message: string;
+  readonly variables: object | undefined;
+}
+
+/** Returns the job with its retries untouched. */
+export interface GiveBackOutcome extends Marked {
+  readonly kind: 'giveBack';
+  /** Wait before the broker offers the job again; default none. */
+  readonly backoff?: Duration;
+  /** The handler waits for a sleep, a message or a call. The broker has the job already, whatever an interceptor returns. */
+  readonly parked?: true;
+}
+
+/** The job will be completed elsewhere. */
+export interface LaterOutcome extends Marked {
+  readonly kind: 'later';
+  /** `release`: the slot is free at once; `lease`: it stays taken until the lease ends. */
+  readonly credit: 'release' | 'lease';
+}
+
+/**
+ * How a job ends. Made by `outcome.*`, never by hand.
+ *
+ * These always hold:
+ * - Each job that a worker holds gets exactly one outcome, whatever its handler and its
+ * interceptors do.
+ * - The job keeps its credit until the broker has confirmed the outcome, or its lease has ended.
+ * - A handler that returns variables, returns nothing or throws needs no outcome of its own.
+ */
+export type Outcome<O = unknown> = CompleteOutcome<O> | FailOutcome | ErrorOutcome | GiveBackOutcome | LaterOutcome;
+
+/** Options of `outcome.fail`. */
+export interface FailOptions {
+  /** Retries left afterwards, at least 0; default one less than the job has. 0 is an incident. */
+  readonly retries?: number;
+  /** Wait before the broker offers the job again; default the task's policy. */
+  readonly backoff?: Duration;
+  /** Set local to the job's element. */
+  readonly variables?: object;
+  /** What was thrown, for interceptors. */
+  readonly cause?: unknown;
+}
+
+const failOptionNames: NamesOf<FailOptions> = { retries: true, backoff: true, variables: true, cause: true };
+
+/**
+ * Makes outcomes, for handlers that need more than a return value or an error.
+ *
+ * @example
+ * worker()
+ *   .task<{ item: string }>('reserve', async ({ variables, retries }) => {
+ *     if (await isLocked(variables.item)) return outcome.fail('locked', { backoff: '5s', retries
+ * });
+ *     return outcome.complete({ reserved: true });
+ *   })
+ *   .run();
+ */
+export const outcome = {
+  /** Completes the job with these variables; a listener's job also with its decision. */
+  complete: <O>(variables?: O, result?: JobResult): CompleteOutcome<O> => ({ [outcomeMark]: true, kind: 'complete', variables, result }),
+  /** Fails the job; retries default to one less, the backoff to the task's policy. */
+  fail(message: string, options: FailOptions = {}): FailOutcome {
+    checkNames('options of outcome.fail', options, failOptionNames);
+    return {
+      [outcomeMark]: true,
+      kind: 'fail',
+      message,
+      retries: options.retries,
+      backoff: options.backoff,
+      variables: options.variables,
+      cause: options.cause,
+    };
+  },
+  /** Raises the BPMN error of this code. */
+  error: (code: string, message = code, variables?: object): ErrorOutcome => ({
+    [outcomeMark]: true,
+    kind: 'error',
+    code,
+    message,
+    variables,
+  }),
+  /** Gives the job back unworked, retries untouched. */
+  giveBack: (): GiveBackOutcome => ({ [outcomeMark]: true, kind: 'giveBack' }),
+  /**
+   * Leaves the job to be completed by somebody else; `credit` says how long it keeps its slot,
+   * default `release`.
+   */
+  later: (credit: LaterOutcome['credit'] = 'release'): LaterOutcome => ({ [outcomeMark]: true, kind: 'later', credit }),
+} as const;
+
+/** How a run of a handler ends whose job is parked. */
+export function parkedOutcome(): GiveBackOutcome {
+  return { ...outcome.giveBack(), parked: true };
+}
+
+const departureMark: unique symbol = Symbol.for('millrace.departure');
+
+/** Marks the failure of a handler that does not fit its journal. Its run waits for other code, whatever its `onExhausted` says. */
+export function asDeparture(failure: Outcome): Outcome {
+  return Object.assign(failure, { [departureMark]: true });
+}
+
+export function isDeparture(end: Outcome): boolean {
+  return departureMark in end;
+}
+
+/** True for what `outcome.*` made. */
+export function isOutcome(value: unknown): value is Outcome {
+  return typeof value === 'object' && value !== null && outcomeMark in value;
+}
+
+/** A copy whose mark and absent members a comparison with a plain object does not see. */
+export function comparable(made: Outcome): Outcome {
+  const given = Object.fromEntries(Object.entries(made).filter(([, value]) => value !== undefined));
+  return Object.defineProperty(given, outcomeMark, { value: true }) as unknown as Outcome;
+}
+
+/** The outcome of what a handler returned: an outcome as it is, anything else completes the job. */
+export function outcomeOfValue(value: unknown, job: Pick<Job, 'processId' | 'elementId'>): Outcome {
+  const isCoded = isReference(value) || (ArrayBuffer.isView(value) && codecs.has(job));
+  if (!isCoded && isOutcome(value)) return value;
+  if (value === undefined || value === null) return outcome.complete();
+  if (typeof value !== 'object' || Array.isArray(value) || isCoded) {
+    // The result of an enqueued job is not merged with variables, so any name will do.
+    if (job.elementId === 'job' && job.processId.startsWith('job.') && typeof value !== 'function') return outcome.complete({ value });
+    const shape = Array.isArray(value) ? 'an array' : `a ${isCoded ? 'binary or stored value' : typeof value}`;
+    const cure = 'Return an object such as { value }, or nothing';
+    return outcome.fail(`Expected the handler to return an object of variables, but it returned ${shape}. ${cure}`, { retries: 0 });
+  }
+  return outcome.complete(value);
+}
+
+/** The outcome of what a handler threw. */
+export function outcomeOfError(error: unknown): Outcome {
+  if (BpmnError.is(error)) return outcome.error(error.code, error.message, error.variables);
+  if (Retryable.is(error)) {
+    const { backoff, retries, variables } = error.options;
+    return outcome.fail(failureOf(error), {
+      cause: error,
+      ...(backoff === undefined ? {} : { backoff }),
+      ...(retries === undefined ? {} : { retries }),
+      ...(variables === undefined ? {} : { variables }),
+    });
+  }
+  if (NonRetryable.is(error)) {
+    return outcome.fail(failureOf(error), { retries: 0, cause: error, ...(error.variables ? { variables: error.variables } : {}) });
+  }
+  return outcome.fail(failureOf(error), { cause: error });
+}

@@ -1,0 +1,80 @@
+/**
+ * Drains a worker when the process gets a signal to end, so that a deployment costs no job its
+ * lease. No other file listens to the process.
+ */
+import { checkNames, type NamesOf } from '@millrace/client';
+import type { Unsubscribable } from 'rxjs';
+import { type Duration, durationMs } from '../time/duration.ts';
+import type { DrainReport } from './drain.ts';
+import { drainPipelines } from './pipelines.ts';
+import type { RunningWorker } from './running-worker.ts';
+
+/** How to end. */
+export interface DrainOnSignalOptions {
+  /**
+   * Signals that begin the drain; default SIGTERM and SIGINT. A second one is left to the process:
+   * it ends at once.
+   */
+  readonly signals?: readonly NodeJS.Signals[];
+  /** Drain deadline; default that of the worker. Its '10s' are well below the 30 s that Kubernetes grants. */
+  readonly deadline?: Duration;
+  /** What happens after the drain; default the process exits with 0, or 1 when jobs were left. */
+  readonly onDrained?: (reports: readonly DrainReport[]) => void;
+  /**
+   * For a server that ends the process itself, such as that of Next.js: the listeners that the signals have by now get theirs after
+   * the drain, in place of the exit. Default: false.
+   */
+  readonly passOn?: boolean;
+}
+
+const hasMethod = (value: unknown, name: string) => typeof (value as Record<string, unknown> | null)?.[name] === 'function';
+
+const optionNames: NamesOf<DrainOnSignalOptions> = { signals: true, deadline: true, onDrained: true, passOn: true };
+
+/** A worker, or the subscription of an RxJS pipeline. */
+export type Drainable = RunningWorker | Unsubscribable;
+
+/**
+ * On the first SIGTERM or SIGINT, drains the workers and every RxJS pipeline of the process, then ends
+ * the process. Pipelines need not be named; subscriptions that are named are unsubscribed after the
+ * drain. Returns how to stop listening. Throws a TypeError for what is neither.
+ *
+ * @example
+ * drainOnSignal(running, { deadline: '20s' });
+ */
+export function drainOnSignal(workers: Drainable | readonly Drainable[] = [], options: DrainOnSignalOptions = {}): () => void {
+  checkNames('options of drainOnSignal', options, optionNames);
+  const { signals = ['SIGTERM', 'SIGINT'], deadline } = options;
+  const drainOptions = deadline === undefined ? {} : { deadline: durationMs(deadline) };
+  const all = [workers].flat();
+  if (!all.every((one) => hasMethod(one, 'drain') || hasMethod(one, 'unsubscribe')))
+    throw new TypeError('Expected drainOnSignal to get running workers or subscriptions: pass what run() or subscribe() returns');
+  const heldBack = (options.passOn ? signals : []).flatMap((signal) => {
+    const listeners = process.rawListeners(signal) as NodeJS.SignalsListener[];
+    process.removeAllListeners(signal);
+    return listeners.map((listener) => ({ signal, listener }));
+  });
+  const restore = () => {
+    for (const { signal, listener } of heldBack) process.on(signal, listener);
+    return heldBack.splice(0);
+  };
+  const stop = () => {
+    for (const signal of signals) process.off(signal, begin);
+  };
+  const begin = (signal: NodeJS.Signals) => {
+    stop();
+    const drains = all.flatMap((one) => ('drain' in one ? [one.drain(drainOptions)] : []));
+    void Promise.all([Promise.all(drains), drainPipelines(drainOptions)]).then((reports) => {
+      for (const one of all) if (!('drain' in one)) one.unsubscribe();
+      const waiting = restore().filter((one) => one.signal === signal);
+      if (options.onDrained) options.onDrained(reports.flat());
+      else if (waiting.length === 0) process.exit(reports.flat().every(({ left }) => left.length === 0) ? 0 : 1);
+      for (const { listener } of waiting) listener(signal);
+    });
+  };
+  for (const signal of signals) process.on(signal, begin);
+  return () => {
+    stop();
+    restore();
+  };
+}

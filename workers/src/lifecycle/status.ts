@@ -1,0 +1,103 @@
+/** What a worker is doing, as a value that can be observed. */
+import { defer, map, type Observable, Subject, startWith } from 'rxjs';
+import type { Cluster, ClusterRole } from '../connection/cluster.ts';
+import type { HealthState } from '../connection/cluster-health.ts';
+import type { DeprecatedCounts } from '../deprecated.ts';
+import type { CreditPool } from '../flow-control/credit-pool.ts';
+import type { SourceMode } from '../sources/source.ts';
+import type { Task } from '../task.ts';
+
+/** State of the whole worker. */
+export type WorkerState = 'running' | 'draining' | 'closed';
+
+/** How the jobs of one type come from one cluster. */
+export interface SourceStatus {
+  readonly type: string;
+  /**
+   * How they come; `none` while it is not decided, while paused, or when the broker does not offer
+   * what was asked for.
+   */
+  readonly mode: SourceMode | 'none';
+  /** `opening`, `open`, `lost`, `refused`, `paused` or `unsupported`. */
+  readonly state: string;
+}
+
+/** State of one cluster. */
+export interface ClusterStatus {
+  readonly id: string;
+  readonly role: ClusterRole;
+  readonly health: HealthState;
+  /** Why it is down. */
+  readonly problem: string | undefined;
+  readonly sources: readonly SourceStatus[];
+}
+
+/** State of a worker. */
+export interface WorkerStatus extends DeprecatedCounts {
+  readonly state: WorkerState;
+  readonly clusters: readonly ClusterStatus[];
+  /** Credits at most, held and asked for. */
+  readonly max: number;
+  readonly held: number;
+  readonly requested: number;
+}
+
+/** The state of a worker, kept. */
+export interface StatusKeeper {
+  now(): WorkerStatus;
+  readonly changes$: Observable<WorkerStatus>;
+  setState(state: WorkerState): void;
+  setSource(clusterId: string, type: string, mode: SourceMode | 'none', state: string): void;
+  /** Emits the status, because a part of it has changed. */
+  changed(): void;
+}
+
+/** Keeps the state of a worker that has just started. */
+export function createStatus(
+  pool: Pick<CreditPool, 'max' | 'held' | 'requested'>,
+  clusters: readonly Cluster[],
+  tasks: readonly Task[],
+): StatusKeeper {
+  let state: WorkerState = 'running';
+  const indexes = new Map(tasks.map(({ type }, index) => [type, index]));
+  const sources = new Map<string, SourceStatus[]>(
+    clusters.map(({ id }) => [id, tasks.map(({ type }) => ({ type, mode: 'none', state: 'opening' }))]),
+  );
+  const now = (): WorkerStatus => ({
+    state,
+    max: pool.max,
+    held: pool.held,
+    requested: pool.requested,
+    asked: pool.requested,
+    clusters: clusters.map(({ id, role, health }) => ({
+      id,
+      role,
+      health: health.state,
+      problem: health.problem,
+      sources: [...(sources.get(id) ?? [])],
+    })),
+  });
+  // A status has an entry for each job type. So it is made only for those who subscribe: with
+  // thousands of types, each of which reports its changes, the start would take minutes.
+  const changes = new Subject<void>();
+  const changed = () => {
+    changes.next();
+    if (state === 'closed') changes.complete();
+  };
+  return {
+    now,
+    changes$: defer(() => changes.pipe(startWith(undefined), map(now))),
+    setState(next) {
+      state = next;
+      changed();
+    },
+    setSource(clusterId, type, mode, sourceState) {
+      const ofCluster = sources.get(clusterId);
+      const index = indexes.get(type);
+      if (ofCluster === undefined || index === undefined) return;
+      ofCluster[index] = { type, mode, state: sourceState };
+      changed();
+    },
+    changed,
+  };
+}

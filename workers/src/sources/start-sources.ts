@@ -1,0 +1,183 @@
+/**
+ * Starts a source for each task and cluster, and with a rate per tenant for each tenant. It
+ * restarts a source that ends by itself.
+ */
+import { hostname } from 'node:os';
+import type { Cluster } from '../connection/cluster.ts';
+import type { Subscription } from '../connection/gateway.ts';
+import { standbyLimits } from '../connection/standby.ts';
+import type { Runner } from '../execution/runner.ts';
+import type { CreditPool, JobTypeCredits } from '../flow-control/credit-pool.ts';
+import type { DemandLimit } from '../flow-control/demand-limit.ts';
+import type { PauseSwitch } from '../flow-control/pause-switch.ts';
+import type { StatusKeeper } from '../lifecycle/status.ts';
+import { type SourceChoice, type WorkerOptions, workerDefaults } from '../options.ts';
+import type { Task } from '../task.ts';
+import type { Logger } from '../telemetry/log.ts';
+import type { TypeMetrics } from '../telemetry/metrics.ts';
+import { durationMs } from '../time/duration.ts';
+import { pause, type Timing } from '../time/timing.ts';
+import { runAuto } from './auto.ts';
+import { runJobStream } from './job-stream.ts';
+import { runPoll } from './poll.ts';
+import { runPush } from './push.ts';
+import type { Pooling, RunSource, SourceContext } from './source.ts';
+import { poolMemberships, StreamPools } from './stream-pools.ts';
+
+/** What the sources need of the worker. */
+export interface SourcesContext {
+  readonly options: WorkerOptions;
+  readonly tasks: readonly Task[];
+  readonly clusters: readonly Cluster[];
+  readonly pool: CreditPool;
+  readonly runner: Runner;
+  readonly status: StatusKeeper;
+  readonly timing: Timing;
+  readonly log: Logger;
+  /** Ends all sources. */
+  readonly draining: AbortSignal;
+  /** Ends the sources of one type for a while. */
+  switchOf(type: string): PauseSwitch;
+  metricsOf(type: string): TypeMetrics;
+  /** The variables that a source asks for when it begins. */
+  fetchOf(task: Task): readonly string[];
+}
+
+/** The sources at work. */
+export interface RunningSources {
+  /** The credits of each job type. */
+  readonly jobTypes: ReadonlyMap<string, JobTypeCredits>;
+  /** Resolves when all have ended; never rejects. */
+  readonly ended: Promise<unknown>;
+}
+
+const sources: Readonly<Record<SourceChoice, RunSource>> = { auto: runAuto, 'job-stream': runJobStream, push: runPush, poll: runPoll };
+
+/** Wait before a source that ended by itself is started again, in milliseconds. */
+const RESTART_MS = 5_000;
+
+/** Starts them all. */
+export function startSources(context: SourcesContext): RunningSources {
+  const { options, tasks, clusters, pool, timing } = context;
+  const worker = options.name ?? `${hostname()}-${process.pid}`;
+  const run = sources[options.source ?? workerDefaults.source];
+  // This throws for a task that cannot run. No source may have started by then, for nobody could stop it.
+  const credits = tasks.map((task) => ({ task, jobType: pool.addJobType({ ...task, name: task.type }) }));
+  const memberships = poolMemberships(tasks, clusters.length, pool.max);
+  const pooled = clusters.map((cluster) => ({ cluster, pools: streamPools(context, cluster, [...memberships.keys()]) }));
+  const ended: Promise<void>[] = [];
+  for (const { task, jobType } of credits) {
+    for (const limit of task.demandLimits) limit.onChange?.(() => pool.recheck());
+    // A rate per tenant holds for all clusters together, so each tenant has sources of its own.
+    const tenantSets = task.createTenantLimit && task.tenants.length > 0 ? task.tenants.map((tenant) => [tenant]) : [task.tenants];
+    for (const tenantIds of tenantSets) {
+      const tenantLimits = task.createTenantLimit ? [task.createTenantLimit()] : [];
+      for (const { cluster, pools } of pooled) {
+        const demandLimits = [...tenantLimits, ...standbyLimits(cluster, clusters)];
+        const membership = memberships.get(task);
+        const pooling: Pooling | undefined = membership && {
+          membership,
+          pools,
+          openCredits: (reclaim, credits) =>
+            pool.addSource({ jobType, demandLimits, reclaim, pool: credits, isUnlimited: !membership.limited }),
+        };
+        const source = sourceContext(context, task, jobType, cluster, { worker, tenantIds }, demandLimits);
+        ended.push(keepRunning(run, { ...source, pooling }, context, timing));
+      }
+    }
+  }
+  return { jobTypes: new Map(credits.map(({ task, jobType }) => [task.type, jobType])), ended: Promise.all(ended) };
+}
+
+/** To the worker's credits, a pool at a broker is one more stream, with the shares of all its members. */
+function streamPools({ pool, clusters }: SourcesContext, cluster: Cluster, members: readonly Task[]): StreamPools {
+  const share = members.reduce((sum, task) => sum + task.share, 0);
+  const jobType = pool.addJobType({ name: `pool of ${cluster.id}`, share, priority: members[0]?.priority ?? 0 });
+  const demandLimits = standbyLimits(cluster, clusters);
+  return new StreamPools((reclaim) => pool.addSource({ jobType, share: cluster.weight, demandLimits, reclaim }));
+}
+
+async function keepRunning(
+  run: RunSource,
+  source: SourceContext,
+  { status, log, draining, switchOf }: SourcesContext,
+  timing: Timing,
+): Promise<void> {
+  const type = source.subscription.type;
+  const cluster = source.cluster.id;
+  const wanted = switchOf(type);
+  while (!draining.aborted) {
+    if (wanted.paused) {
+      status.setSource(cluster, type, 'none', 'paused');
+      await wanted.resumed();
+      continue;
+    }
+    // A pause ends the source: its poll is cancelled and its stream closed. Jobs that still arrive
+    // are given back.
+    const untilPaused = wanted.untilPaused();
+    try {
+      if ((await run({ ...source, stop: untilPaused.signal })) === 'unsupported') {
+        log.error('source not offered', { code: 'worker-source-unsupported', cluster, type });
+        status.setSource(cluster, type, 'none', 'unsupported');
+        // It may be offered later, after an upgrade of the broker or a change of rights.
+        source.cluster.channel.retryUnsupported();
+      }
+    } catch (error) {
+      log.error('source crashed', { code: 'worker-source-crashed', cluster, type, error });
+    } finally {
+      untilPaused.forget();
+    }
+    if (untilPaused.signal.aborted) continue;
+    await pause(timing, RESTART_MS, draining);
+  }
+}
+
+function sourceContext(
+  context: SourcesContext,
+  task: Task,
+  jobType: JobTypeCredits,
+  cluster: Cluster,
+  { worker, tenantIds }: Pick<Subscription, 'worker' | 'tenantIds'>,
+  demandLimits: readonly DemandLimit[],
+): SourceContext {
+  const { options, pool, runner, status, timing, log, draining, metricsOf } = context;
+  const subscription: Subscription = {
+    type: task.type,
+    worker,
+    leaseMs: task.leaseMs,
+    get fetch() {
+      return context.fetchOf(task);
+    },
+    tenantIds,
+    lostLeasesMax: task.lostLeasesMax,
+  };
+  const lacksNotices = options.source === 'poll' || options.source === 'push';
+  return {
+    timing,
+    log,
+    stop: draining,
+    longPollMs: durationMs(options.longPoll ?? workerDefaults.longPoll),
+    backlogPollMs: durationMs(options.backlogPoll ?? workerDefaults.backlogPoll),
+    cluster,
+    subscription,
+    openCredits: (reclaim) =>
+      pool.addSource(
+        reclaim
+          ? { jobType, share: cluster.weight, demandLimits, reclaim }
+          : { jobType, share: cluster.weight, demandLimits: [...demandLimits, cluster.health] },
+      ),
+    onJob(raw, credits) {
+      // A broker that gives tokens has job streams. Others are not asked for one.
+      if (lacksNotices && raw.leaseToken !== undefined) cluster.cancelWatch.add(subscription);
+      runner.start(raw, task, credits, cluster);
+    },
+    onSurplus: (raw) => runner.giveBack(raw, task, cluster),
+    onPoll(jobs, failed) {
+      const metrics = metricsOf(task.type);
+      metrics.polls += 1;
+      if (failed) metrics.failedPolls += 1;
+      else if (jobs === 0) metrics.emptyPolls += 1;
+    },
+    onMode: (mode, state) => status.setSource(cluster.id, task.type, mode, state),
+  };
+}
