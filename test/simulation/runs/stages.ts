@@ -1,4 +1,5 @@
 /** What runs and schedules go through. The machines, faults and operators are those of the other simulators, with right clocks. */
+import { RUNS_LEVEL } from '../../../broker/src/core/protocol/job-definition.ts';
 import { type Build, featureLevels, LEVELS } from '../../../broker/src/core/protocol/levels.ts';
 import type { Random } from '../../../broker/src/shell/platform/random.ts';
 import { createActors } from '../fleet/actors.ts';
@@ -22,7 +23,8 @@ const AFTERWARDS_MS = 3_000;
 /** Moves of runs in a second. */
 const MOVE_RATE = 4;
 
-const FORMER: Build = { id: 'former', levels: featureLevels({ min: LEVELS.min, max: LEVELS.max - 1 }) };
+/** The last release, and the last one without the options of runs. */
+const FORMER_LEVELS = [LEVELS.max - 1, RUNS_LEVEL - 1];
 const PRESENT: Build = { id: 'present', levels: LEVELS };
 
 interface Cluster {
@@ -73,12 +75,13 @@ function upgrade(random: Random): Promise<Outcome> {
   const cluster = createCluster(random);
   const { world, faults, replicas, workload } = cluster;
   const knobs = { route: world.anyOf(ROUTES) ?? 'forward', losesPower: false, setsClockBack: false, isInOrder: false, mistakes: [] };
-  const operator = world.add(new Operator(world, faults, replicas, knobs, FORMER, PRESENT));
-  workload.isUpgraded = false;
+  const former: Build = { id: 'former', levels: featureLevels({ min: LEVELS.min, max: world.anyOf(FORMER_LEVELS) ?? LEVELS.min }) };
+  const operator = world.add(new Operator(world, faults, replicas, knobs, former, PRESENT));
+  workload.hasRunsLevel = former.levels.max >= RUNS_LEVEL;
   workload.confirmed = () => operator.afterAnswer?.();
   return runCluster(cluster, async () => {
     await operator.upgrade();
-    workload.isUpgraded = knobs.route !== 'back';
+    workload.hasRunsLevel ||= knobs.route !== 'back';
     await world.work(AFTERWARDS_MS);
   });
 }

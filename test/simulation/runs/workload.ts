@@ -63,8 +63,8 @@ const PASSING: ReadonlySet<number> = new Set([status.UNAVAILABLE, status.DEADLIN
 export class Workload implements Part {
   /** Is called when a job was confirmed. */
   confirmed: () => void = () => undefined;
-  /** Whether the cluster is known to be at the feature level of this build. */
-  isUpgraded = true;
+  /** Whether the cluster is known to be at feature level 4 or higher. */
+  hasRunsLevel = true;
   /** Of the runs that have moved. */
   formerKeys: ReadonlyMap<bigint, bigint> = new Map();
   readonly #world: World;
@@ -115,7 +115,7 @@ export class Workload implements Part {
     const world = this.#world;
     const happens = (rate: number): boolean => this.#phase === 'busy' && world.random.fraction() < (rate * stepMs) / 1_000;
     if (happens(ENQUEUE_RATE)) this.#spawn(this.#enqueue({ id: world.anyOf(world.anyOf([[], KEPT_IDS, FREED_IDS]) ?? []) ?? '' }));
-    if (this.isUpgraded && happens(NEWER_RATE)) this.#spawn(this.#enqueue(world.anyOf(NEWER) ?? {}));
+    if (this.hasRunsLevel && happens(NEWER_RATE)) this.#spawn(this.#enqueue(world.anyOf(NEWER) ?? {}));
     if (!happens(BACKFILL_RATE)) return;
     const fromMs = Math.max(this.#backfillsFromMs, this.#nowMs - world.random.integer(BACKFILL_MS_MAX));
     void this.#call(SchedulesService.backfillSchedule, backfillOf(world.anyOf(this.#model.plans) as Plan, fromMs, this.#nowMs));
@@ -130,7 +130,7 @@ export class Workload implements Part {
     await this.#checkTimes();
     await world.retry(() => model.unfinishedJob());
     await world.settled(Promise.all(KEPT_IDS.map((id) => this.#enqueue({ id }))), 'no answer: a healed cluster takes no job');
-    for (const freed of [...FREED_IDS.map((id) => ({ id })), ...(this.isUpgraded ? [FAILING] : [])])
+    for (const freed of [...FREED_IDS.map((id) => ({ id })), ...(this.hasRunsLevel ? [FAILING] : [])])
       await world.retry(async () => ((await this.#enqueue(freed)).repeated ? `id not freed: ${freed.id}` : undefined));
     await world.retry(() => model.unfinishedJob());
     model.checkRepeated(this.formerKeys);
@@ -217,7 +217,7 @@ export class Workload implements Part {
       return await this.#retry(run, ref);
     }
     this.#model.ending(run);
-    if ('schedule' in work && this.isUpgraded && random.fraction() < INCIDENT_SHARE) {
+    if ('schedule' in work && this.hasRunsLevel && random.fraction() < INCIDENT_SHARE) {
       this.#world.mark('incidents');
       return void (await giveUp());
     }
