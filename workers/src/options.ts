@@ -1,5 +1,5 @@
 /** Every option of a worker, with its default. */
-import type { Client, ClientOptions, NamesOf, VariableCodec } from '@millrace/client';
+import type { Client, ClientOptions, Edition, NamesOf, VariableCodec } from '@millrace/client';
 import type { ClusterRole } from './connection/cluster.ts';
 import type { JobGateway } from './deprecated.ts';
 import type { AnyInterceptor } from './interceptors/interceptor.ts';
@@ -42,6 +42,11 @@ export interface ClusterOptions {
 
 export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly AnyInterceptor[]>
   extends Omit<ClusterOptions, 'id' | 'weight' | 'role'> {
+  /**
+   * With 2027, steps are strict, and `onExhausted` is `fail` by default for the jobs that handlers call or enqueue. Default: that of
+   * its client, else `MILLRACE_EDITION`, else none.
+   */
+  readonly edition?: Edition | undefined;
   /** Several clusters with one demand; instead of the address options. */
   readonly clusters?: readonly ClusterOptions[];
   /** Name the broker writes into each lease; default the host's name and process id. */
@@ -90,7 +95,8 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
   readonly sendLogs?: boolean;
   /**
    * With `strict`, a run stops before a step whose name repeats without a `key`, or that is new in its replayed past without
-   * `ctx.patched`. `StepFailed` then has no `cause`, and checkpoints between steps are not saved. Default: `warn`, once for each task.
+   * `ctx.patched`. `StepFailed` then has no `cause`, and checkpoints between steps are not saved. `warn` only logs, once for each task.
+   * Default: `strict` under the `edition`, else `warn`.
    */
   readonly steps?: 'strict' | 'warn' | undefined;
   /** Seals and offloads variables and the results of steps: `createCodec` of `@millrace/codec`. Default: that of its client. */
@@ -116,6 +122,7 @@ export const clusterOptionNames: NamesOf<ClusterOptions> = {
 /** The same for a worker. */
 export const workerOptionNames: NamesOf<WorkerOptions> = {
   ...connectionOptionNames,
+  edition: true,
   clusters: true,
   name: true,
   max: true,

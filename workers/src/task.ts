@@ -1,6 +1,6 @@
 /** A task as the worker runs it: every option is read, every default filled in. */
 
-import { checkNames, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
+import { checkNames, type Edition, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
 import { demandLimitOf } from './deprecated.ts';
 import type { FailurePolicy } from './execution/report.ts';
@@ -109,6 +109,7 @@ export interface TaskDefaults {
   readonly warnsOfLogFields: boolean;
   readonly tenants: readonly string[];
   readonly use: readonly AnyInterceptor[];
+  readonly edition: Edition | undefined;
   readonly hasStrictSteps: boolean;
   readonly codec?: VariableCodec | undefined;
 }
@@ -206,7 +207,7 @@ export function createTask(
     // The lines of a batch are about several jobs, which may belong to different tenants.
     warnsOfLogFields: defaults.warnsOfLogFields,
     sendsLogs: defaults.sendsLogs && waiting === nobodyWaits,
-    stepRules: new StepRules(defaults.hasStrictSteps),
+    stepRules: new StepRules({ isStrict: defaults.hasStrictSteps, edition: defaults.edition }),
     hasCodec: codec !== undefined,
     onDuplicate: options.onDuplicate ?? 'join',
     work: withAttempts(work, type, options, timing),

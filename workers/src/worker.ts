@@ -1,5 +1,5 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
-import { checkNames, type JobDefinition } from '@millrace/client';
+import { checkNames, type Edition, type JobDefinition, resolveEdition } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
 import { type BatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
@@ -72,6 +72,14 @@ function tenantsFromEnvironment(env: Readonly<Record<string, string | undefined>
     .filter(Boolean);
 }
 
+/** A client of the program's own has read its environment already. */
+function editionOf(options: WorkerOptions): Edition | undefined {
+  if (options.edition !== undefined) return resolveEdition(options.edition);
+  return (options.clusters ?? [options])
+    .map(({ client, connect }) => (client ? client.edition : resolveEdition(connect?.edition, connect?.env)))
+    .find(Boolean);
+}
+
 type AnyHandler = Handler<never, unknown, never>;
 
 /** A declared task. Each worker makes its own, so that none of them gives back what waits for another's batch. */
@@ -86,12 +94,14 @@ function builder<C extends object>(
   use: readonly AnyInterceptor[],
 ): WorkerBuilder<C> {
   const timing = options.timing ?? realTiming;
+  const edition = editionOf(options);
   const defaults: TaskDefaults = {
     timing,
     max: options.max ?? workerDefaults.max,
     lease: options.lease ?? workerDefaults.lease,
     codec: options.codec ?? [options, ...(options.clusters ?? [])].map((one) => (one.client ?? one.connect)?.codec).find(Boolean),
-    hasStrictSteps: options.steps === 'strict',
+    edition,
+    hasStrictSteps: options.steps === undefined ? edition !== undefined : options.steps === 'strict',
     sendsLogs: options.sendLogs !== false,
     warnsOfLogFields: options.sendLogs === undefined && options.log !== undefined,
     maxLostLeases: options.maxLostLeases ?? workerDefaults.maxLostLeases,

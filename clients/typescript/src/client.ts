@@ -29,6 +29,7 @@ import { GatewaySilence } from './connection/gateway-silence.ts';
 import { credentialsSource, type TlsOptions } from './connection/tls.ts';
 import { createFetch } from './connection/tls-fetch.ts';
 import { type DeprecatedClientMembers, withDeprecatedMembers } from './deprecated.ts';
+import { type Edition, resolveEdition } from './edition.ts';
 import { optionsFromEnvironment } from './environment.ts';
 import { GATEWAY_BYTES_MAX } from './errors/error-texts.ts';
 import { invalidArgument } from './errors/errors.ts';
@@ -84,6 +85,8 @@ export interface Client
   readonly addresses: readonly string[];
   /** Tenant of requests that name none; '' is the default tenant of the cluster. */
   readonly tenantId: string;
+  /** From the option `edition` or the environment. A worker with this client has it, too. */
+  readonly edition: Edition | undefined;
   /** The option `codec`. A worker with this client uses it, too. */
   readonly codec: VariableCodec | undefined;
   /**
@@ -216,6 +219,7 @@ export function createClient(options: ClientOptions = {}): Client {
     retry: retryPolicy(options.retry),
     deadlineMs,
     tenantId: options.tenantId ?? env.tenantId ?? '',
+    edition: resolveEdition(options.edition, options.env),
   });
   const closing = new AbortController();
   allowManyListeners(closing.signal);
@@ -269,6 +273,7 @@ function clientOver(
       ...createWorkerCommands(unchecked),
     }),
     tenantId: transport.tenantId,
+    edition: transport.edition,
     schedules: scheduleCalls(transport, unchecked),
     runs: runCalls(transport, api),
     erase: async (request) => await erase({ ...request, tenantId: request.tenantId ?? transport.tenantId }, rest),
@@ -299,6 +304,7 @@ const OPTION_NAMES: NamesOf<ClientOptions> = {
   keepalive: true,
   messageBytesMax: true,
   tenantId: true,
+  edition: true,
   userAgent: true,
   env: true,
   fetch: true,

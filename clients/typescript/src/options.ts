@@ -3,6 +3,7 @@
 import type { AuthOptions } from './auth/auth.ts';
 import type { Interceptor } from './calls/interceptor.ts';
 import type { TlsOptions } from './connection/tls.ts';
+import type { Edition } from './edition.ts';
 import type { VariableCodec } from './values/codec.ts';
 import type { Duration } from './values/duration.ts';
 
@@ -103,6 +104,8 @@ export interface ClientOptions {
   readonly messageBytesMax?: number | undefined;
   /** Tenant of requests that name none. Default: the default tenant of the cluster. */
   readonly tenantId?: string | undefined;
+  /** With 2027, `onExhausted` is `fail` by default. Default: `MILLRACE_EDITION`, else none. */
+  readonly edition?: Edition | undefined;
   /** Name of the program in the user agent of its calls. Default: 'millrace-client'. */
   readonly userAgent?: string | undefined;
   /**

@@ -6,7 +6,7 @@ import { RowVariables } from './row-variables.ts';
 import type { Failure, Row } from './table.ts';
 
 export type Commands = Pick<Client, 'enqueue' | 'createInstance' | 'publishMessage' | 'instances' | 'processDefinitions'> &
-  Partial<Pick<Client, 'runs'>>;
+  Partial<Pick<Client, 'runs' | 'edition'>>;
 
 /** Half of the time for which the broker remembers a request id. After it, the history is asked too. */
 const REQUEST_ID_TRUSTED_MS = 300_000;
@@ -54,6 +54,8 @@ async function send(client: Commands, row: Row, options: RowOptions, untilMs: nu
     const { sequence } = options;
     const name = sequence === undefined ? { id, keepId: keepMs } : { sequence };
     await client.enqueue(row.name, variables, {
+      // The writer's edition has decided the row's options.
+      ...(client.edition && { onExhausted: 'incident' }),
       ...jobOptionsOf(row, options),
       ...runOptionsOf(row, options),
       ...name,

@@ -4,12 +4,14 @@ import {
   checkNames,
   type Duration,
   describeIssues,
+  type Edition,
   type EnqueueOptions,
   encodeVariables,
   type JobDefinition,
   type NamesOf,
   parseDuration,
   parseJson,
+  resolveEdition,
 } from '@millrace/client';
 import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, type RowOptions } from './row-options.ts';
@@ -23,6 +25,8 @@ export interface OutboxOptions extends TableOptions {
    * checked. Default: true, but an object with `query` writes such a row, and causes a process warning.
    */
   readonly requireTransaction?: boolean | undefined;
+  /** As for a client. The edition of the relay has no effect on a row. Default: `MILLRACE_EDITION`, else none. */
+  readonly edition?: Edition | undefined;
 }
 
 /**
@@ -104,7 +108,8 @@ const MESSAGE_NAMES = { name: true, correlationKey: true, variables: true, messa
 
 /** Returns commands that take effect if `transaction` commits. Throws MillraceError INVALID_ARGUMENT for a pool. */
 export function outbox(transaction: Database, settings: OutboxOptions = {}): Outbox {
-  checkNames('options of outbox', settings, { table: true, requireTransaction: true });
+  checkNames('options of outbox', settings, { table: true, requireTransaction: true, edition: true });
+  const edition = resolveEdition(settings.edition);
   const database = asQueryable(transaction);
   const requireTransaction = requirementOf(transaction, settings.requireTransaction);
   const sql = insertSql(tableOf(settings));
@@ -134,7 +139,12 @@ export function outbox(transaction: Database, settings: OutboxOptions = {}): Out
       // Without a schema nothing is awaited, so the row is written before a COMMIT that follows.
       const issues = input && (await input['~standard'].validate(parseJson(text || '{}'))).issues;
       if (issues) throw invalid(`Expected variables whose JSON fits the input schema of '${type}', but ${describeIssues(issues)}`);
-      return insert('job', type ?? '', text, jobOptionsOf(options, defaults));
+      return insert(
+        'job',
+        type ?? '',
+        text,
+        jobOptionsOf(options, { ...defaults, onExhausted: defaults.onExhausted ?? (edition && 'fail') }),
+      );
     },
     async createInstance(request) {
       checkNames('members of createInstance in an outbox', request, INSTANCE_NAMES);

@@ -37,10 +37,16 @@ const ONLY_OF_ENQUEUE = ['id', 'sequence', 'ifExists', 'debounce', 'maxDebounce'
 
 const msOf = (time: Duration | undefined): number | undefined => (time === undefined ? time : safe(durationMs(time)));
 
-/** `tenantId` is that of the calling job. */
-export function callOf(target: object, variables: object | undefined, tenantId: string, options?: ChildOptions): Call {
+/** `tenantId` is that of the calling job, and `onExhausted` the default of its worker. */
+export function callOf(
+  target: object,
+  variables: object | undefined,
+  tenantId: string,
+  onExhausted: ChildOptions['onExhausted'],
+  options?: ChildOptions,
+): Call {
   const called = calledBy(target);
-  if (typeof called !== 'string') return callOfJob(called, variables, tenantId, options ?? {});
+  if (typeof called !== 'string') return callOfJob(called, variables, tenantId, options ?? {}, onExhausted);
   if (Object.keys(options ?? {}).some((name) => name !== 'key'))
     throw new TypeError(`Expected options only for a job, but '${called}' is a process`);
   return { kind: 'call', processId: called, variables: encodeVariables(variables) };
@@ -59,10 +65,7 @@ export function callAllOf(
   if (!Array.isArray(given)) throw new TypeError(`Expected an array with the input of each job, but got ${shown(given)}`);
   if ('timeout' in options) throw new TypeError('Expected no timeout for callAll. Give the task of the job a timeout');
   checkNumber('concurrency', concurrency, 1);
-  const call = callOfJob(called, undefined, tenantId, {
-    ...options,
-    onExhausted: options.onExhausted ?? called.defaults.onExhausted ?? 'fail',
-  });
+  const call = callOfJob(called, undefined, tenantId, options, 'fail');
   const inputs = Array.from(given, (input: object) => encodeVariables(input) || '{}');
   const digest = isSealed ? 0 : inputs.reduce((sum, input) => crc32(`${withSortedKeys(parseJson(input))}\n`, sum), 0);
   return {
@@ -103,12 +106,14 @@ function callOfJob(
   variables: object | undefined,
   tenantId: string,
   options: ChildOptions & EnqueueOptions,
+  defaultEnd: ChildOptions['onExhausted'] = 'incident',
 ): Call {
   const foreign = defaults.debounce === undefined ? ONLY_OF_ENQUEUE.find((name) => options[name] !== undefined) : 'debounce';
   if (foreign)
     throw new TypeError(`Expected a job that belongs to its caller alone, but '${type}' has the option ${foreign}. Use ctx.enqueue`);
   checkNames('options of call', options, optionNames);
-  const { attempts = defaults.attempts, delay = defaults.delay, onExhausted = defaults.onExhausted ?? 'incident', tags } = options;
+  const { attempts = defaults.attempts, delay = defaults.delay, tags } = options;
+  const onExhausted = options.onExhausted ?? defaults.onExhausted ?? defaultEnd;
   const [backoff, keep] = [
     { ...defaults.backoff, ...options.backoff },
     { ...defaults.keep, ...options.keep },

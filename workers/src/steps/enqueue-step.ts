@@ -14,7 +14,7 @@ export type Enqueue = (job: Target, variables: object, options: EnqueueOptions) 
 
 /** `tenantId` is that of the handler's job. */
 export function enqueueStep(
-  { codec, enqueue }: AttemptScope,
+  { codec, enqueue, stepRules }: AttemptScope,
   tenantId: string,
   job: Target,
   variables: object = {},
@@ -24,10 +24,12 @@ export function enqueueStep(
     if (!enqueue)
       throw new NonRetryable('Expected a worker with an address or a client for ctx.enqueue. In a test, use runHandler or a test broker');
     const definition = typeof job === 'string' ? undefined : job;
+    const defaults = definition?.defaults ?? {};
     // The step may run twice. A hash has a fixed length, and does not show the step's key.
     const once = { id: `step:${createHash('sha256').update(step.id).digest('base64url')}`, ifExists: 'keep', keepId: '24h' } as const;
-    const isNamed = (given.id ?? given.sequence ?? given.ifExists ?? given.debounce ?? definition?.defaults?.debounce) !== undefined;
-    const options = { ...given, ...(!isNamed && once), tenantId: given.tenantId ?? definition?.defaults?.tenantId ?? tenantId };
+    const isNamed = (given.id ?? given.sequence ?? given.ifExists ?? given.debounce ?? defaults.debounce) !== undefined;
+    const end = stepRules.onExhausted && { onExhausted: given.onExhausted ?? defaults.onExhausted ?? stepRules.onExhausted };
+    const options = { ...given, ...end, ...(!isNamed && once), tenantId: given.tenantId ?? defaults.tenantId ?? tenantId };
     const input = codec ? await codec.encode(variables) : passedOn(variables);
     codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.tags ?? []].flat(), input);
     try {

@@ -82,7 +82,9 @@ export class HandlerRun {
       waitFor: (name, options) => this.#use()?.open('wait', name, options, () => waitOf(name, options)) ?? never(),
       receive: (names, options) => this.#use()?.receive(names, options) ?? never(),
       call: (name, target, variables, options) =>
-        this.#use()?.open('call', name, options, () => callOf(target, this.#packed(variables), job.tenantId, options)) ?? never(),
+        this.#use()?.open('call', name, options, () =>
+          callOf(target, this.#packed(variables), job.tenantId, scope.stepRules.onExhausted, options),
+        ) ?? never(),
       callAll: (name, target, inputs, options) =>
         this.#use()?.open('call', name, options, () => callAllOf(target, this.#packed(inputs), job.tenantId, !!scope.codec, options)) ??
         never(),

@@ -1,4 +1,5 @@
 /** How the handler of one task is held to its journal. */
+import type { Edition } from '@millrace/client';
 import type { Logger } from '../telemetry/log.ts';
 
 export class StepRules {
@@ -7,10 +8,13 @@ export class StepRules {
   readonly isStrict: boolean;
   /** `replay each step`: before each step that follows a new entry. `dry`: nothing new begins, and all open entries count as the past. */
   readonly trial: 'replay each step' | 'dry' | undefined;
+  /** The default for the jobs that the handler calls or enqueues. */
+  readonly onExhausted: 'fail' | undefined;
 
-  constructor(isStrict: boolean, trial?: StepRules['trial']) {
+  constructor({ isStrict, trial, edition }: { isStrict: boolean; trial?: StepRules['trial']; edition?: Edition | undefined }) {
     this.isStrict = isStrict;
     this.trial = trial;
+    this.onExhausted = edition && 'fail';
   }
 
   warnOnce(log: Logger, fields: { readonly code: string }, message: string): void {

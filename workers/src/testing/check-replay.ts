@@ -103,7 +103,7 @@ function deliveryOf(
     isWatched: true,
     isDraining: false,
     isReplay: true,
-    stepRules: new StepRules(true, 'dry'),
+    stepRules: new StepRules({ isStrict: true, trial: 'dry' }),
     enqueue: undefined,
     latestRun: undefined,
     openJournal: () =>

@@ -118,7 +118,7 @@ async function replayed(run: Run, first: Job, journals: HandlerJournal, options:
   let failure: Outcome | undefined;
   const delivered = copyOfJob(first);
   const handle = compose(options.use ?? [], (attempt, context) => settle(run(attempt, context), context));
-  const stepRules = new StepRules(options.strict === true, options.strict ? 'replay each step' : undefined);
+  const stepRules = new StepRules({ isStrict: options.strict === true, trial: options.strict ? 'replay each step' : undefined });
   for (let given = first; ; given = copyOfJob(delivered, checkpoints)) {
     const ctx = testContext(first, options, timing, (saved): boolean => {
       if (scope.latestRun?.admitCheckpoint(saved) === false) return false;

@@ -142,7 +142,7 @@ test('the offset moves every port but 0; variables of clients are left alone', (
   expect([portOf(config, 'port'), portOf(config, 'internalPort'), portOf(config, 'managementPort')]).toEqual([26_520, 26_522, 0]);
 });
 
-test.each(['BROKER', 'CACHE', 'REST_ADDRESS', 'WORKER_TENANT_IDS', 'PUBLIC_SECRETS'])(
+test.each(['BROKER', 'CACHE', 'EDITION', 'REST_ADDRESS', 'WORKER_TENANT_IDS', 'PUBLIC_SECRETS'])(
   'MILLRACE_%s of another program is ignored',
   (name) => {
     expect(resolve({}, { [`MILLRACE_${name}`]: 'x' })).toEqual(resolve({}, {}));

@@ -15,6 +15,7 @@ import { sendCall, withFastWire } from '../api/send-call.ts';
 import { groupsOf } from '../calls/groups.ts';
 import { mayRetry } from '../calls/retry.ts';
 import type { Transport } from '../calls/transport.ts';
+import type { Edition } from '../edition.ts';
 import { explainMissingMethod } from '../errors/error-texts.ts';
 import { invalidArgument, MillraceError, withRetryable } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
@@ -87,7 +88,7 @@ export function enqueueCalls(transport: Transport): EnqueueCommands {
     enqueue(job, variables, options) {
       try {
         if (options !== undefined) checkNames('options of enqueue', options, OPTION_NAMES);
-        const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport.tenantId);
+        const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport);
         const { deadline, signal, headers, retry } = options ?? {};
         const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
         return checkInput(job, request.variables)?.then(() => send(request, ofCall)) ?? send(request, ofCall);
@@ -106,7 +107,7 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
   if (!Array.isArray(given)) throw invalidArgument(`Expected enqueueAll to get a list of items, but got ${typeof items}`);
   checkNames('options of enqueueAll', options ?? {}, CALL_OPTION_NAMES);
   const runs: (Run | MillraceError)[] = Array(items.length);
-  const valid = await validItems(items, runs, transport.tenantId);
+  const valid = await validItems(items, runs, transport);
   const hasOrder = valid.some(({ request }) => request.sequence !== undefined || request.debounceMs > 0n || overridesId(request));
   const groups = [...groupsOf(valid, CALL_LIMITS, lengthOf, hasOrder ? replaces : undefined)];
   // A call carries several groups only after one that has gone well.
@@ -125,14 +126,14 @@ async function enqueueAll(transport: Transport, items: readonly EnqueueItem[], o
 }
 
 /** Each item settles its place in `runs`; an invalid one does so now. A promise for each would cost as much as its JSON. */
-async function validItems(items: readonly EnqueueItem[], runs: (Run | MillraceError)[], tenantId: string): Promise<Listed[]> {
+async function validItems(items: readonly EnqueueItem[], runs: (Run | MillraceError)[], transport: Transport): Promise<Listed[]> {
   const listed: Listed[] = [];
   const checks: Promise<void>[] = [];
   items.forEach((item, index) => {
     const reject = (error: unknown): void => void (runs[index] ??= MillraceError.from(error));
     try {
       checkNames('fields of an item of enqueueAll', item, ITEM_NAMES);
-      const request = requestOf(item?.job, item?.variables, item, tenantId);
+      const request = requestOf(item?.job, item?.variables, item, transport);
       const check = checkInput(item.job, request.variables);
       if (check !== undefined) checks.push(check.then(undefined, reject));
       listed.push({ index, request, resolve: (run) => void (runs[index] = run), reject });
@@ -249,7 +250,12 @@ export function checkInput(job: string | JobDefinition<unknown, unknown, unknown
   return 'then' in checked ? checked.then(judge) : judge(checked);
 }
 
-export function requestOf(job: Job, variables: object | undefined, own: EnqueueOptions, tenantId: string): EnqueueJobRequest {
+export function requestOf(
+  job: Job,
+  variables: object | undefined,
+  own: EnqueueOptions,
+  { tenantId, edition }: Transport,
+): EnqueueJobRequest {
   const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
   const { id = '' } = own;
@@ -270,7 +276,7 @@ export function requestOf(job: Job, variables: object | undefined, own: EnqueueO
     keepIdMs: msOf(own.keepId ?? defaults.keepId),
     delayMs,
     debounceMs,
-    options: jobOptionsToWire(own, defaults),
+    options: jobOptionsToWire(own, defaults, edition),
     ifExists: ifExistsToWire(own, defaults),
     atMs,
     tags: own.tags === undefined ? undefined : { values: textsOf('tags', own.tags) },
@@ -295,9 +301,9 @@ function ifExistsToWire(own: EnqueueOptions, defaults: EnqueueOptions): IfExists
 }
 
 /** Undefined if all have their defaults. */
-export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions): JobOptions | undefined {
+export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions, edition: Edition | undefined): JobOptions | undefined {
   const [attempts, priority] = [own.attempts ?? defaults.attempts, own.priority ?? defaults.priority];
-  const end = endToWire(own, defaults);
+  const end = endToWire(own, defaults, edition);
   if (attempts === undefined && priority === undefined && (own.backoff ?? defaults.backoff ?? end) === undefined) return undefined;
   for (const [name, value = 0] of Object.entries({ attempts, priority }))
     if ((value | 0) !== value) throw invalidArgument(`Expected ${name} to be a whole number of 32 bits, but got ${value}`);
@@ -310,8 +316,8 @@ export function jobOptionsToWire(own: EnqueueOptions, defaults: EnqueueOptions):
   return { attempts, priority: priority ?? 0, backoffFromMs: msOf(from), backoffToMs: msOf(to), ...end };
 }
 
-function endToWire(own: EnqueueOptions, defaults: EnqueueOptions): Omit<JobOptions, 'priority'> | undefined {
-  const onExhausted = own.onExhausted ?? defaults.onExhausted;
+function endToWire(own: EnqueueOptions, defaults: EnqueueOptions, edition: Edition | undefined): Omit<JobOptions, 'priority'> | undefined {
+  const onExhausted = own.onExhausted ?? defaults.onExhausted ?? (edition && 'fail');
   if ((onExhausted ?? own.keep ?? defaults.keep) === undefined) return undefined;
   for (const keep of [own.keep ?? {}, defaults.keep ?? {}]) {
     if (typeof keep !== 'object')

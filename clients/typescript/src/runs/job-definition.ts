@@ -28,7 +28,10 @@ export interface JobDefaults {
   readonly keepId?: Duration | undefined;
   /** Needs a `debounce`. Further calls delay the job until at most so long after the first. Default: no limit. */
   readonly maxDebounce?: Duration | undefined;
-  /** After the last attempt, `fail` ends the run and frees its id; with `incident` it waits for a person. Default: `incident`. */
+  /**
+   * After the last attempt, `fail` ends the run and frees its id; with `incident` it waits for a person. Default: `fail` under the
+   * caller's `edition`, else `incident`.
+   */
   readonly onExhausted?: 'incident' | 'fail' | undefined;
   /** How long the history keeps the run after it has ended so. Default, and at most: the broker's `--keep`. */
   readonly keep?: { readonly completed?: Duration | undefined; readonly failed?: Duration | undefined } | undefined;

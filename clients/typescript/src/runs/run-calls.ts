@@ -97,12 +97,7 @@ async function send(
   const request: wire.SendToRunRequest = { ref: refToWire(ref, transport), name, data: encodeVariables(data), requestId };
   if (orEnqueue !== undefined) {
     if (typeof ref !== 'object' || 'key' in ref) throw invalidArgument("Expected { job, id } with 'orEnqueue', but got the key of a run");
-    request.orEnqueue = requestOf(
-      ref.job as EnqueueItem['job'],
-      orEnqueue as object,
-      { id: ref.id, tenantId: ref.tenantId },
-      transport.tenantId,
-    );
+    request.orEnqueue = requestOf(ref.job as EnqueueItem['job'], orEnqueue as object, { id: ref.id, tenantId: ref.tenantId }, transport);
     await checkInput(ref.job, request.orEnqueue.variables);
   }
   const { key, enqueued } = await sendCall(transport, CALLS.sendToRun, request, { options });

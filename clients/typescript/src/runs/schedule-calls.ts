@@ -6,6 +6,7 @@ import { CALLS } from '../api/gen/calls.ts';
 import { responseOf } from '../api/messages.ts';
 import { sendCall } from '../api/send-call.ts';
 import type { Transport } from '../calls/transport.ts';
+import type { Edition } from '../edition.ts';
 import { invalidArgument, MillraceError } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
@@ -43,7 +44,7 @@ export function scheduleCalls(transport: Transport, api: Api): Schedules {
   return {
     async set(given, options) {
       const name = nameOf(given, SETTINGS_FIELDS, typeof given?.job === 'object' ? given.job.defaults?.tenantId : undefined);
-      const settings = settingsToWire(given);
+      const settings = settingsToWire(given, transport.edition);
       if (given.job !== undefined) await checkInput(given.job, encodeVariablesLeniently({ ...given.variables, scheduledAt: new Date(0) }));
       const { onWarning = (warning: string) => warnOnce(name.id, warning), ...callOptions } = options ?? {};
       // The settings were encoded before the wait for the schema, during which a program may change them.
@@ -128,7 +129,7 @@ async function list(api: Api, request: NonNullable<Parameters<Schedules['list']>
   return { schedules, hasMore: pageToken !== '', startTimers: timers, gaps: [...gaps] };
 }
 
-function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
+function settingsToWire(given: ScheduleSettings, edition: Edition | undefined): wire.ScheduleSettings {
   const { job = '', process: processId = '', cron = '', timeZone = '', startAt, endAt, pauseOnFailure } = given;
   if (pauseOnFailure !== undefined && typeof pauseOnFailure !== 'boolean')
     throw invalidArgument(`Expected 'pauseOnFailure' to be true or false, but got ${typeof pauseOnFailure}`);
@@ -137,7 +138,7 @@ function settingsToWire(given: ScheduleSettings): wire.ScheduleSettings {
     if (typeof value !== 'string') throw invalidArgument(`Expected '${name}' of a schedule to be a text, but got ${typeof value}`);
   return {
     jobType,
-    jobOptions: jobOptionsToWire(given, defaults),
+    jobOptions: jobOptionsToWire(given, defaults, jobType === '' ? undefined : edition),
     processId,
     cron,
     timeZone,

@@ -3,7 +3,7 @@
  * Only a history is stored on disk.
  */
 
-import { type Client, createClient, stringifyJson, type VariableCodec } from '@millrace/client';
+import { type Client, createClient, type Edition, resolveEdition, stringifyJson, type VariableCodec } from '@millrace/client';
 import { copyOf } from '../../job/job-copy.ts';
 import { withoutEnvelopes } from '../../job/unopened.ts';
 import type { WorkerOptions } from '../../options.ts';
@@ -32,6 +32,8 @@ export interface TestBrokerOptions {
   readonly timeout?: TestDuration;
   /** The codec of its `client`, its `worker` and `toHaveVariables`. Records and histories keep their envelopes. */
   readonly codec?: VariableCodec;
+  /** The edition of its `client` and its `worker`. Default: `MILLRACE_EDITION`, else none. */
+  readonly edition?: Edition | undefined;
 }
 
 /** How to wait for the broker to be idle. */
@@ -118,9 +120,10 @@ export async function createTestBroker(options: TestBrokerOptions = {}): Promise
   const timeoutMs = durationMs(options.timeout ?? '10s');
   const time = new Date(options.now ?? Date.now());
   if (Number.isNaN(time.getTime())) throw new RangeError(`Expected a date such as '2026-01-01T00:00:00Z' as now, but got '${options.now}'`);
+  const edition = resolveEdition(options.edition);
   const module = await loadBroker();
   const engine = await module.startInProcessBroker({ partitions: options.partitions ?? 1, history: options.history === true });
-  const client = createClient({ address: engine.address, codec: options.codec });
+  const client = createClient({ address: engine.address, codec: options.codec, edition });
   const { timeMs } = await client.pinClock({ time });
   return new InProcessTestBroker({ module, engine, client, timeoutMs }, timeMs);
 }
@@ -162,7 +165,13 @@ class InProcessTestBroker implements TestBroker {
 
   // At run time a worker with listed types is a plain one.
   readonly worker = ((options: WorkerOptions = {}) =>
-    worker({ address: this.address, log: silentLogger, codec: options.client?.codec ?? this.client.codec, ...options })) as typeof worker;
+    worker({
+      address: this.address,
+      log: silentLogger,
+      codec: options.client?.codec ?? this.client.codec,
+      edition: this.client.edition,
+      ...options,
+    })) as typeof worker;
 
   readonly advance = async (duration: TestDuration, options: IdleOptions = {}): Promise<void> => {
     const targetMs = this.#clockMs + durationMs(duration);
