@@ -5,9 +5,12 @@
 
 import { checkNames, type NamesOf } from '@millrace/client';
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
-import { outcome } from '../job/outcome.ts';
+import type { Job } from '../job/job.ts';
+import { type Outcome, outcome } from '../job/outcome.ts';
+import { StepFailed } from '../steps/step-failed.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
 import { realTiming, type Timing } from '../time/timing.ts';
+import { CircuitTriage } from './circuit-triage.ts';
 import { builtIn, type Interceptor } from './interceptor.ts';
 
 /** When the breaker opens and closes. */
@@ -28,11 +31,6 @@ export interface CircuitBreakerOptions {
 /** `closed`: all demand; `open`: none; `half-open`: one job. */
 export type BreakerState = 'closed' | 'open' | 'half-open';
 
-interface Circuit extends DemandLimit {
-  readonly state: BreakerState;
-  record(failed: boolean): void;
-}
-
 const optionNames: NamesOf<CircuitBreakerOptions> = {
   failureRatio: true,
   window: true,
@@ -46,6 +44,9 @@ const optionNames: NamesOf<CircuitBreakerOptions> = {
  * Opens a circuit for a job type when too many of its jobs fail. While the circuit is open the
  * worker requests no such jobs, and gives back those that still arrive.
  *
+ * Bad jobs do not keep it open: only a job's first failure counts, and no permanent one such as `NonRetryable`.
+ * The trial is the waiting job that has failed least.
+ *
  * @example
  * worker({ use: [circuitBreaker({ failureRatio: 0.5, openFor: '1m' })] });
  */
@@ -53,91 +54,125 @@ export function circuitBreaker(options: CircuitBreakerOptions = {}): Interceptor
   checkNames('options of circuitBreaker', options, optionNames);
   const circuits = new Map<string, Circuit>();
   const circuitOf = (type: string, timing: Timing): Circuit => {
-    const circuit = circuits.get(type) ?? createCircuit(type, options, options.timing ?? timing);
+    const circuit = circuits.get(type) ?? new Circuit(type, options, options.timing ?? timing);
     circuits.set(type, circuit);
     return circuit;
   };
-  const intercept: Interceptor = async (job, ctx, next) => {
-    const circuit = circuitOf(job.type, realTiming);
-    if (circuit.state === 'open') return outcome.giveBack();
-    const result = await next(ctx);
-    if (result.kind !== 'giveBack') circuit.record(result.kind === 'fail');
-    return result;
-  };
+  const intercept: Interceptor = async (job, ctx, next) => circuitOf(job.type, realTiming).run(job, () => next(ctx));
   return builtIn(
     'circuit-breaker',
     Object.assign(intercept, {
-      demandLimit: ({ type, timing }: { readonly type: string; readonly timing: Timing }) => circuitOf(type, timing),
+      demandLimit: ({ type, timing }: { readonly type: string; readonly timing: Timing }) => circuitOf(type, timing).demandLimit(),
     }),
   );
 }
 
-function createCircuit(type: string, options: CircuitBreakerOptions, timing: Timing): Circuit {
-  const { failureRatio = 0.5, window = Math.max(20, options.volume ?? 0) } = options;
-  const volume = Math.min(options.volume ?? 10, window);
-  const openMs = durationMs(options.openFor ?? '30s');
-  const listeners: (() => void)[] = [];
-  let recent: boolean[] = [];
-  let state: BreakerState = 'closed';
-  let openedAtMs = 0;
-  let trying = false;
-  /** Jobs in hand that arrived while the circuit was half open. The first is the trial. */
-  let trials = 0;
+/** A permanent failure blames the job, and says nothing about the service. */
+function isEvidence(end: Outcome): boolean {
+  if (end.kind !== 'fail') return end.kind !== 'giveBack';
+  // The journal also makes an ordinary error of a step permanent.
+  return (end.retries ?? 1) > 0 || (StepFailed.is(end.cause) && end.cause.type !== 'NonRetryable');
+}
 
-  const change = (next: BreakerState) => {
-    if (state === next) return;
-    state = next;
-    options.onChange?.(next, type);
-    for (const listener of listeners) listener();
-  };
-  const open = () => {
-    openedAtMs = timing.now();
-    trying = false;
-    trials = 0;
-    recent = [];
-    change('open');
-  };
-  /** The trial has ended without an answer: its job did not arrive, or was given back. */
-  const endTrial = () => {
-    if (state !== 'half-open') return;
-    trying = false;
-    for (const listener of listeners) listener();
-  };
-  return {
-    get state() {
-      return state;
-    },
-    allowance(requested) {
-      if (state === 'open' && timing.now() >= openedAtMs + openMs) change('half-open');
-      if (state === 'closed') return Number.POSITIVE_INFINITY;
-      // Each source may ask for the trial, because the one that asks first may never have a job.
-      const isTaken = requested === undefined ? trying : requested + trials > 0;
-      return state === 'half-open' && !isTaken ? 1 : 0;
-    },
-    admit: () => (state === 'half-open' && ++trials > 1 ? Number.POSITIVE_INFINITY : 0),
-    revokesCredits: () => state === 'open',
-    resumesInMs: () => (state === 'open' ? Math.max(0, openedAtMs + openMs - timing.now()) : undefined),
-    reserve() {
-      if (state === 'half-open') trying = true;
-    },
-    refund: endTrial,
-    // A job that succeeded or failed has already changed the state.
-    settled(jobs) {
-      trials = Math.max(0, trials - jobs);
-      endTrial();
-    },
-    onChange: (listener) => void listeners.push(listener),
-    record(failed) {
-      if (state === 'half-open') {
-        if (failed) return open();
-        trying = false;
-        recent = [];
-        return change('closed');
-      }
-      recent.push(failed);
-      if (recent.length > window) recent.shift();
-      const failures = recent.filter(Boolean).length;
-      if (recent.length >= volume && failures / recent.length >= failureRatio) open();
-    },
-  };
+/** The circuit of one job type. */
+class Circuit {
+  readonly #type: string;
+  readonly #options: CircuitBreakerOptions;
+  readonly #timing: Timing;
+  readonly #openMs: number;
+  readonly #triage: CircuitTriage;
+  readonly #listeners: (() => void)[] = [];
+  #recent: boolean[] = [];
+  #state: BreakerState = 'closed';
+  #openedAtMs = 0;
+  #hasWorker = false;
+  #isRequested = false;
+  /** Jobs in hand that arrived while the circuit was half open. */
+  #candidates = 0;
+  #isTrying = false;
+
+  constructor(type: string, options: CircuitBreakerOptions, timing: Timing) {
+    this.#type = type;
+    this.#options = options;
+    this.#timing = timing;
+    this.#openMs = durationMs(options.openFor ?? '30s');
+    this.#triage = new CircuitTriage(this.#openMs);
+  }
+
+  async run(job: Job, work: () => Promise<Outcome>): Promise<Outcome> {
+    if (this.#state === 'open' || this.#isTrying) return outcome.giveBack();
+    // Without a worker nothing is retried, and the jobs of `runHandler` all have the same key.
+    const attempt = { id: this.#hasWorker ? `${job.cluster}/${job.key}` : undefined, key: job.key, attempt: job.attempt ?? 1 };
+    const isTrial = this.#state === 'half-open';
+    const nowMs = this.#timing.now();
+    const backoff = isTrial ? this.#triage.searchMs(attempt, nowMs) : this.#triage.yieldMs(attempt, nowMs);
+    if (backoff > 0) return { ...outcome.giveBack(), backoff };
+    if (isTrial) {
+      this.#isTrying = true;
+      this.#notify();
+    }
+    const end = await work();
+    const hasFailed = end.kind === 'fail';
+    if (!isEvidence(end)) return end;
+    if (isTrial && this.#state === 'half-open') {
+      this.#triage.recordTrial(attempt, hasFailed);
+      this.#change(hasFailed ? 'open' : 'closed');
+    } else if (this.#triage.record(attempt, hasFailed) && this.#state === 'closed') this.#count(hasFailed);
+    return end;
+  }
+
+  demandLimit(): DemandLimit {
+    this.#hasWorker = true;
+    return {
+      allowance: (requested) => this.#allowance(requested),
+      admit: () => (this.#state === 'half-open' && ++this.#candidates > 1 && !this.#triage.isSearching ? Number.POSITIVE_INFINITY : 0),
+      revokesCredits: () => this.#state === 'open' || this.#isTrying,
+      resumesInMs: () => (this.#state === 'open' ? Math.max(0, this.#openedAtMs + this.#openMs - this.#timing.now()) : undefined),
+      reserve: () => void (this.#isRequested = true),
+      refund: () => this.#release(0),
+      settled: (jobs) => this.#release(jobs),
+      onChange: (listener) => void this.#listeners.push(listener),
+    };
+  }
+
+  #allowance(requested: number | undefined): number {
+    if (this.#state === 'open' && this.#timing.now() >= this.#openedAtMs + this.#openMs) this.#change('half-open');
+    if (this.#state === 'open' || this.#isTrying) return 0;
+    if (this.#state === 'closed' || this.#triage.isSearching) return Number.POSITIVE_INFINITY;
+    // Each source may ask for the trial, because the one that asks first may never have a job.
+    const isTaken = requested === undefined ? this.#isRequested : requested + this.#candidates > 0;
+    return isTaken ? 0 : 1;
+  }
+
+  /** Asks again after a job that did not arrive or decided nothing. A trial that decided has already changed the state. */
+  #release(settledJobs: number): void {
+    if (this.#state !== 'half-open') return;
+    this.#candidates = Math.max(0, this.#candidates - settledJobs);
+    this.#isRequested = false;
+    if (settledJobs > 0 && this.#candidates === 0) this.#isTrying = false;
+    this.#notify();
+  }
+
+  #count(hasFailed: boolean): void {
+    const { failureRatio = 0.5, volume = 10, window = Math.max(20, volume) } = this.#options;
+    const recent = this.#recent;
+    recent.push(hasFailed);
+    if (recent.length > window) recent.shift();
+    if (recent.length >= Math.min(volume, window) && recent.filter(Boolean).length / recent.length >= failureRatio) this.#change('open');
+  }
+
+  #change(state: BreakerState): void {
+    this.#state = state;
+    if (state === 'open') this.#openedAtMs = this.#timing.now();
+    this.#recent = [];
+    this.#candidates = 0;
+    this.#isRequested = false;
+    this.#isTrying = false;
+    this.#options.onChange?.(state, this.#type);
+    this.#notify();
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
+  }
 }

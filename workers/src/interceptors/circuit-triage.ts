@@ -1,0 +1,123 @@
+/**
+ * Tells bad jobs from a broken service: which failures a circuit counts, and which job is its trial. The rule is in
+ * docs/reference/circuit-breaker.md, and all SDKs test it with proto/circuit-breaker-cases.json.
+ */
+
+/** Failed jobs that are remembered, for brokers that count no attempts. One more, and all are forgotten. */
+const REMEMBERED_JOBS_MAX = 10_000;
+/** Jobs without a failure that a search postpones. The next one is the trial. */
+const SKIPPED_JOBS_MAX = 500;
+/** One trial in so many is the newest job, because bad ones may fill the head of the queue. */
+const DEEP_TRIAL_INTERVAL = 3;
+const PASS_MS_MIN = 1_000;
+/** Failures in a row after which retries yield to other jobs. */
+const STREAK_MIN = 3;
+
+export interface JobAttempt {
+  /** Undefined for a job that cannot come again. */
+  readonly id: string | undefined;
+  readonly key: string;
+  readonly attempt: number;
+}
+
+/** Its first pass postpones the waiting jobs to compare them. The second takes the best when it comes back. */
+interface Search {
+  readonly beganAtMs: number;
+  /** The fewest failures of a job in the first pass. */
+  fewest: number;
+  /** How many such jobs it has found, and their highest serial number. */
+  found: number;
+  newest: number;
+}
+
+/** A key without its partition. It rises with each new job of that partition. */
+const serialOf = ({ key }: JobAttempt): number => Number(key) % 2 ** 51;
+
+export class CircuitTriage {
+  readonly #openMs: number;
+  readonly #failures = new Map<string | undefined, number>();
+  #failedTrials = 0;
+  #wasTrialRetry = false;
+  #search: Search | undefined;
+  /** The jobs that a successful trial has overtaken may be bad. They are excused during so many first attempts. */
+  #excuses = 0;
+  #excusedBelow = 0;
+  #streak = 0;
+  /** Undefined after a counted failure, until the next retry begins to yield. */
+  #yieldsUntilMs: number | undefined = 0;
+
+  constructor(openMs: number) {
+    this.#openMs = openMs;
+  }
+
+  get isSearching(): boolean {
+    return this.#search !== undefined;
+  }
+
+  /**
+   * How long a closed circuit postpones this job, in milliseconds. Retries without a backoff would otherwise fill all slots, and
+   * keep out the jobs that can show an outage.
+   */
+  yieldMs(job: JobAttempt, nowMs: number): number {
+    if (this.#streak < STREAK_MIN || this.#failuresOf(job) === 0) return 0;
+    this.#yieldsUntilMs ??= nowMs + Math.min(this.#openMs, PASS_MS_MIN);
+    return Math.max(0, Math.ceil(this.#yieldsUntilMs - nowMs));
+  }
+
+  /** How long a half-open circuit postpones this job, in milliseconds. 0: it is the trial. */
+  searchMs(job: JobAttempt, nowMs: number): number {
+    const failures = this.#failuresOf(job);
+    const isDeep = (this.#failedTrials + 1) % DEEP_TRIAL_INTERVAL === 0;
+    if (failures === 0 && (!isDeep || this.#wasTrialRetry)) return 0;
+    // Short passes that found only retries may have been too short to get past them.
+    const shortMs = Math.min(this.#openMs, Math.max(PASS_MS_MIN, Math.floor(this.#openMs / 10)));
+    const passMs = isDeep && this.#wasTrialRetry ? this.#openMs : shortMs;
+    const search = (this.#search ??= { beganAtMs: nowMs, fewest: failures, found: 0, newest: 0 });
+    const elapsedMs = nowMs - search.beganAtMs;
+    if (elapsedMs < passMs) {
+      if (failures < search.fewest) Object.assign(search, { fewest: failures, found: 0, newest: 0 });
+      if (failures === search.fewest) {
+        search.found += 1;
+        search.newest = Math.max(search.newest, serialOf(job));
+      }
+      return failures === 0 && search.found > SKIPPED_JOBS_MAX ? 0 : passMs;
+    }
+    const isBest = failures < search.fewest || (failures === search.fewest && (!isDeep || serialOf(job) >= search.newest));
+    // After the second pass, another worker must have taken the best.
+    return isBest || elapsedMs >= 2 * passMs ? 0 : passMs;
+  }
+
+  /** Notes the end of a job that is no trial. Returns whether it belongs into the window. */
+  record(job: JobAttempt, hasFailed: boolean): boolean {
+    const isFirst = this.#remember(job, hasFailed) === 0;
+    const isExcused = this.#excuses > 0 && serialOf(job) < this.#excusedBelow;
+    if (isFirst && this.#excuses > 0) this.#excuses -= 1;
+    const counts = !hasFailed || (isFirst && !isExcused);
+    if (counts) this.#yieldsUntilMs = hasFailed ? undefined : 0;
+    return counts;
+  }
+
+  recordTrial(job: JobAttempt, hasFailed: boolean): void {
+    this.#wasTrialRetry = this.#remember(job, hasFailed) > 0;
+    this.#failedTrials = hasFailed ? this.#failedTrials + 1 : 0;
+    this.#excuses = !hasFailed && this.#search?.fewest === 0 ? SKIPPED_JOBS_MAX : 0;
+    this.#excusedBelow = serialOf(job);
+    this.#search = undefined;
+  }
+
+  #failuresOf({ id, attempt }: JobAttempt): number {
+    return Math.max(attempt - 1, this.#failures.get(id) ?? 0);
+  }
+
+  /** Returns the failures of the job before this attempt. */
+  #remember(job: JobAttempt, hasFailed: boolean): number {
+    const failures = this.#failuresOf(job);
+    this.#streak = hasFailed ? Math.min(this.#streak + 1, STREAK_MIN) : 0;
+    this.#failures.delete(job.id);
+    if (hasFailed && job.id !== undefined) {
+      if (this.#failures.size >= REMEMBERED_JOBS_MAX) this.#failures.clear();
+      this.#failures.set(job.id, failures + 1);
+    }
+    return failures;
+  }
+}
