@@ -84,6 +84,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#startedMs = context.clock.monotonicMs();
     this.#idle = new StreamKeepalive(context.timers, () => this.send(jobStreamMessage({})));
     this.#cancellations = new JobStreamCancellations(context.canceledJobs, (jobKeys) => {
+      this.#pool?.revoked(jobKeys);
       if (this.#unsentBytes > NOTICE_UNSENT_BYTES_MAX) return;
       this.send(jobStreamMessage({ revoked: { jobKeys, reason: JobsRevoked_Reason.REASON_CANCELED } }));
     });
@@ -125,6 +126,7 @@ export class JobStreamSession implements SubscriptionStream {
 
   revoked(source: JobSource, jobs: readonly LeasedJob[]): void {
     const jobKeys = jobs.map((job) => source.keyOf(job));
+    this.#pool?.revoked(jobKeys);
     this.send(jobStreamMessage({ revoked: { jobKeys, reason: JobsRevoked_Reason.REASON_NOT_ACKNOWLEDGED } }));
   }
 
@@ -170,7 +172,12 @@ export class JobStreamSession implements SubscriptionStream {
 
   #openPool(): CreditPool {
     const { jobSources, timers, clock } = this.context;
-    this.#pool ??= new CreditPool({ sources: jobSources, timers, nowMs: () => clock.monotonicMs() });
+    this.#pool ??= new CreditPool({
+      sources: jobSources,
+      timers,
+      nowMs: () => clock.monotonicMs(),
+      keyOf: (source, job) => source.keyOf(job),
+    });
     return this.#pool;
   }
 
@@ -244,6 +251,7 @@ export class JobStreamSession implements SubscriptionStream {
   #settle({ batch, outcomes, refill }: OutcomeBatch): void {
     const pool = this.#pool;
     const ends = pool === undefined ? 0 : outcomes.reduce((sum, outcome) => sum + (freesCredit(outcome) ? 1 : 0), 0);
+    for (const outcome of outcomes) if (endsLease(outcome)) pool?.ended(outcome.jobKey);
     pool?.outcomesBegun(ends);
     settleOutcomes({ batch, outcomes }, this.context, { caller: this.#caller }, (results) => {
       this.#batches--;
@@ -319,6 +327,10 @@ export class JobStreamSession implements SubscriptionStream {
 /** A worker that gives a job back has no room, and one that extends a lease or writes a journal is not done. */
 function freesCredit({ giveBack, extendLease, writeJournal }: Outcome): boolean {
   return giveBack === undefined && extendLease === undefined && writeJournal === undefined;
+}
+
+function endsLease({ extendLease, writeJournal }: Outcome): boolean {
+  return extendLease === undefined && writeJournal?.park !== false;
 }
 
 /** One credit for each job that has ended, which is the least that it has used. A worker keeps the job of a refused outcome. */

@@ -8,6 +8,7 @@ import { PARTITIONS_PER_CLUSTER, partitionNumber } from '../../../core/protocol/
 import { isProblem } from '../../../core/protocol/problem.ts';
 import { FailedRuns } from '../../partition/replica/jobs/failed-runs.ts';
 import { JobWaits } from '../../partition/replica/jobs/job-waits.ts';
+import { LeaseHolders } from '../../partition/replica/jobs/lease-holders.ts';
 import type { OpenedPartition, OpenPartition, OpenPartitionOptions, OpenPartitionProblem } from '../../partition/replica/open-options.ts';
 import type { Partition } from '../../partition/replica/partition.ts';
 import { hasReplica } from '../../partition/replica/raft/raft-file.ts';
@@ -75,6 +76,7 @@ export class LocalReplicas {
   readonly folder: ReplicaFolder | undefined;
   readonly featureLevel: FeatureLevel;
   readonly jobWaits = new JobWaits();
+  readonly #leaseHolders = new LeaseHolders();
   readonly failedRuns = new FailedRuns();
   /** The exporters set it before the replicas are opened. */
   exportProgress: ExportProgress = NO_EXPORTERS;
@@ -177,6 +179,7 @@ export class LocalReplicas {
       fleetLink: this.fleetLink,
       isLedHere: (partitionId) => this.leading(partitionId) !== undefined,
       jobWaits: this.jobWaits,
+      leaseHolders: this.#leaseHolders,
       runFailed: (type, tenantId) => this.failedRuns.add(type, tenantId),
       metrics,
     });

@@ -1,8 +1,10 @@
 /** Registers the demands of this member at the leader of a partition that is another member. */
 import { isProblem } from '../../../core/protocol/problem.ts';
+import type { Timers } from '../../platform/timers.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { ProxyDemand } from './job-demands.ts';
 import { type DemandChange, encodeJobsMessage, type JobSelection } from './jobs-codec.ts';
+import { SlotReports } from './slot-reports.ts';
 
 /** Longest wait for the leader to take over changes, in milliseconds. */
 const CHANGE_TIMEOUT_MS = 2_000;
@@ -18,6 +20,8 @@ export interface DemandSessionParts {
   heldJobs(): readonly number[];
   /** Whether the leader's build can read rules for attempts. It applies them as soon as its feature level allows. */
   readonly readsAttemptRules: boolean;
+  readonly readsSlotReports: boolean;
+  readonly timers: Timers;
   /** Called once when the leader does not know the session, or cannot be reached. */
   failed(): void;
 }
@@ -33,6 +37,7 @@ export class DemandSession {
   readonly #changed = new Set<ProxyDemand>();
   /** Demands that the leader knows. */
   readonly #known = new Set<ProxyDemand>();
+  #reports: SlotReports | undefined;
   #isRegistered = false;
   #isOpen = true;
   /** The message that is on its way, or will be in a moment. */
@@ -42,6 +47,7 @@ export class DemandSession {
     this.leader = parts.leader;
     this.number = parts.number;
     this.#parts = parts;
+    if (parts.readsSlotReports) this.#reports = new SlotReports(parts.timers, () => this.#report());
     for (const demand of demands) this.#changed.add(demand);
     this.#send();
   }
@@ -70,6 +76,12 @@ export class DemandSession {
   /** Ends the session on this side. The leader ends it when it learns of the next one. */
   close(): void {
     this.#isOpen = false;
+    this.#reports?.close();
+    this.#reports = undefined;
+  }
+
+  #report(): void {
+    for (const demand of this.#reports?.outdated() ?? []) this.change(demand);
   }
 
   #send(): void {
@@ -88,6 +100,7 @@ export class DemandSession {
 
   async #sendChanges(): Promise<boolean> {
     const { partitionId, number, leader, peers } = this.#parts;
+    this.#report();
     const demands = [...this.#changed].slice(0, CHANGES_MAX);
     const changes = demands.flatMap((demand) => this.#changeOf(demand));
     for (const demand of demands) this.#changed.delete(demand);
@@ -100,9 +113,10 @@ export class DemandSession {
   #changeOf(demand: ProxyDemand): DemandChange[] {
     const { id, isClosed, granted, received, subscription } = demand;
     const isKnown = this.#known.has(demand);
+    const report = this.#reports?.reportOf(demand);
     if (isClosed) return this.#known.delete(demand) ? [{ id, isClosed, granted, received, selection: undefined }] : [];
     this.#known.add(demand);
-    return [{ id, isClosed, granted, received, selection: isKnown ? undefined : this.#selectionOf(subscription) }];
+    return [{ id, isClosed, granted, received, selection: isKnown ? undefined : this.#selectionOf(subscription), report }];
   }
 
   #selectionOf(subscription: JobSelection): JobSelection {

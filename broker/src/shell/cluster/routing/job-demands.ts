@@ -17,7 +17,7 @@ import type { Cancel } from '../../platform/timers.ts';
 import type { ProxyParts } from './command-sender.ts';
 import { DemandSession } from './demand-session.ts';
 import type { HeldJobs } from './held-jobs.ts';
-import { type DeliveryMessage, encodeReceipt } from './jobs-codec.ts';
+import { type DeliveryMessage, encodeReceipt, SLOT_REPORTS_LEVEL } from './jobs-codec.ts';
 
 /** Pause before the demands are registered again after a failure, in milliseconds. */
 const REGISTER_PAUSE_MS = 100;
@@ -141,8 +141,10 @@ export class JobDemands {
     const { peers } = this.#parts;
     const failed = (): void => this.#after(REGISTER_PAUSE_MS, () => this.#register());
     // Not by the level in force: this member learns of that late, and jobs would come without their journals meanwhile.
-    const readsAttemptRules = (this.#parts.levelMaxOf?.(leader) ?? 0) >= ATTEMPTS_LEVEL;
-    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, heldJobs, readsAttemptRules, failed };
+    const levelMax = this.#parts.levelMaxOf?.(leader) ?? 0;
+    const reads = { readsAttemptRules: levelMax >= ATTEMPTS_LEVEL, readsSlotReports: levelMax >= SLOT_REPORTS_LEVEL };
+    const { timers } = this.#parts.platform;
+    const parts = { partitionId: this.#partitionId, number: ++this.#lastSession, leader, peers, timers, heldJobs, ...reads, failed };
     this.#session = new DemandSession(parts, this.#demands.values());
     this.#after(CHECK_MS, () => this.#check());
   }

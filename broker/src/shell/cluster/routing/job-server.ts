@@ -1,5 +1,6 @@
 /** Gives the jobs of a partition that this broker leads to the workers of other members. */
 import { isProblem, type Problem } from '../../../core/protocol/problem.ts';
+import { WorkerSlots } from '../../partition/replica/jobs/worker-slots.ts';
 import {
   type ActivatedJob,
   type CanceledJob,
@@ -24,10 +25,18 @@ import {
  */
 const UNACKNOWLEDGED_BYTES_MAX = 8 * 1024 * 1024;
 
+/** A worker of another member that reports its slots. */
+interface ServedWorker {
+  readonly id: number;
+  readonly slots: WorkerSlots;
+  demands: number;
+}
+
 /** A demand of another member. */
 interface ServedDemand {
   readonly id: number;
   readonly demand: JobDemand;
+  readonly worker: ServedWorker | undefined;
   granted: number;
   received: number;
   /** Jobs that were sent, and that the member has not acknowledged. */
@@ -39,6 +48,7 @@ interface Session {
   readonly member: string;
   readonly number: number;
   readonly demands: Map<number, ServedDemand>;
+  readonly workers: Map<number, ServedWorker>;
   readonly readsCanceled: boolean;
   unacknowledgedBytes: number;
 }
@@ -60,7 +70,7 @@ export class JobServer {
   change(member: string, { session: number, heldJobs, changes, readsCanceled }: DemandMessage): Problem | undefined {
     if (heldJobs !== undefined && number > (this.#sessions.get(member)?.number ?? 0)) {
       this.end(member);
-      this.#sessions.set(member, { member, number, demands: new Map(), readsCanceled, unacknowledgedBytes: 0 });
+      this.#sessions.set(member, { member, number, demands: new Map(), workers: new Map(), readsCanceled, unacknowledgedBytes: 0 });
       this.#claimed(heldJobs);
     }
     const session = this.#sessions.get(member);
@@ -99,13 +109,16 @@ export class JobServer {
     for (const member of [...this.#sessions.keys()]) this.end(member);
   }
 
-  #change(session: Session, { id, isClosed, selection, ...counts }: DemandChange): void {
+  #change(session: Session, { id, isClosed, selection, report, ...counts }: DemandChange): void {
     let served = session.demands.get(id);
     if (served === undefined && selection !== undefined) {
-      served = { id, demand: this.#open(session, id, selection), granted: 0, received: 0, unacknowledged: 0 };
+      const worker = report && joinWorker(session, report.workerId);
+      const demand = this.#open(session, id, { ...selection, slots: worker?.slots });
+      served = { id, demand, worker, granted: 0, received: 0, unacknowledged: 0 };
       session.demands.set(id, served);
     }
     if (served === undefined) return;
+    if (report !== undefined) served.worker?.slots.set(report.held, report.free);
     if (isClosed) this.#close(session, served);
     else this.#count(session, served, counts);
   }
@@ -145,6 +158,7 @@ export class JobServer {
     const message = encodeJobsMessage({ kind: 'delivery', partitionId, session: number, id: served.id, jobs, truncated });
     this.#claimed(jobs.map(({ key }) => key));
     served.unacknowledged += jobs.length;
+    served.worker?.slots.expect(jobs.length);
     session.unacknowledgedBytes += message.length;
     return this.#peers.request(member, 'jobs', message, { timeoutMs: RECEIPT_TIMEOUT_MS }).then((result) => {
       served.unacknowledged -= jobs.length;
@@ -166,8 +180,15 @@ export class JobServer {
     return receipt.isAccepted;
   }
 
-  #close(session: Session, { id, demand }: ServedDemand): void {
-    session.demands.delete(id);
+  #close(session: Session, { id, demand, worker }: ServedDemand): void {
+    if (session.demands.delete(id) && worker !== undefined && --worker.demands === 0) session.workers.delete(worker.id);
     void demand.close();
   }
+}
+
+function joinWorker({ workers }: Session, id: number): ServedWorker {
+  const worker = workers.get(id) ?? { id, slots: new WorkerSlots(), demands: 0 };
+  workers.set(id, worker);
+  worker.demands++;
+  return worker;
 }

@@ -16,12 +16,23 @@ export interface JobCounts {
   readonly received: number;
 }
 
+/** A leader whose build knows this feature level can read a {@link SlotReport}. */
+export const SLOT_REPORTS_LEVEL = 5;
+
+/** How full the worker of a demand is. Its id holds within one session. */
+export interface SlotReport {
+  readonly workerId: number;
+  readonly held: number;
+  readonly free: number;
+}
+
 /** New credits of a demand, a new demand, or the end of one. */
 export interface DemandChange extends JobCounts {
   readonly id: number;
   readonly isClosed: boolean;
   /** Only when the leader does not know the demand yet. */
   readonly selection: JobSelection | undefined;
+  readonly report?: SlotReport | undefined;
 }
 
 /** From a member to the leader: its changed demands. */
@@ -95,6 +106,7 @@ const WITH_LEASE = 4;
 const TOKEN_OPTIONAL = 8;
 /** From feature level 3 on: the limit of lost leases follows the selection. */
 const HAS_ATTEMPT_RULES = 16;
+const HAS_REPORT = 32;
 
 const scratch = new ByteWriter();
 const { codec: batchCodec } = valueTypes.JOB_BATCH;
@@ -162,7 +174,7 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
 function writeDemand({ heldJobs, changes, readsCanceled }: DemandMessage): void {
   scratch.byte(heldJobs === undefined ? 0 : HAS_HELD_JOBS);
   if (heldJobs !== undefined) writeList(heldJobs, (key) => scratch.varint(key));
-  writeList(changes, ({ id, granted, received, isClosed, selection }) => {
+  writeList(changes, ({ id, granted, received, isClosed, selection, report }) => {
     scratch.varint(id);
     scratch.varint(granted);
     scratch.varint(received);
@@ -171,10 +183,12 @@ function writeDemand({ heldJobs, changes, readsCanceled }: DemandMessage): void 
         (selection === undefined ? 0 : HAS_SELECTION) |
         (selection?.withLease === true ? WITH_LEASE : 0) |
         (selection?.isTokenOptional === true ? TOKEN_OPTIONAL : 0) |
-        (selection?.lostLeasesMax === undefined ? 0 : HAS_ATTEMPT_RULES),
+        (selection?.lostLeasesMax === undefined ? 0 : HAS_ATTEMPT_RULES) |
+        (report === undefined ? 0 : HAS_REPORT),
     );
     if (selection !== undefined) writeSelection(selection);
     if (selection?.lostLeasesMax !== undefined) scratch.varint(selection.lostLeasesMax);
+    if (report !== undefined) for (const number of [report.workerId, report.held, report.free]) scratch.varint(number);
   });
   if (readsCanceled) scratch.byte(READS_CANCELED);
 }
@@ -192,7 +206,8 @@ function readDemand(input: ByteReader): Pick<DemandMessage, 'heldJobs' | 'change
             ...((bits & TOKEN_OPTIONAL) !== 0 && { isTokenOptional: true }),
             ...((bits & HAS_ATTEMPT_RULES) !== 0 && { lostLeasesMax: input.varint() }),
           };
-    return { id, granted, received, isClosed: (bits & IS_CLOSED) !== 0, selection };
+    const report = (bits & HAS_REPORT) === 0 ? undefined : { workerId: input.varint(), held: input.varint(), free: input.varint() };
+    return { id, granted, received, isClosed: (bits & IS_CLOSED) !== 0, selection, report };
   });
   return { heldJobs, changes, readsCanceled: !input.done && (input.byte() & READS_CANCELED) !== 0 };
 }

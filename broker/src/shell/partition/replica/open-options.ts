@@ -16,6 +16,7 @@ import type { Snapshot } from '../store/snapshot.ts';
 import type { DiskClaims } from './budgets/disk-claims.ts';
 import type { MemoryBudget } from './budgets/memory-budget.ts';
 import type { JobWaits } from './jobs/job-waits.ts';
+import type { LeaseHolders } from './jobs/lease-holders.ts';
 import type { LogHolds } from './log-holds.ts';
 import type { Partition } from './partition.ts';
 import type { LastLeader, OtherReplica } from './raft/leader-hand-over.ts';
@@ -156,6 +157,8 @@ export interface OpenPartitionOptions {
   partitionsChanged?(): void;
   /** Counts how long the jobs that the leader gives out have waited. */
   readonly jobWaits?: JobWaits;
+  /** Counts what each worker holds, over all replicas of the broker. */
+  readonly leaseHolders?: LeaseHolders;
   /** The leader calls it for each run that has ended as failed. */
   readonly runFailed?: (type: string, tenantId: string) => void;
   /** How a leader reaches the other clusters of its fleet. Default: it does not. */

@@ -8,6 +8,7 @@ import type { Problem } from '../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord, RecordOf } from '../../../core/protocol/record.ts';
 import type { LimitUse } from '../../../core/protocol/values/job-limit.ts';
 import type { Activity } from './activity.ts';
+import type { WorkerSlots } from './jobs/worker-slots.ts';
 import type { PinStatus } from './pin.ts';
 
 /** One partition of this broker. */
@@ -128,6 +129,8 @@ export interface JobSubscription {
   /** Asks for fenced attempts, and an incident after so many lost leases in a row; 0: never. Ignored below feature level 3. */
   readonly lostLeasesMax?: number | undefined;
   readonly tenantIds: readonly string[];
+  /** How full the worker is. Without it, the leases under the worker's name are compared with the open credits. */
+  readonly slots?: WorkerSlots | undefined;
   /**
    * Receives activated jobs, the oldest first, never more than requested. True: the worker has
    * them. When it returns false or throws, all of them return to the queue with the same retries.

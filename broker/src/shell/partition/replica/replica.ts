@@ -97,6 +97,8 @@ export class Replica implements Partition, CommittedLog {
       submit: (command) => this.submit(command, { exempt: true }),
       delivered: (type, jobs) => options.jobWaits?.add(type, jobs, this.#keyTimes),
       timers,
+      holders: options.leaseHolders,
+      partitionId: options.id,
     });
     this.consensus = this.#createConsensus();
     this.#receiver = new SnapshotReceiver({ options, replica: parts, consensus: this.consensus });

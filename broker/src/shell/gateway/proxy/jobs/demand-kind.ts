@@ -1,5 +1,6 @@
 /** All polls and streams of a proxy that ask for the same jobs. They act as one worker of a credit pool whose targets are the clusters. */
 
+import { type Candidate, divideJobs } from '../../../partition/replica/jobs/divide-jobs.ts';
 import type { JobDemand } from '../../../partition/replica/partition.ts';
 import { CreditPool, type PoolTuning } from '../../service/jobs/credit-pool/credit-pool.ts';
 import type { Lane } from '../../service/jobs/credit-pool/lane.ts';
@@ -26,6 +27,13 @@ interface Waiter {
   readonly subscription: SourceSubscription<RelayedJob>;
   credits: number;
   deliveries: number;
+}
+
+/** What a worker without a pool holds is not known here, so it counts as idle. */
+function candidateOf(waiter: Waiter, turn: number): Candidate<Waiter> {
+  const { held, free } = waiter.subscription.slots ?? { held: 0, free: waiter.credits };
+  const slots = Math.max(1, held + free);
+  return { waiter, load: held / slots, slots, room: waiter.credits, turn, rank: 0 };
 }
 
 export class DemandKind {
@@ -113,12 +121,12 @@ export class DemandKind {
 
   #deliver(target: ClusterTarget, arrived: readonly RelayedJob[]): boolean {
     const left = arrived.filter(({ isLost }) => !isLost);
-    // A waiter that has credits left is added again, and so comes again after the others.
-    for (const waiter of this.#waiters) {
-      const jobs = left.splice(0, waiter.credits);
-      if (jobs.length > 0) this.#waiters.delete(waiter);
+    for (const [waiter, count] of divideJobs(left.length, [...this.#waiters].map(candidateOf))) {
+      const jobs = left.splice(0, Math.min(count, waiter.credits));
+      if (jobs.length === 0) continue;
+      // A waiter that has credits left is added again, and so comes again after the others.
+      this.#waiters.delete(waiter);
       this.#setCredits(waiter, waiter.credits - jobs.length);
-      if (jobs.length === 0) break;
       if (waiter.subscription.deliver(jobs, false)) waiter.deliveries++;
       else {
         // It has no room, and must ask again.

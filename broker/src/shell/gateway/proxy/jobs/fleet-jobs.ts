@@ -19,6 +19,7 @@ export interface FleetJobsParts extends DemandParts {
 
 export class FleetJobs implements JobSources, JobSource<RelayedJob> {
   readonly all: readonly JobSource[] = [this];
+  readonly needsWideOffers = true;
   readonly #parts: FleetJobsParts;
   readonly #stopListening: Cancel;
   #clusters = new Map<ProxiedCluster, ClusterJobs>();
@@ -39,7 +40,7 @@ export class FleetJobs implements JobSources, JobSource<RelayedJob> {
   }
 
   openDemand(subscription: SourceSubscription<RelayedJob>): JobDemand {
-    const { deliver: _deliver, refused: _refused, isImmediate: _isImmediate, ...selection } = subscription;
+    const { deliver: _deliver, refused: _refused, isImmediate: _isImmediate, slots: _slots, ...selection } = subscription;
     const name = JSON.stringify(selection);
     const known = this.#kinds.get(selection.type)?.get(name);
     if (known !== undefined) return known.open(subscription);

@@ -83,6 +83,8 @@ export interface JobOrder {
 /** The sources of a gateway. More can be added at any time. */
 export interface JobSources<Source = JobSource> {
   readonly all: readonly Source[];
+  /** The partitions behind the sources do not learn of a worker's slots, so they divide a burst by the standing offers alone. */
+  readonly needsWideOffers?: boolean;
   /** Says which source has the next job of a selection. Undefined: all sources are treated alike. */
   orderOf?(selection: JobSelection): JobOrder | undefined;
   /** Returns a function that removes the listener. */

@@ -1,6 +1,6 @@
 /**
  * Activates jobs for the workers that wait for them. Each job type has one queue, oldest job first.
- * A worker that finds no job costs nothing until there is one.
+ * The least loaded worker gets the next job. A worker that finds no job costs nothing until there is one.
  */
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { valueTypes } from '../../../../core/protocol/value-types.ts';
@@ -9,9 +9,11 @@ import type { Timers } from '../../../platform/timers.ts';
 import { TransientMap } from '../../../platform/transient-map.ts';
 import { type ActivatedJob, type Answer, type JobDemand, type JobSubscription, RECEIPT_TIMEOUT_MS } from '../partition.ts';
 import { CancelNotices } from './cancel-notices.ts';
+import { LeaseHolders } from './lease-holders.ts';
+import { type Waiter, WaiterGroup } from './waiter-group.ts';
 
-/** Limit of jobs that one command activates. */
-const JOBS_PER_COMMAND_MAX = 500;
+/** How long jobs are kept for a pool whose standing offer is used up, in milliseconds. See {@link Waiter.isStanding}. */
+export const NEXT_REQUEST_MS = 250;
 /** Pause before the next try after a refused activation, in milliseconds. */
 const RETRY_PAUSE_MS = 200;
 /** How long a poll that does not wait for jobs waits for the permits of a limit that it has asked for, in milliseconds. */
@@ -32,21 +34,10 @@ export interface JobDispatchParts {
   /** Called with the jobs that a worker has accepted. */
   delivered?(type: string, jobs: readonly ActivatedJob[]): void;
   readonly timers: Timers;
-}
-
-/** An open subscription. */
-interface Waiter {
-  readonly subscription: JobSubscription;
-  readonly tenantIds: readonly string[];
-  /** Credits without an activation command. */
-  credits: number;
-  /** Jobs that unanswered activation commands ask for. */
-  requested: number;
-  isClosed: boolean;
-  /** Callers of `firstDelivery`. */
-  probes: ((found: boolean) => void)[];
-  /** Callers of `close` that wait for the last answer. */
-  idle: (() => void)[];
+  /** Those of the broker. Default: no leases are known. */
+  readonly holders?: LeaseHolders | undefined;
+  /** Default: 1. */
+  readonly partitionId?: number;
 }
 
 /** The jobs of one activation. See {@link JobSubscription.deliver}. */
@@ -59,34 +50,51 @@ interface JobBatch {
 export class JobDispatch {
   readonly canceled = new CancelNotices();
   readonly #parts: JobDispatchParts;
-  /** Waiters by job type. The one that was served last is the last, so all of them take turns. */
-  readonly #waiters = new Map<string, Set<Waiter>>();
+  readonly #holders: LeaseHolders;
+  /** By job type and name. The one that was served last is the last, so the workers of different tenants take turns. */
+  readonly #groups = new Map<string, Map<string, WaiterGroup>>();
   /** By job type, the number of jobs that unanswered activation commands will take. */
   readonly #reserved = new TransientMap<string, number>();
   /** Activations that are not answered yet, by their commands. */
   readonly #underWay = new TransientMap<AnyCommand, Promise<void>>();
   /** By job type, the tenant that a worker of several tenants got a job of last. The next one has the first turn. */
   readonly #lastTenants = new Map<string, string>();
-  /** Whether a worker has named another tenant than the default one. Until then, all waiters of a type want the same jobs. */
-  #hasTenants = false;
   #isServingAhead = false;
 
   constructor(parts: JobDispatchParts) {
     this.#parts = parts;
+    this.#holders = parts.holders ?? new LeaseHolders();
   }
 
   open(subscription: JobSubscription): JobDemand {
     const tenantIds = subscription.tenantIds.length === 0 ? ['<default>'] : subscription.tenantIds;
-    this.#hasTenants ||= tenantIds.some((tenantId) => tenantId !== '<default>');
-    const waiter: Waiter = { subscription, tenantIds, credits: 0, requested: 0, isClosed: false, probes: [], idle: [] };
-    const peers = this.#waiters.get(subscription.type);
-    if (peers === undefined) this.#waiters.set(subscription.type, new Set([waiter]));
-    else peers.add(waiter);
+    const group = this.#groupOf(subscription.type, tenantIds);
+    const holder = this.#holders.of(subscription.worker);
+    group.size++;
+    holder.waiters++;
+    const waiter: Waiter = {
+      subscription,
+      tenantIds,
+      group,
+      holder,
+      worker: subscription.slots ?? holder,
+      turn: this.#holders.lastTurn,
+      credits: 0,
+      requested: 0,
+      isStanding: false,
+      cancelWait: undefined,
+      isClosed: false,
+      probes: [],
+      idle: [],
+    };
     return {
       request: (count) => {
         if (waiter.isClosed || count <= 0) return;
         waiter.credits += count;
-        this.#serve(waiter);
+        endStanding(waiter);
+        group.ready.add(waiter);
+        this.#serve(group);
+        waiter.isStanding = waiter.credits > 0 && subscription.slots !== undefined;
       },
       close: () => this.#close(waiter),
       get openCredits() {
@@ -98,7 +106,7 @@ export class JobDispatch {
 
   /** Serves all waiters, because this broker leads the partition from now on. */
   resume(): void {
-    for (const type of [...this.#waiters.keys()]) this.available(type);
+    for (const type of [...this.#groups.keys()]) this.available(type);
   }
 
   /**
@@ -106,16 +114,10 @@ export class JobDispatch {
    * commands in the inbox will probably create.
    */
   available(type: string, expected = 0): void {
-    const peers = this.#waiters.get(type);
-    if (peers === undefined) return;
-    for (const waiter of [...peers]) {
-      if (waiter.credits === 0) continue;
-      const isServed = this.#serve(waiter, expected);
-      if (!isServed && !this.#hasTenants) return;
-      if (!isServed || peers.size === 1) continue;
-      peers.delete(waiter);
-      if (!waiter.isClosed) peers.add(waiter);
-    }
+    const groups = this.#groups.get(type);
+    if (groups === undefined) return;
+    for (const group of groups.size === 1 ? groups.values() : [...groups.values()])
+      if (this.#serve(group, expected) && groups.size > 1 && groups.delete(group.name)) groups.set(group.name, group);
   }
 
   /** Jobs of a type that the activations under way will take. */
@@ -128,18 +130,39 @@ export class JobDispatch {
     await Promise.all(this.#underWay.entries().map(([, answered]) => answered));
   }
 
-  /** Activates jobs for one waiter. Returns false when no job of its type and tenants is left. */
-  #serve(waiter: Waiter, expected = 0): boolean {
+  #groupOf(type: string, tenantIds: readonly string[]): WaiterGroup {
+    const name = [...tenantIds].sort().join('\n');
+    const groups = this.#groups.get(type) ?? new Map<string, WaiterGroup>();
+    const group = groups.get(name) ?? new WaiterGroup(type, tenantIds, name);
+    this.#groups.set(type, groups.set(name, group));
+    return group;
+  }
+
+  /** Divides the waiting jobs among the waiters of a group, with one command for each. Returns whether any has got a part. */
+  #serve(group: WaiterGroup, expected = 0): boolean {
+    if (group.ready.size === 0) return false;
+    const { type, tenantIds } = group;
+    const waiting = tenantIds.reduce((sum, tenantId) => sum + this.#parts.countWaiting(tenantId, type), expected) - this.reserved(type);
+    if (waiting <= 0) return false;
+    let isServed = false;
+    for (const [waiter, part] of group.divide(waiting, this.#parts.partitionId ?? 1)) {
+      if (waiter.credits === 0) continue;
+      if (!isServed) this.#serveAhead(waiter);
+      isServed = true;
+      this.#activate(waiter, Math.min(part, waiter.credits));
+    }
+    return isServed;
+  }
+
+  #activate(waiter: Waiter, count: number): void {
     const { type, worker, timeoutMs, fetchVariables } = waiter.subscription;
-    if (waiter.credits === 0) return true;
-    const reserved = this.#reserved.get(type) ?? 0;
-    const waiting = waiter.tenantIds.reduce((sum, tenantId) => sum + this.#parts.countWaiting(tenantId, type), expected) - reserved;
-    const count = Math.min(waiter.credits, waiting, JOBS_PER_COMMAND_MAX);
-    if (count <= 0) return false;
-    this.#serveAhead(waiter);
     waiter.credits -= count;
     waiter.requested += count;
-    this.#reserved.set(type, reserved + count);
+    waiter.worker.underWay += count;
+    waiter.turn = ++this.#holders.lastTurn;
+    waiter.worker.turn = waiter.turn;
+    if (waiter.credits === 0 && (!waiter.isStanding || waiter.group.size === 1)) waiter.group.ready.delete(waiter);
+    this.#reserved.set(type, this.reserved(type) + count);
     const level = this.#parts.level?.() ?? 0;
     const withLease = waiter.subscription.withLease === true && level >= 2;
     const value = valueTypes.JOB_BATCH.codec.complete({
@@ -159,7 +182,6 @@ export class JobDispatch {
       this.#answered(waiter, count, answer);
     });
     this.#underWay.set(command, answered);
-    return true;
   }
 
   /** The engine cannot keep the turns between job types, because it does not know which of them have a worker. */
@@ -178,12 +200,13 @@ export class JobDispatch {
     return [...tenantIds.slice(first), ...tenantIds.slice(0, first)];
   }
 
-  /** Remembers whose turn is over. A waiter that has got nothing keeps its turn, or it could ask for the permits that others use. */
+  /** Remembers whose turn is over. A group that has got nothing keeps its turn, or it could ask for the permits that others use. */
   #endTurn(waiter: Waiter, { jobs }: JobBatch): void {
     const { type } = waiter.subscription;
     const last = jobs.at(-1);
-    const peers = this.#waiters.get(type);
-    if (last === undefined && peers?.has(waiter) === true) this.#waiters.set(type, new Set([waiter, ...peers]));
+    const { group } = waiter;
+    const groups = last === undefined && group.size > 0 ? this.#groups.get(type) : undefined;
+    if (groups !== undefined && groups.size > 1) this.#groups.set(type, new Map([[group.name, group], ...groups]));
     if (last === undefined || waiter.tenantIds.length === 1) return;
     if (this.#lastTenants.size >= LAST_TENANTS_MAX) this.#lastTenants.clear();
     this.#lastTenants.set(type, last.value.tenantId);
@@ -195,13 +218,16 @@ export class JobDispatch {
     if (reserved > 0) this.#reserved.set(type, reserved);
     else this.#reserved.delete(type);
     waiter.requested -= count;
+    waiter.worker.underWay -= count;
     const batch = answer.kind === 'record' ? jobsOf(answer.record) : undefined;
     const delivered = batch !== undefined && batch.jobs.length > 0 && this.#deliver(waiter, batch);
     // Unused credits return to the waiter. But a waiter that refused its jobs has no capacity, so
     // it must request again.
     if (!waiter.isClosed && (delivered || batch === undefined || batch.jobs.length === 0))
       waiter.credits += count - (batch?.jobs.length ?? 0);
-    if (batch !== undefined && this.#hasTenants) this.#endTurn(waiter, batch);
+    if (waiter.credits > 0) waiter.group.ready.add(waiter);
+    else if (waiter.requested === 0 && waiter.group.ready.has(waiter)) this.#awaitRequest(waiter);
+    if (batch !== undefined) this.#endTurn(waiter, batch);
     if (batch?.truncated === true && batch.jobs.length === 0 && waiter.probes.length > 0)
       this.#parts.timers.schedule(PERMIT_WAIT_MS, () => waiter.requested === 0 && endProbes(waiter, false));
     else endProbes(waiter, delivered);
@@ -209,6 +235,13 @@ export class JobDispatch {
     // Without jobs, another one may have come meanwhile, or wait behind one that was too large for a message.
     if (delivered || waiter.isClosed || batch?.jobs.length === 0) this.available(type);
     else if (answer.kind === 'exhausted') this.#parts.timers.schedule(RETRY_PAUSE_MS, () => this.available(type));
+  }
+
+  #awaitRequest(waiter: Waiter): void {
+    waiter.cancelWait = this.#parts.timers.schedule(NEXT_REQUEST_MS, () => {
+      endStanding(waiter);
+      this.#serve(waiter.group);
+    });
   }
 
   /** Returns false when the worker refuses the jobs. A promise counts as accepted until it ends. */
@@ -240,14 +273,31 @@ export class JobDispatch {
   }
 
   #close(waiter: Waiter): Promise<void> {
-    waiter.isClosed = true;
-    waiter.credits = 0;
-    const peers = this.#waiters.get(waiter.subscription.type);
-    peers?.delete(waiter);
-    if (peers?.size === 0) this.#waiters.delete(waiter.subscription.type);
+    if (!waiter.isClosed) this.#remove(waiter);
     if (waiter.requested === 0) return Promise.resolve();
     return new Promise((resolve) => waiter.idle.push(resolve));
   }
+
+  #remove(waiter: Waiter): void {
+    const { group } = waiter;
+    const wasAwaited = waiter.cancelWait !== undefined;
+    waiter.isClosed = true;
+    waiter.credits = 0;
+    waiter.holder.waiters--;
+    endStanding(waiter);
+    group.ready.delete(waiter);
+    if (wasAwaited) this.#serve(group);
+    if (--group.size > 0) return;
+    const groups = this.#groups.get(group.type);
+    groups?.delete(group.name);
+    if (groups?.size === 0) this.#groups.delete(group.type);
+  }
+}
+
+function endStanding(waiter: Waiter): void {
+  waiter.isStanding = false;
+  waiter.cancelWait?.();
+  waiter.cancelWait = undefined;
 }
 
 function endProbes(waiter: Waiter, isFound: boolean): void {

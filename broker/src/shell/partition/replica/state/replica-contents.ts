@@ -41,6 +41,7 @@ export class ReplicaContents {
   #purge: Purge;
   #queue: Promise<void> = Promise.resolve();
   #hasFailed = false;
+  #stopCountingLeases: (() => void) | undefined;
   /** Bytes that were applied since other work had a turn. Calls of {@link apply} may follow each other without one. */
   #pieceBytes = 0;
 
@@ -51,6 +52,7 @@ export class ReplicaContents {
     this.#log = log;
     this.#store = store;
     this.#machine = machine;
+    this.#countLeases();
     this.health = new ReplicaHealth(
       parts.options,
       () => this.#log,
@@ -142,6 +144,7 @@ export class ReplicaContents {
     const machine = await StateMachine.load(replica.engineConfig, this.#store, options.waitingInMemoryMax, options);
     if (isProblem(machine)) return this.#fail(machine.problem);
     this.#machine = machine;
+    this.#countLeases();
     this.#snapshots = this.#createSnapshotWriter();
   }
 
@@ -160,6 +163,7 @@ export class ReplicaContents {
   /** Closes all files. */
   async close(): Promise<void> {
     this.#purge.stop();
+    this.#stopCountingLeases?.();
     await this.#store.close();
     await this.#log.close();
     const { id, budgets } = this.#parts.options;
@@ -189,10 +193,16 @@ export class ReplicaContents {
     this.#log = data.log;
     this.#store = data.store;
     this.#machine = data.machine;
+    this.#countLeases();
     this.#purge = this.#createPurge();
     this.#snapshots = this.#createSnapshotWriter();
     this.holds.logShortened(firstPosition, data.log);
     return data.log;
+  }
+
+  #countLeases(): void {
+    this.#stopCountingLeases?.();
+    this.#stopCountingLeases = this.#parts.options.leaseHolders?.follow(this.#machine.engine.state.jobs.table);
   }
 
   #createPurge(): Purge {

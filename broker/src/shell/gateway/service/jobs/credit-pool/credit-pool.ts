@@ -3,13 +3,15 @@
  * In a broker, the worker is a job stream and the targets are partitions. A proxy also has a pool whose targets are clusters.
  */
 
+import { WorkerSlots } from '../../../../partition/replica/jobs/worker-slots.ts';
 import type { Cancel, Timers } from '../../../../platform/timers.ts';
 import { RESERVATION_MS } from '../job-order.ts';
-import type { JobSource, JobSources, JobTarget } from '../job-source.ts';
+import type { JobSource, JobSources, JobTarget, LeasedJob } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { ComingCredits } from './coming-credits.ts';
 import type { Lane, LaneHost } from './lane.ts';
 import { Member, type Membership } from './member.ts';
+import { UsedCredits } from './used-credits.ts';
 
 /**
  * How long activated jobs and standing offers wait for a credit, ms. A fast worker sends one in time, so
@@ -26,6 +28,12 @@ const SMOOTHING = 0.25;
 export const LOW_PRIORITY_WAIT_MS_MAX = 10_000;
 /** Time between two passes that also look at idle members, ms for each member. */
 const SURVEY_MS_PER_MEMBER = 0.1;
+/** A worker that was full for so long has slow jobs, and can afford to look for those of other types first, ms. */
+const LONG_FULL_MS = 1_000;
+/** Types that it looks for then. Each may hold up a credit for a round trip; standing offers find the jobs of the others. */
+const LOOKED_FOR_MAX = 4;
+/** More than the error of a division by a share. */
+const ROUNDING = 1e-9;
 
 /** What depends on the distance of the targets. */
 export interface PoolTuning extends Pick<LaneHost, 'backlog'> {
@@ -58,6 +66,8 @@ export interface CreditPoolParts<Source = JobSource> {
   /** Default: that for partitions. */
   readonly tuning?: PoolTuning;
   nowMs(): number;
+  /** With it, the pool counts what each job type holds, and must be told of each job that has {@link CreditPool.ended}. */
+  keyOf?(source: Source, job: LeasedJob): bigint;
   /** Called after each pass. True asks for another after {@link LINGER_MS} at the latest. */
   passed?(nowMs: number): boolean;
 }
@@ -75,6 +85,8 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   /** Credits that no job has used yet, reserved ones among them. */
   #credits = 0;
   readonly #coming = new ComingCredits();
+  readonly #used = new UsedCredits();
+  readonly #slots = new WorkerSlots();
   #grantedAtMs = 0;
   #activationMs = 0;
   #sentAtMs = Number.NEGATIVE_INFINITY;
@@ -98,7 +110,8 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   }
 
   join(subscription: SharedSubscription<Source>, membership: Membership): Member<Source> {
-    const member: Member<Source> = new Member(subscription, membership, {
+    const { keyOf } = this.#parts;
+    const member: Member<Source> = new Member({ ...subscription, slots: keyOf && this.#slots }, membership, {
       backlog: this.#tuning.backlog,
       nowMs: this.#parts.nowMs,
       changed: () => this.#changed(member),
@@ -106,7 +119,10 @@ export class CreditPool<Source extends JobTarget = JobSource> {
         this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
       },
       orderOf: (selection) => this.#parts.sources.orderOf?.(selection),
-      spend: (credits) => void (this.#credits -= credits),
+      spend: (source, jobs) => {
+        this.#credits -= jobs.length * membership.weight;
+        if (keyOf !== undefined) for (const job of jobs) this.#used.sent(keyOf(source, job), member);
+      },
       leave: () => this.#leave(member),
     });
     this.#members.add(member);
@@ -117,6 +133,7 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   request(count: number): void {
     if (count <= 0) return;
     this.#coming.arrived(count);
+    this.#used.returned(count);
     this.resize(this.#credits + count);
   }
 
@@ -136,6 +153,16 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     if (this.#credits < this.#coming.credits) this.#schedulePass();
   }
 
+  /** A job no longer uses its slots. */
+  ended(jobKey: bigint): void {
+    this.#used.ended(jobKey);
+  }
+
+  /** These jobs will have no outcome. They may be those of another worker with the same name. */
+  revoked(jobKeys: readonly bigint[]): void {
+    for (const jobKey of jobKeys) this.#used.forget(jobKey);
+  }
+
   /** Their results were sent. */
   outcomesEnded(count: number): void {
     this.#coming.ended(count, this.#parts.nowMs());
@@ -146,6 +173,7 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   takeBack(count: number): number {
     const taken = Math.min(count, this.#credits);
     this.#credits -= taken;
+    this.#used.takenBack(taken);
     this.#coming.distrust();
     for (const member of this.#members) member.unreserve();
     this.#schedulePass();
@@ -191,9 +219,11 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   #pass(nowMs: number): void {
     this.#isPassDue = false;
     if (nowMs - this.#surveyedAtMs >= SURVEY_MS_PER_MEMBER * this.#members.size) this.#survey(nowMs);
+    if (this.#slots.free === 0 && nowMs - this.#sentAtMs >= LONG_FULL_MS && this.#slots.held > 0) this.#lookForOthers();
     this.#reserve(nowMs);
     this.#send(nowMs);
     if (this.#tuning.isParkedFirst) this.#sendParked(this.#busy, nowMs);
+    this.#slots.set(this.#used.total, this.#credits + this.#coming.credits);
     this.#offer(nowMs);
     for (const member of this.#busy) if (member.isIdle) this.#busy.delete(member);
     this.#scheduleSweep(this.#parts.passed?.(nowMs));
@@ -209,6 +239,17 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     }
   }
 
+  /** A full worker has no offers, so jobs have come unseen. The type that fills it would take all slots again as they come free. */
+  #lookForOthers(): void {
+    if (this.#members.size === 1 || this.#credits + this.#coming.credits === 0) return;
+    const latestMs = ({ lanes }: Member<Source>): number => Math.max(0, ...lanes.map((lane) => lane.deliveredAtMs));
+    const unseen = [...this.#members].filter(({ lanes }) => lanes.every((lane) => lane.backlog === 'none' && !lane.isOpen));
+    for (const member of unseen.sort((one, other) => latestMs(other) - latestMs(one)).slice(0, LOOKED_FOR_MAX)) {
+      for (const lane of member.lanes) lane.backlog = 'likely';
+      this.#busy.add(member);
+    }
+  }
+
   #isRecent(lane: Lane, nowMs: number): boolean {
     return nowMs - lane.deliveredAtMs <= this.#tuning.recentMs;
   }
@@ -216,12 +257,15 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   /** Sets the free credits aside for the members that have jobs, or probably have. */
   #reserve(nowMs: number): void {
     let free = this.#credits + this.#coming.credits;
+    const slots = free + this.#used.total;
     const wanting: Member<Source>[] = [];
     for (const member of this.#busy) {
       const { reserved, membership } = member;
       free -= reserved * membership.weight;
       if (member.nextLane() !== undefined) {
-        if (member.waitingSinceMs === undefined) member.pass = Math.max(member.pass, this.#passes.get(membership.priority) ?? 0);
+        // A slow type starts few jobs, which must not earn it the turns of hours.
+        const lagMax = member.waitingSinceMs === undefined ? 0 : slots;
+        member.pass = Math.max(member.pass, (this.#passes.get(membership.priority) ?? 0) - lagMax);
         member.waitingSinceMs ??= nowMs;
         wanting.push(member);
       } else if (reserved === 0) member.waitingSinceMs = undefined;
@@ -258,8 +302,9 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     for (const { lanes, allowance, membership, hasOlderJobs } of this.#busy) {
       if (allowance === 0) continue;
       const part = Math.min(allowance, Math.ceil(credits / membership.weight / Math.max(1, this.#recentLanes)));
+      const idlePart = this.#parts.sources.needsWideOffers === true ? Math.ceil(credits / membership.weight / this.#members.size) : 1;
       for (const lane of lanes) {
-        const standing = this.#isRecent(lane, nowMs) ? part : 1;
+        const standing = this.#isRecent(lane, nowMs) ? part : Math.min(part, idlePart);
         if (lane.lacking > 0) lane.requestReserved();
         else if (lane.backlog !== 'none' || lane.hasUncovered || hasOlderJobs) continue;
         else if (lane.openCredits <= this.#tuning.refillAt * standing && lane.isUsable) lane.offer(standing);
@@ -335,5 +380,9 @@ function comesFirst<Source extends JobTarget>(one: Member<Source>, other: Member
     nowMs - waitingSinceMs >= LOW_PRIORITY_WAIT_MS_MAX && reserved === 0;
   if (isOverdue(one) !== isOverdue(other)) return isOverdue(one);
   if (one.membership.priority !== other.membership.priority) return one.membership.priority > other.membership.priority;
+  // Only a difference of a whole job counts, so that shares and weights also hold with fewer slots than they need.
+  const lead = other.load - one.load;
+  if (lead >= one.stride - ROUNDING) return true;
+  if (-lead >= other.stride - ROUNDING) return false;
   return one.pass + one.reserved * one.stride < other.pass + other.reserved * other.stride;
 }

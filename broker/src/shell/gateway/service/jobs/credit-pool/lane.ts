@@ -180,6 +180,7 @@ export class Lane<Source extends JobTarget = JobTarget> {
     if (this.#askedAtMs !== undefined) this.#host.activated(this.deliveredAtMs - this.#askedAtMs);
     this.#askedAtMs = undefined;
     for (const job of jobs) this.#parked.add(job, this.deliveredAtMs);
+    this.#selection.slots?.expect(jobs.length);
     if (this.#probe !== undefined) this.#probe.missing -= jobs.length;
     // A partition counts the credits that it has not used only after this call.
     queueMicrotask(() => {

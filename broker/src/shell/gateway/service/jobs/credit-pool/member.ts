@@ -1,5 +1,5 @@
 /** A subscription in a credit pool: its rank, its own limit, and its lane to each target. */
-import type { JobOrder, JobSelection, JobSource, JobTarget } from '../job-source.ts';
+import type { JobOrder, JobSelection, JobSource, JobTarget, LeasedJob } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { Lane, type LaneHost, type ProbeResult } from './lane.ts';
 
@@ -12,10 +12,10 @@ export interface Membership {
 }
 
 /** What a member needs of its pool. */
-export interface MemberHost extends LaneHost {
+export interface MemberHost<Source> extends LaneHost {
   orderOf(selection: JobSelection): JobOrder | undefined;
   /** Called before jobs are sent, because their receiver may resize the pool. */
-  spend(credits: number): void;
+  spend(source: Source, jobs: readonly LeasedJob[]): void;
   leave(): void;
 }
 
@@ -24,18 +24,20 @@ export class Member<Source extends JobTarget = JobSource> {
   readonly membership: Membership;
   lanes: readonly Lane<Source>[] = [];
   readonly #subscription: SharedSubscription<Source>;
-  readonly #host: MemberHost;
+  readonly #host: MemberHost<Source>;
   /** Credits of the subscription itself. They count only when it is limited. */
   #credits = 0;
   #nextLane = 0;
   #order: JobOrder | undefined;
   #isPaused = false;
-  /** Credits that it has used, divided by its share (stride scheduling). The lowest is served next. */
+  /** Credits that its running jobs use. */
+  held = 0;
+  /** All credits that it has used, divided by its share (stride scheduling). It decides between members that hold about the same. */
   pass = 0;
   /** Since when it has had jobs without being sent one. Undefined while it has none. */
   waitingSinceMs: number | undefined;
 
-  constructor(subscription: SharedSubscription<Source>, membership: Membership, host: MemberHost) {
+  constructor(subscription: SharedSubscription<Source>, membership: Membership, host: MemberHost<Source>) {
     this.#subscription = subscription;
     this.membership = membership;
     this.#host = host;
@@ -67,6 +69,11 @@ export class Member<Source extends JobTarget = JobSource> {
   /** What one job adds to {@link pass}. */
   get stride(): number {
     return this.membership.weight / this.membership.share;
+  }
+
+  /** The credits that it holds or has reserved, divided by its share. */
+  get load(): number {
+    return (this.held + this.reserved * this.membership.weight) / this.membership.share;
   }
 
   /** Whether jobs are known to wait for which no credit is set aside. */
@@ -134,7 +141,7 @@ export class Member<Source extends JobTarget = JobSource> {
       const jobs = lane.takeCovered(jobsMax - sent);
       if (jobs.length === 0) continue;
       sent += jobs.length;
-      this.#host.spend(jobs.length * this.membership.weight);
+      this.#host.spend(lane.source, jobs);
       if (this.membership.limited) this.#credits -= jobs.length;
       if (!this.#subscription.deliver(lane.source, jobs, false)) void lane.source.giveBack(jobs);
     }

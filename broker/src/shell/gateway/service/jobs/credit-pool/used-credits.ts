@@ -1,0 +1,55 @@
+/** The credits of a pool that running jobs use, by job type. A worker returns credits without saying which job has freed them. */
+import { CREDITS_MAX } from '../job-source.ts';
+
+/** A job type. */
+interface User {
+  readonly membership: { readonly weight: number };
+  held: number;
+}
+
+export class UsedCredits {
+  total = 0;
+  /** By job key, the oldest first. Each has used a credit that has not returned, which limits their number. */
+  readonly #jobs = new Map<bigint, User>();
+  /** Credits that the worker has for no running job. */
+  #unused = 0;
+
+  sent(jobKey: bigint, user: User): void {
+    this.forget(jobKey);
+    this.#jobs.set(jobKey, user);
+    user.held += user.membership.weight;
+    this.total += user.membership.weight;
+  }
+
+  /** A job that is not known was forgotten by {@link returned}, or came on an earlier stream. Its credit will come all the same. */
+  ended(jobKey: bigint): void {
+    const user = this.#jobs.get(jobKey);
+    this.takenBack(user?.membership.weight ?? 1);
+    if (user === undefined) return;
+    this.#jobs.delete(jobKey);
+    user.held -= user.membership.weight;
+    this.total -= user.membership.weight;
+  }
+
+  forget(jobKey: bigint): void {
+    if (this.#jobs.has(jobKey)) this.ended(jobKey);
+  }
+
+  takenBack(credits: number): void {
+    this.#unused = Math.min(CREDITS_MAX, this.#unused + credits);
+  }
+
+  /**
+   * Credits that no outcome explains are those of jobs that have ended out of sight, for example by a call of their own. The oldest
+   * jobs are forgotten for them, so that no job counts for ever.
+   */
+  returned(credits: number): void {
+    this.#unused -= credits;
+    if (this.#unused >= 0) return;
+    for (const jobKey of this.#jobs.keys()) {
+      this.ended(jobKey);
+      if (this.#unused >= 0) return;
+    }
+    this.#unused = 0;
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Counts the leases of each worker name in all replicas of a broker. Followers count too, so a broker also knows what a worker
+ * holds of partitions that it does not lead, through whichever gateway.
+ */
+import type { JobRow } from '../../../../core/engine/state/jobs.ts';
+import type { Table } from '../../../../core/engine/state/table.ts';
+import type { Cancel } from '../../../platform/timers.ts';
+import type { WorkerLoad } from './worker-slots.ts';
+
+/** Unused names are kept until all names have doubled in size and have so many characters: a worker is gone between two polls. */
+const KEPT_CHARACTERS_MIN = 100_000;
+
+/** All workers of one name. */
+export interface LeaseHolder extends WorkerLoad {
+  /** Open subscriptions. */
+  waiters: number;
+  /** Its last job has failed, timed out or was given back. */
+  isFailing: boolean;
+}
+
+export class LeaseHolders {
+  /** The turn of the worker that was served last. */
+  lastTurn = 0;
+  readonly #holders = new Map<string, LeaseHolder>();
+  #characters = 0;
+  #charactersMax = KEPT_CHARACTERS_MIN;
+
+  of(name: string): LeaseHolder {
+    let holder = this.#holders.get(name);
+    if (holder !== undefined) return holder;
+    if (this.#characters > this.#charactersMax) this.#forgetUnused();
+    holder = { held: 0, underWay: 0, turn: 0, waiters: 0, isFailing: false };
+    this.#holders.set(name, holder);
+    this.#characters += name.length;
+    return holder;
+  }
+
+  /** Counts the leases of one replica until the result is called. A leased job is never paged out. */
+  follow(jobs: Table<number, JobRow>): Cancel {
+    let isFollowed = true;
+    this.#countAll(jobs, 1);
+    jobs.watch((_key, before, after) => {
+      if (!isFollowed) return;
+      if (after?.state === 'ACTIVATED') this.of(after.value.worker).held++;
+      if (before?.state !== 'ACTIVATED') return;
+      const holder = this.of(before.value.worker);
+      holder.held--;
+      if (after === undefined) holder.isFailing = false;
+      else if (isSetback(before, after)) holder.isFailing = true;
+    });
+    return () => {
+      if (isFollowed) this.#countAll(jobs, -1);
+      isFollowed = false;
+    };
+  }
+
+  #countAll(jobs: Table<number, JobRow>, by: number): void {
+    for (const [, { state, value }] of jobs.entries()) if (state === 'ACTIVATED') this.of(value.worker).held += by;
+  }
+
+  #forgetUnused(): void {
+    for (const [name, { held, underWay, waiters }] of this.#holders)
+      if (held + underWay + waiters === 0 && this.#holders.delete(name)) this.#characters -= name.length;
+    this.#charactersMax = Math.max(KEPT_CHARACTERS_MIN, 2 * this.#characters);
+  }
+}
+
+function isSetback(_before: JobRow, after: JobRow): boolean {
+  return after.state === 'FAILED' || after.state === 'ACTIVATABLE';
+}

@@ -1,0 +1,90 @@
+/** The subscriptions that wait for the same jobs of a partition: those of one type and the same tenants. */
+import type { Cancel } from '../../../platform/timers.ts';
+import type { JobSubscription } from '../partition.ts';
+import { type Candidate, divideJobs } from './divide-jobs.ts';
+import type { LeaseHolder } from './lease-holders.ts';
+import type { WorkerLoad } from './worker-slots.ts';
+
+/** Limit of jobs that one command activates. */
+const JOBS_PER_COMMAND_MAX = 500;
+/** Its multiples, less their whole parts, lie far apart for any number of partitions. */
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
+
+/** An open subscription. */
+export interface Waiter {
+  readonly subscription: JobSubscription;
+  readonly tenantIds: readonly string[];
+  readonly group: WaiterGroup;
+  readonly holder: LeaseHolder;
+  /** Its slots if the gateway knows them, or else its holder. */
+  readonly worker: WorkerLoad;
+  /** Separates workers that have one name and no slots. */
+  turn: number;
+  /** Credits without an activation command. */
+  credits: number;
+  /** Jobs that unanswered activation commands ask for. */
+  requested: number;
+  /**
+   * Its credits were a standing offer of a pool, which may be as small as one. The pool asks for more when they are used up, so its
+   * part of a burst is kept for it.
+   */
+  isStanding: boolean;
+  /** Ends the wait for that request. */
+  cancelWait: Cancel | undefined;
+  isClosed: boolean;
+  /** Callers of `firstDelivery`. */
+  probes: ((found: boolean) => void)[];
+  /** Callers of `close` that wait for the last answer. */
+  idle: (() => void)[];
+}
+
+export class WaiterGroup {
+  readonly type: string;
+  readonly tenantIds: readonly string[];
+  /** The same for all orders of the tenants. */
+  readonly name: string;
+  /** Open waiters. */
+  size = 0;
+  /** Those that may have room. So full workers cost nothing. */
+  readonly ready = new Set<Waiter>();
+
+  constructor(type: string, tenantIds: readonly string[], name: string) {
+    this.type = type;
+    this.tenantIds = tenantIds;
+    this.name = name;
+  }
+
+  /** Returns the part of each waiter that has one. It exceeds the credits of a waiter that is expected to ask for more. */
+  divide(jobs: number, partitionId: number): Map<Waiter, number> {
+    const candidates: Candidate<Waiter>[] = [];
+    // Partitions with different leaders begin at different workers, because they divide a burst without seeing each other.
+    let place = (partitionId - 1) * GOLDEN_RATIO;
+    const step = 1 / this.ready.size;
+    for (const waiter of this.ready) {
+      const { credits, worker, subscription } = waiter;
+      const held = worker.held + worker.underWay;
+      const free = subscription.slots === undefined ? credits : subscription.slots.free - worker.underWay;
+      const room = Math.min(waiter.isStanding ? Math.max(credits, free) : credits, JOBS_PER_COMMAND_MAX);
+      const slots = Math.max(1, held + free);
+      const load = free > 0 ? held / slots : Math.max(1, held / slots);
+      if (room === 0) this.ready.delete(waiter);
+      else candidates.push({ waiter, load, slots, room, turn: worker.turn, rank: waiter.turn + (place % 1) });
+      place += step;
+    }
+    levelFailing(candidates);
+    return divideJobs(jobs, candidates);
+  }
+}
+
+/** A worker that fails or gives back every job holds none, and would attract them all. So it takes turns with the next best one. */
+function levelFailing(candidates: readonly Candidate<Waiter>[]): void {
+  let bestSound = Number.POSITIVE_INFINITY;
+  let highest = 0;
+  for (const { waiter, load } of candidates) {
+    if (load >= 1) continue;
+    highest = Math.max(highest, load);
+    if (!waiter.holder.isFailing) bestSound = Math.min(bestSound, load);
+  }
+  const least = Math.min(bestSound, highest);
+  for (const candidate of candidates) candidate.load = Math.max(candidate.load, least);
+}

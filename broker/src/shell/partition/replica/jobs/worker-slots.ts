@@ -1,0 +1,37 @@
+/** How full a worker is, as its gateway knows it. */
+import type { Cancel } from '../../../platform/timers.ts';
+
+/** What the partitions of one broker know about a worker, over all its job types. */
+export interface WorkerLoad {
+  held: number;
+  /** Jobs that unanswered activations ask for. */
+  underWay: number;
+  /** Of equally loaded workers, the one with the lowest turn is next. */
+  turn: number;
+}
+
+/** The slots of a worker with a credit pool. All its subscriptions share one object. */
+export class WorkerSlots implements WorkerLoad {
+  held = 0;
+  free = 0;
+  underWay = 0;
+  turn = 0;
+  readonly #listeners = new Set<() => void>();
+
+  set(held: number, free: number): void {
+    if (held === this.held && free === this.free) return;
+    this.held = held;
+    this.free = free;
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Counts jobs that are on their way to the pool, until the pool sets the exact numbers. */
+  expect(jobs: number): void {
+    this.set(this.held + jobs, Math.max(0, this.free - jobs));
+  }
+
+  onChange(listener: () => void): Cancel {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+}
