@@ -7,8 +7,7 @@ import { CreditCounts } from '../../../workers/src/flow-control/credit-counts.ts
 import { CreditPool, type JobTypeOptions } from '../../../workers/src/flow-control/credit-pool.ts';
 import type { DemandLimit } from '../../../workers/src/flow-control/demand-limit.ts';
 import { KeyTurns } from '../../../workers/src/rx/key-turns.ts';
-import { type LeasedJob, watchKey, watchOf } from '../../../workers/src/rx/leased-job.ts';
-import { OpenJobs } from '../../../workers/src/rx/open-jobs.ts';
+import { type Ends, OpenJobs } from '../../../workers/src/rx/open-jobs.ts';
 import { PushLag } from '../../../workers/src/sources/push-lag.ts';
 import { type PlantedMember, withMember } from '../planted-member.ts';
 import type { Bug } from '../simulation.ts';
@@ -36,13 +35,7 @@ function around<T extends object>(
 /** Its requests are counted, but not those that the broker has kept over a quiet time. */
 const countingRequestsOnly = ({ admit: _, ...limit }: DemandLimit): DemandLimit => ({ ...limit, allowance: () => limit.allowance() });
 
-function awaitingTheJob(leased: LeasedJob): LeasedJob {
-  const watch = watchOf(leased);
-  const settle: LeasedJob['settle'] = (end) => leased.settle(end).then((settled) => watch?.ended ?? settled);
-  const faulty = Object.create(leased, { settle: { value: Object.assign(settle, { [watchKey]: watch }) } }) as LeasedJob;
-  watch?.wait();
-  return faulty;
-}
+const awaitingTheJob = ({ ofJob }: Ends): Ends => ({ ofJob, ofAttempt: ofJob });
 
 export const plantedBugs: readonly PlantedBug[] = [
   {

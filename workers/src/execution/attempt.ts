@@ -54,6 +54,8 @@ export interface AttemptScope {
   report?(progress: ProgressReport): void;
   /** Called when a result is dropped because the lease has ended. */
   onResultDropped?(): void;
+  /** Counts `maxLifetime` from now. */
+  restartLifetime?(): void;
   /** Sets {@link lost} if the lease is over. */
   checkLease(): void;
   /** The job as it was delivered, or a copy of `from`, with the checkpoints so far. */

@@ -138,6 +138,10 @@ export class JobRun implements AttemptScope {
     return this.#held.lease.lifetimeMsMax;
   }
 
+  restartLifetime(): void {
+    this.#held.lease.restartLifetime();
+  }
+
   checkLease(): void {
     this.#held.lease.expire(this.timing.now());
   }

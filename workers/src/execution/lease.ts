@@ -40,6 +40,7 @@ export class Lease {
   readonly #terms: LeaseTerms;
   readonly #context: LeaseContext;
   readonly #openedAtMs: number;
+  #lifetimeFromMs: number;
   #deadlineMs: number;
   #renews: boolean;
   #isStopped = false;
@@ -58,6 +59,7 @@ export class Lease {
     this.#terms = terms;
     this.#context = context;
     this.#openedAtMs = sinceMs;
+    this.#lifetimeFromMs = sinceMs;
     this.#deadlineMs = sinceMs + terms.leaseMs;
     this.#renews = terms.renew;
   }
@@ -113,6 +115,14 @@ export class Lease {
     this.#schedule(timing.now());
   }
 
+  /** Counts `lifetimeMsMax` from now. */
+  restartLifetime(): void {
+    const nowMs = this.#context.timing.now();
+    const wasOver = this.#renews && !this.#mayRenew(nowMs);
+    this.#lifetimeFromMs = nowMs;
+    if (wasOver) this.#schedule(nowMs);
+  }
+
   /** The job came again, so its lease began anew. */
   restart(token: string | undefined): void {
     this.token = token;
@@ -164,7 +174,7 @@ export class Lease {
   }
 
   #mayRenew(nowMs: number): boolean {
-    return this.#renews && nowMs - this.#openedAtMs < this.#terms.lifetimeMsMax;
+    return this.#renews && nowMs - this.#lifetimeFromMs < this.#terms.lifetimeMsMax;
   }
 
   #onTimer(): void {

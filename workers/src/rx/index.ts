@@ -1,4 +1,5 @@
 /** The public API of @millrace/worker/rx. */
+export { controlOf, type PipelineControl } from './control.ts';
 export { type FromOptions, fromPoll, fromStream, mergeClusters, type PipelineOptions } from './from.ts';
 export type { LeasedJob } from './leased-job.ts';
 export {

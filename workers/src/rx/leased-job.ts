@@ -4,13 +4,14 @@ import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
 import type { Job, Variables } from '../job/job.ts';
 import type { Outcome } from '../job/outcome.ts';
+import type { Trail } from './trail.ts';
 
 /**
  * A leased job on its way through operators. `V` are its variables, `C` is its context with what
  * interceptors add, and `O` are the variables that complete it.
  *
- * A job that is neither settled nor held (see `holdJobs`) within one lease counts as dropped by
- * an operator: it is logged as `worker-job-unsettled` and given back with all its retries.
+ * A job is kept while an operator such as `concatMap` works on it or has it in its queue. After one lease anywhere else, it counts
+ * as dropped: it is logged as `worker-job-unsettled` and given back with all its retries. See also `holdJobs`.
  */
 export interface LeasedJob<V = Variables, C extends object = JobContext, O = unknown> {
   readonly job: Job<V>;
@@ -24,7 +25,7 @@ export interface LeasedJob<V = Variables, C extends object = JobContext, O = unk
 
 /** How operators tell the source what becomes of an emitted job or batch. */
 export interface Watch {
-  /** Gives the job back unless it is settled within a lease. */
+  /** Gives the job back if it is dropped for a lease. */
   start(): void;
   /** Promises that the job will be settled, however long that takes. */
   stop(): void;
@@ -36,6 +37,8 @@ export interface Watch {
   readonly emitted: object;
   /** The end of the job, after all its attempts, which share this promise. Absent for a batch. */
   readonly ended?: Promise<SettledJob>;
+  /** Absent for a batch. */
+  readonly trail?: Trail;
 }
 
 /** The watch is a member of `settle`, so that it survives `map((leased) => ({ ...leased, more }))`. */

@@ -2,7 +2,7 @@
  * Operators for leased jobs. Jobs that wait inside them hold their credits, so no buffer can grow
  * beyond `max`.
  */
-import { filter, type MonoTypeOperatorFunction, Observable, type OperatorFunction, tap } from 'rxjs';
+import { filter, type MonoTypeOperatorFunction, type OperatorFunction, tap } from 'rxjs';
 import { peekSignal } from '../execution/handler-context.ts';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
@@ -16,6 +16,7 @@ import { type Duration, durationMs } from '../time/duration.ts';
 import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
 import { KeyTurns, type Turn } from './key-turns.ts';
 import { type LeasedJob, noticingReads, type Watch, watchKey, watchOf } from './leased-job.ts';
+import { emit, Followed } from './stage.ts';
 
 /** A handler in a pipeline. The source decides what it must return: with an `output` schema, that type. */
 export type JobHandler<V, C extends object, O> = Handler<V, [O][O extends unknown ? 0 : never] & object, C & JobContext>;
@@ -50,7 +51,7 @@ function lifted<V, C extends object, O>(
   onJob: (job: LeasedJob<V, C, O>) => Promise<SettledJob>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return (source) =>
-    new Observable((subscriber) => {
+    new Followed((subscriber) => {
       let underWay = 0;
       let sourceEnded = false;
       // All attempts of the retry interceptor end in one and the same value.
@@ -71,6 +72,7 @@ function lifted<V, C extends object, O>(
         next(job) {
           const watch = watchOf(job);
           watch?.stop();
+          watch?.trail?.end();
           const settled = onJob(job);
           run(watch?.ended ?? settled);
         },
@@ -95,11 +97,11 @@ export function mergeJobs<V = Variables, C extends object = JobContext, O = unkn
 
 /**
  * Promises that each job will be settled, so its lease is renewed for as long as that takes, up to
- * `maxLifetime`. `mergeJobs` and `groupByKey` do this themselves. Put it before own code that may need
- * more than one lease until it calls `settle`. It takes batches, too.
+ * `maxLifetime`. Operators such as `concatMap` do not need it. Put it before code outside of operators, or a buffer, that may keep a
+ * job for more than one lease. It takes batches, too.
  *
  * @example
- * jobs$.pipe(holdJobs(), concatMap(async ({ job, settle }) => settle(outcome.complete(await render(job)))));
+ * jobs$.pipe(holdJobs()).subscribe(async ({ job, settle }) => settle(outcome.complete(await render(job))));
  */
 export function holdJobs<T extends { readonly settle: object }>(): MonoTypeOperatorFunction<T> {
   return tap<T>((value) => {
@@ -190,8 +192,7 @@ export interface BatchJobsOptions {
 }
 
 /**
- * Collects jobs into batches. What waits when the subscriber leaves is given back. The jobs of an
- * emitted batch have one lease to be settled or held.
+ * Collects jobs into batches. What waits when the subscriber leaves is given back.
  */
 export function batchJobs<V = Variables, C extends object = JobContext>({
   size,
@@ -200,7 +201,7 @@ export function batchJobs<V = Variables, C extends object = JobContext>({
 }: BatchJobsOptions): OperatorFunction<LeasedJob<V, C>, LeasedBatch<V, C>> {
   const lingerMs = durationMs(linger);
   return (source) =>
-    new Observable((subscriber) => {
+    new Followed((subscriber) => {
       let waiting: LeasedJob<V, C>[] = [];
       let cancel: Cancel | undefined;
       const flush = () => {
@@ -209,7 +210,9 @@ export function batchJobs<V = Variables, C extends object = JobContext>({
         const jobs = waiting.filter(({ ctx }) => !peekSignal(ctx).aborted);
         for (const { ctx, settle: end } of waiting) if (peekSignal(ctx).aborted) void end(outcome.giveBack());
         waiting = [];
-        if (jobs.length > 0) subscriber.next(batchOf(jobs));
+        // Reading a job starts its time-out, which `batchOf` stops again.
+        const trails = jobs.flatMap((job) => watchOf(job)?.trail ?? []);
+        if (jobs.length > 0) emit(subscriber, batchOf(jobs), trails);
       };
       const subscription = source.subscribe({
         next(job) {

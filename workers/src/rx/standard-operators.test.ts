@@ -127,7 +127,7 @@ test('take: the taken job is finished, the other goes back at once, and no more 
   expect([kinds(), reported]).toEqual([['complete', 'giveBack', undefined], []]);
 });
 
-test('catchError: the job at which an operator threw is reported and given back by the drain deadline', async () => {
+test('catchError: the job at which an operator threw fails', async () => {
   const { jobs$, kinds, reported } = setUp([1, 0], { lease: '1m', drainDeadline: '1s' });
   jobs$
     .pipe(
@@ -137,14 +137,14 @@ test('catchError: the job at which an operator threw is reported and given back 
     )
     .subscribe();
   await timing.advance(2_000);
-  expect([kinds(), reported]).toEqual([['complete', 'giveBack'], ['worker-job-unsettled']]);
+  expect([kinds(), reported]).toEqual([['complete', 'fail'], ['worker-job-failed']]);
 });
 
 test('retry: a new subscription goes on with the other jobs', async () => {
   const { jobs$, kinds } = setUp([0, 1, 2], { max: 1 });
   jobs$.pipe(throwsAtZero, complete, retry()).subscribe();
   await timing.advance(LEASE_MS + 100);
-  expect(kinds()).toEqual(['giveBack', 'complete', 'complete']);
+  expect(kinds()).toEqual(['fail', 'complete', 'complete']);
 });
 
 test('a held job may take many leases, also as a copy; a dropped batch may not', async () => {

@@ -120,6 +120,10 @@ export class HandlerRun {
     return this.#steps !== undefined;
   }
 
+  restartLifetime(): void {
+    this.#scope.restartLifetime?.();
+  }
+
   /** Returns whether a checkpoint is to be saved. */
   admitCheckpoint(variables: object): boolean {
     return !this.isRunning || (this.#steps?.admitCheckpoint(variables) ?? true);

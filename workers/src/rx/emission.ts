@@ -1,0 +1,169 @@
+/** One attempt of a job in a pipeline. It never stays unsettled in silence. */
+import { exponentialBackoffMs } from '@millrace/client';
+import type { Subscriber } from 'rxjs';
+import { clockOf } from '../execution/attempt-clock.ts';
+import { peekSignal } from '../execution/handler-context.ts';
+import type { SettledJob } from '../execution/runner.ts';
+import type { JobContext } from '../job/context.ts';
+import { LeaseLost } from '../job/errors.ts';
+import type { Job } from '../job/job.ts';
+import { type Outcome, outcome } from '../job/outcome.ts';
+import { pipelineRunOf } from '../steps/handler-run.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
+import { type LeasedJob, noticingReads, type Watch, watchKey } from './leased-job.ts';
+import type { OpenJobs } from './open-jobs.ts';
+import { emit } from './stage.ts';
+import { type Failure, Trail, type Traveller } from './trail.ts';
+
+/** Time that own code has to settle a job that is not held after its signal, in milliseconds. The worker waits 800. */
+const CLOSING_MS_MAX = 400;
+/** Longest that a job stays away which was dropped again and again, in milliseconds. */
+const BACKOFF_MS_MAX = 600_000;
+
+export interface EmissionOwner {
+  /** No operator has the job any more, through no fault of its own. */
+  discarded(emission: Emission): void;
+  failed(failure: Failure): void;
+  /** The job is about to be given back, because nobody has held it for a lease. */
+  dropped(emission: Emission): void;
+  /** The program is settling the job. */
+  settled(emission: Emission): void;
+  ended(emission: Emission): void;
+}
+
+interface EmissionContext {
+  readonly timing: Timing;
+  readonly leaseMs: number;
+  readonly jobs: OpenJobs;
+  readonly owner: EmissionOwner;
+}
+
+export class Emission implements Watch, Traveller {
+  readonly trail: Trail = new Trail(this);
+  readonly emitted: LeasedJob<unknown>;
+  readonly ended: Promise<SettledJob>;
+  readonly #ctx: JobContext;
+  readonly #signal: AbortSignal;
+  readonly #context: EmissionContext;
+  readonly #resolve: (end: Outcome) => void;
+  #isOver = false;
+  #isWaiting = false;
+  #isWatched = false;
+  #cancelDrop: Cancel | undefined;
+
+  /** `resolve` passes the outcome to the worker. */
+  constructor(job: Job<unknown>, ctx: JobContext, context: EmissionContext, resolve: (end: Outcome) => void) {
+    this.#ctx = ctx;
+    this.#signal = peekSignal(ctx);
+    this.#context = context;
+    this.#resolve = resolve;
+    const { ofAttempt, ofJob } = context.jobs.lease(job, ctx, () => this.#isOver || this.#signal.aborted);
+    const settle = (end: Outcome): Promise<SettledJob> => {
+      if (!this.#isOver) context.owner.settled(this);
+      this.end(end);
+      return ofAttempt;
+    };
+    this.ended = ofJob;
+    this.emitted = noticingReads({ job, ctx, settle: Object.assign(settle, { [watchKey]: this }) }, () => this.begin());
+    this.#signal.addEventListener('abort', this.#onAbort, { once: true });
+    // The worker may go on without an outcome.
+    void ofAttempt.then(() => this.#forget());
+  }
+
+  get isWaiting(): boolean {
+    return this.#isWaiting;
+  }
+
+  emitTo(subscriber: Subscriber<object>): void {
+    if (this.#signal.aborted) return this.end(outcome.giveBack());
+    this.start();
+    this.wait();
+    emit(subscriber, this.emitted, [this.trail]);
+  }
+
+  start(): void {
+    this.#isWatched = true;
+    this.#setTimer();
+  }
+
+  stop(): void {
+    this.#isWatched = false;
+    this.#clearTimer();
+  }
+
+  wait(): void {
+    this.#isWaiting = true;
+    clockOf(this.#ctx)?.pause();
+  }
+
+  begin(): void {
+    this.#isWaiting = false;
+    clockOf(this.#ctx)?.resume();
+  }
+
+  advance(): void {
+    if (this.#isOver || this.#signal.aborted) return;
+    pipelineRunOf(this.#ctx)?.restartLifetime();
+    this.#clearTimer();
+    this.#setTimer();
+  }
+
+  review(): void {
+    const { isHeld, failure, isDiscarded } = this.trail;
+    if (isHeld) this.#clearTimer();
+    else if (failure) this.#context.owner.failed(failure);
+    else if (isDiscarded) this.#context.owner.discarded(this);
+    else this.#setTimer();
+  }
+
+  /** The first call counts. */
+  end(end: Outcome): void {
+    this.#forget();
+    this.#resolve(end);
+  }
+
+  #forget(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.stop();
+    this.trail.end();
+    this.#signal.removeEventListener('abort', this.#onAbort);
+    this.#context.owner.ended(this);
+  }
+
+  #setTimer(): void {
+    if (!this.#isWatched || this.#isOver || this.trail.isHeld || this.#signal.aborted) return;
+    const { timing, leaseMs, owner } = this.#context;
+    const { attempt } = this.#ctx;
+    this.#cancelDrop ??= timing.after(leaseMs, () => {
+      owner.dropped(this);
+      // A job returns to the head of its queue. Dropped again and again, it would block those behind it.
+      if (!this.#isOver) this.#drop(attempt > 1 ? exponentialBackoffMs({ firstMs: leaseMs, maxMs: BACKOFF_MS_MAX }, attempt - 1) : 0);
+    });
+  }
+
+  #clearTimer(): void {
+    this.#cancelDrop?.();
+    this.#cancelDrop = undefined;
+  }
+
+  #drop(backoffMs: number): void {
+    this.#ctx.log.warn('job not settled by the pipeline', {
+      code: 'worker-job-unsettled',
+      problem:
+        'An operator such as filter, debounceTime or switchMap dropped the job. Settle jobs before you drop them, as filterJobs does, ' +
+        'or use holdJobs if a buffer or code outside of operators keeps them for longer than a lease',
+    });
+    this.end(backoffMs > 0 ? { ...outcome.giveBack(), backoff: backoffMs } : outcome.giveBack());
+  }
+
+  readonly #onAbort = (): void => {
+    const giveBack = () => this.end(outcome.giveBack());
+    // Nobody works on a held job that waits, so there is no handler to wait for.
+    if (!this.#cancelDrop) return this.#isWaiting ? giveBack() : undefined;
+    this.#clearTimer();
+    const why = LeaseLost.is(this.#signal.reason) ? this.#signal.reason.why : undefined;
+    if (why === 'ended') this.#drop(0);
+    else this.#cancelDrop = this.#context.timing.after(CLOSING_MS_MAX, why === 'closing' ? () => this.#drop(0) : giveBack);
+  };
+}

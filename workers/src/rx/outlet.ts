@@ -1,0 +1,138 @@
+/** Emits the jobs of a pipeline. After an operator's error it fails the bad job, and emits those again that were discarded with it. */
+import type { Subscriber } from 'rxjs';
+import { outcome, outcomeOfError } from '../job/outcome.ts';
+import type { Cancel, Timing } from '../time/timing.ts';
+import type { Emission, EmissionOwner } from './emission.ts';
+import type { Failure } from './trail.ts';
+
+export class Outlet implements EmissionOwner {
+  readonly #timing: Timing;
+  readonly #graceMs: number;
+  /** The unsettled jobs in the order of their arrival. Each holds a credit. */
+  readonly #all = new Set<Emission>();
+  /** Those that are to be emitted. */
+  readonly #due = new Set<Emission>();
+  /** The jobs of buffers that have failed. Each is emitted alone to find the bad ones, and all others wait. */
+  readonly #suspects = new Map<Emission, Failure>();
+  #onTrial: Emission | undefined;
+  /** Set while suspects may still be running, as in `Promise.all`. */
+  #cancelGrace: Cancel | undefined;
+  #subscriber: Subscriber<object> | undefined;
+  #isFlushDue = false;
+
+  constructor(timing: Timing, graceMs: number) {
+    this.#timing = timing;
+    this.#graceMs = graceMs;
+  }
+
+  get isClosed(): boolean {
+    return this.#subscriber === undefined;
+  }
+
+  /** When this subscriber has left, jobs wait for the next one or for {@link close}. */
+  open(subscriber: Subscriber<object>): void {
+    this.#subscriber = subscriber;
+    this.#flushSoon();
+  }
+
+  close(): void {
+    this.#subscriber = undefined;
+    this.#flushSoon();
+  }
+
+  add(emission: Emission): void {
+    this.#all.add(emission);
+    const mustWait = this.#isFlushDue || this.#due.size + this.#suspects.size > 0;
+    if (this.#subscriber?.closed === false && !mustWait) emission.emitTo(this.#subscriber);
+    else this.discarded(emission);
+  }
+
+  discarded(emission: Emission): void {
+    if (emission === this.#onTrial) this.#onTrial = undefined;
+    emission.wait();
+    this.#due.add(emission);
+    this.#flushSoon();
+  }
+
+  failed({ error, trails }: Failure): void {
+    const open = [...this.#all].filter(({ trail }) => trail.failure?.trails === trails && !trail.isHeld);
+    // A loop over a buffer has settled the jobs before the bad one, and has not read those behind it.
+    const read = open.filter(({ isWaiting }) => !isWaiting);
+    const suspects = read.length > 0 ? read : open;
+    const failure = { error, trails: suspects.map(({ trail }) => trail) };
+    for (const emission of open) {
+      emission.trail.reset();
+      if (!suspects.includes(emission)) this.discarded(emission);
+      else if (suspects.length === 1) emission.end(outcomeOfError(error));
+      else this.#suspect(emission, failure);
+    }
+  }
+
+  dropped(emission: Emission): void {
+    // An operator such as `bufferCount` lets no job through alone.
+    if (emission === this.#onTrial) this.#failSuspects();
+  }
+
+  settled(emission: Emission): void {
+    // In code that cannot be followed, this is the only sign of a queue that moves.
+    if (emission.trail.isInOwnCode) {
+      const all = [...this.#all];
+      for (const later of all.slice(all.indexOf(emission) + 1)) if (later.trail.isInOwnCode) later.advance();
+    }
+    const failure = emission === this.#onTrial ? undefined : this.#suspects.get(emission);
+    const rest = [...this.#suspects].filter(([other, its]) => its === failure && other !== emission);
+    if (rest.length === 1 && this.#cancelGrace) for (const [last, { error }] of rest) last.end(outcomeOfError(error));
+  }
+
+  ended(emission: Emission): void {
+    this.#all.delete(emission);
+    this.#due.delete(emission);
+    if (emission === this.#onTrial) this.#onTrial = undefined;
+    if (!this.#suspects.delete(emission)) return;
+    if (this.#suspects.size === 0) this.#endGrace();
+    else this.#flushSoon();
+  }
+
+  #suspect(emission: Emission, failure: Failure): void {
+    this.#suspects.set(emission, failure);
+    emission.stop();
+    this.discarded(emission);
+    this.#cancelGrace?.();
+    this.#cancelGrace = this.#timing.after(this.#graceMs, () => this.#endGrace());
+  }
+
+  #endGrace(): void {
+    this.#cancelGrace?.();
+    this.#cancelGrace = undefined;
+    this.#flushSoon();
+  }
+
+  #failSuspects(): void {
+    for (const [emission, { error }] of this.#suspects) emission.end(outcomeOfError(error));
+  }
+
+  /** Waits until all jobs that one error has discarded are known, so that they keep their order. */
+  #flushSoon(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    void Promise.resolve().then(() => {
+      this.#isFlushDue = false;
+      this.#flush();
+    });
+  }
+
+  #flush(): void {
+    const subscriber = this.#subscriber;
+    const isTrialOpen = () => this.#cancelGrace !== undefined || this.#onTrial !== undefined;
+    if (!subscriber) {
+      for (const emission of this.#due) if (!this.#suspects.has(emission)) emission.end(outcome.giveBack());
+      if (!isTrialOpen()) this.#failSuspects();
+      return;
+    }
+    for (const emission of this.#suspects.size > 0 ? this.#suspects.keys() : this.#all) {
+      if (subscriber.closed || isTrialOpen()) return;
+      if (this.#suspects.has(emission)) this.#onTrial = emission;
+      if (this.#due.delete(emission)) emission.emitTo(subscriber);
+    }
+  }
+}

@@ -1,0 +1,275 @@
+/**
+ * Follows jobs through the operators of a pipeline. RxJS tells a source neither whether a value was queued or dropped, nor why it is
+ * unsubscribed. So this file observes the calls of the pipeline's own subscribers, and changes none of them.
+ *
+ * It relies on how RxJS 7 builds operators: each has a subscriber whose `destination` is that of the next one, and one that
+ * flattens adds a further, inner subscriber to that destination for each value, in the order of the values.
+ */
+import { isObservable, Observable, type Operator, type Subscriber, type TeardownLogic } from 'rxjs';
+import type { Place, Trail } from './trail.ts';
+
+type AnySubscriber = Subscriber<unknown>;
+
+interface Delivery {
+  readonly stage: Stage;
+  readonly value: unknown;
+  readonly trails: readonly Trail[];
+  /** The operator has passed on a value, or begun to work. */
+  isTaken: boolean;
+}
+
+interface Queued {
+  readonly value: unknown;
+  /** Values without jobs share an entry, so the queue is bounded by the jobs. */
+  count: number;
+  readonly trails: readonly Trail[];
+  /** Those whose time-out ran before. */
+  readonly paused: readonly Trail[];
+}
+
+const stages = new WeakMap<object, Stage>();
+const emitted = new WeakMap<object, readonly Trail[]>();
+/** The innermost call of `next` on the stack. */
+let delivery: Delivery | undefined;
+/** The outermost call of `error` on the stack. */
+let failing: { isAssigned: boolean } | undefined;
+
+/** Emits a value that stands for these jobs. */
+export function emit<T extends object>(subscriber: Subscriber<T>, value: T, trails: readonly Trail[]): void {
+  emitted.set(value, trails);
+  for (const trail of trails) trail.reset();
+  subscriber.next(value);
+}
+
+/** In a teardown: whether an error is its cause. */
+export function isFailing(): boolean {
+  return failing !== undefined;
+}
+
+/** An Observable whose subscribers are followed, also those behind `share`, to which no `destination` leads. */
+export class Followed<T> extends Observable<T> {
+  constructor(subscribe: (subscriber: Subscriber<T>) => TeardownLogic) {
+    super((subscriber) => {
+      stageOf(subscriber);
+      return subscribe(subscriber);
+    });
+  }
+
+  override lift<R>(operator?: Operator<T, R>): Observable<R> {
+    return new Followed<R>((subscriber) => operator?.call(subscriber, this));
+  }
+}
+
+function stageOf(subscriber: AnySubscriber): Stage {
+  return stages.get(subscriber) ?? new Stage(subscriber);
+}
+
+function destinationOf(subscriber: unknown): AnySubscriber | undefined {
+  const destination = (subscriber as { destination?: Partial<AnySubscriber> } | undefined)?.destination;
+  return typeof destination?.add === 'function' ? (destination as AnySubscriber) : undefined;
+}
+
+/** One subscriber of a pipeline. */
+class Stage implements Place {
+  readonly resting = new Map<Trail, unknown>();
+  readonly isEnd: boolean;
+  readonly #subscriber: AnySubscriber;
+  readonly #next: Stage | undefined;
+  /** Of an inner subscriber: the jobs that it works on. */
+  readonly #work: readonly Trail[] | undefined;
+  /** The jobs of the nearest inner subscription that this subscriber is part of. */
+  readonly #within: readonly Trail[];
+  /** The operator before this subscriber, once it has got a value, with its open inner subscriptions and its queue. */
+  #previous: Stage | undefined;
+  #inners = 0;
+  readonly #queue: Queued[] = [];
+  #hasTeardown = false;
+  #hasEnded = false;
+  #isClosed = false;
+  #isOutlived = false;
+
+  constructor(subscriber: AnySubscriber, work?: readonly Trail[]) {
+    const destination = destinationOf(subscriber);
+    this.#subscriber = subscriber;
+    this.#next = destination && stageOf(destination);
+    this.isEnd = destination === undefined;
+    this.#work = work;
+    this.#within = work?.length || !this.#next ? (work ?? []) : this.#next.#within;
+    stages.set(subscriber, this);
+    subscriber.add(() => this.#close());
+    const next = subscriber.next.bind(subscriber);
+    const error = subscriber.error.bind(subscriber);
+    const complete = subscriber.complete.bind(subscriber);
+    const add = subscriber.add.bind(subscriber);
+    subscriber.next = (value) => (this.#isClosed ? next(value) : this.#onNext(value, next));
+    subscriber.error = (thrown: unknown) => this.#onError(thrown, error);
+    subscriber.complete = () => {
+      this.#end();
+      complete();
+    };
+    subscriber.add = (teardown) => {
+      if (teardown && teardown !== subscriber) this.#onAdd(teardown);
+      add(teardown);
+    };
+  }
+
+  #onNext(value: unknown, pass: (value: unknown) => void): void {
+    const outer = delivery;
+    const trails = this.#take(value);
+    const own: Delivery = { stage: this, value, trails, isTaken: false };
+    const next = this.#work ? undefined : this.#next;
+    // A notifier, such as that of `buffer`, has the same destination as its operator.
+    if (next && (trails.length > 0 || !next.#previous)) next.#previous = this;
+    for (const trail of trails) {
+      if (this.#work) trail.recover();
+      trail.arrive(this, value);
+    }
+    delivery = own;
+    try {
+      pass(value);
+    } finally {
+      delivery = outer;
+    }
+    if (!own.isTaken && next && next.#inners > 0) next.#enqueue(own);
+  }
+
+  /** Takes the jobs that a value stands for from the operator that sends it. */
+  #take(value: unknown): readonly Trail[] {
+    // The jobs of a group follow one by one.
+    if (isObservable(value) && 'key' in value) return [];
+    const isDirect = delivery !== undefined && delivery.stage.#next === this;
+    const cause = isDirect || delivery?.value === value || this.#within.length === 0 ? delivery : undefined;
+    const isSame = cause !== undefined && cause.value === value;
+    const sender = isSame ? cause.stage : (this.#previous ?? cause?.stage);
+    if (!isSame) this.#dissolveQueue();
+    const known = emitted.get(value as object);
+    const trails = known ?? (isSame ? cause.trails : sender ? sender.#sourcesOf(value) : []);
+    if (cause) cause.isTaken = true;
+    for (const trail of trails) {
+      if (sender) trail.leave(sender);
+      // It enters a group. Reading it for its key was no work.
+      if (known && cause && !isDirect && !cause.stage.isEnd && !trail.isHeld) trail.job.wait();
+    }
+    return trails.length > 0 ? trails : (this.#work ?? []);
+  }
+
+  /** A value that the operator has kept stands for the same jobs as before. A new one, such as a buffer, stands for all. */
+  #sourcesOf(value: unknown): readonly Trail[] {
+    const all = [...this.resting.keys()];
+    const same = all.filter((trail) => this.resting.get(trail) === value);
+    return same.length > 0 ? same : all;
+  }
+
+  /** The operator emits values of its own making, as `bufferWhen` does. Its inner subscriptions are timers, and it has no queue. */
+  #dissolveQueue(): void {
+    for (let first = this.#queue[0]; first && this.#previous; first = this.#queue[0])
+      for (const trail of this.#dequeue()) trail.arrive(this.#previous, first.value);
+  }
+
+  #enqueue({ stage, value, trails }: Delivery): void {
+    const last = this.#queue.at(-1);
+    if (last && [...trails, ...last.trails].every(({ hasEnded }) => hasEnded)) return void (last.count += 1);
+    const paused = trails.filter(({ job, hasEnded }) => !job.isWaiting && !hasEnded);
+    this.#queue.push({ value, count: 1, trails, paused });
+    for (const { job } of paused) job.wait();
+    for (const trail of trails) {
+      trail.leave(stage);
+      trail.hold();
+    }
+  }
+
+  #dequeue(): readonly Trail[] {
+    const [first] = this.#queue;
+    if (!first || --first.count > 0) return [];
+    this.#queue.shift();
+    const { trails, paused } = first;
+    for (const { job } of paused) job.begin();
+    for (const trail of trails) trail.release();
+    return trails;
+  }
+
+  #onAdd(teardown: object): void {
+    this.#hasTeardown = true;
+    if (destinationOf(teardown) !== this.#subscriber || stages.has(teardown)) return;
+    if (!this.#previous) return void stageOf(teardown as AnySubscriber);
+    const cause = delivery?.stage === this.#previous ? delivery : undefined;
+    if (cause) cause.isTaken = true;
+    else for (const { trails } of this.#queue) for (const { job } of trails) job.advance();
+    const work = cause?.trails ?? this.#dequeue();
+    for (const trail of work) {
+      trail.leave(this.#previous);
+      trail.hold();
+    }
+    this.#inners += 1;
+    void new Stage(teardown as AnySubscriber, work);
+  }
+
+  #onError(error: unknown, pass: (error: unknown) => void): void {
+    const outer = failing;
+    const trails = outer?.isAssigned ? [] : this.#causeOfError();
+    const failure = { error, trails };
+    for (const trail of trails) trail.fail(failure);
+    this.#end();
+    // What `retry` or `catchError` subscribes to next is no work on a value.
+    if (this.#next && this.#next.#previous === this) this.#next.#previous = undefined;
+    failing = outer ?? { isAssigned: false };
+    failing.isAssigned ||= trails.length > 0;
+    try {
+      pass(error);
+    } finally {
+      failing = outer;
+    }
+  }
+
+  #causeOfError(): readonly Trail[] {
+    if (delivery && delivery.stage.#next === this && delivery.trails.length > 0) return delivery.trails;
+    // No subscriber has passed this error on, so the operator's function has thrown it for the first value of the queue.
+    if (!failing && this.#queue.length > 0) return this.#dequeue();
+    if (this.#isOutlived) return this.#within;
+    return this.#isClosed ? [] : (this.#work ?? []);
+  }
+
+  /** The producer has completed or failed. */
+  #end(): void {
+    this.#hasEnded = true;
+    if (this.#isOutlived) for (const trail of this.#within) trail.release();
+    this.#isOutlived = false;
+  }
+
+  #close(): void {
+    this.#isClosed = true;
+    for (const { trails } of this.#queue.splice(0))
+      for (const trail of trails) {
+        trail.release();
+        trail.discard();
+      }
+    if (failing) {
+      for (const trail of [...this.resting.keys(), ...(this.#work ?? [])]) trail.discard();
+      if (!this.#hasEnded && !this.#hasTeardown && this.#within.length > 0) this.#awaitProducer();
+    }
+    if (!this.isEnd) for (const trail of this.resting.keys()) trail.leave(this);
+    if (!this.#work || !this.#next) return;
+    for (const trail of this.#work) trail.release();
+    this.#next.#innerClosed();
+  }
+
+  /** A producer without a teardown, such as a promise, goes on. When it has a value, it asks whether its subscriber is closed. */
+  #awaitProducer(): void {
+    this.#isOutlived = true;
+    for (const trail of this.#within) trail.hold();
+    const get = (): boolean => {
+      if (!failing) this.#end();
+      return true;
+    };
+    Object.defineProperty(this.#subscriber, 'closed', { get });
+  }
+
+  /** An operator with a queue takes the next value at once. One that stays idle, such as `exhaustMap`, has dropped its values. */
+  #innerClosed(): void {
+    this.#inners -= 1;
+    if (this.#queue.length === 0) return;
+    void Promise.resolve().then(() => {
+      while (this.#inners === 0 && this.#queue.length > 0) this.#dequeue();
+    });
+  }
+}

@@ -1,0 +1,120 @@
+/** Where one emitted job is among the operators of a pipeline. `stage.ts` writes it, and `emission.ts` acts on it. */
+
+/** An error of an operator, with the jobs that its value stood for. */
+export interface Failure {
+  readonly error: unknown;
+  readonly trails: readonly Trail[];
+}
+
+/** An operator that can keep or drop a value. */
+export interface Place {
+  /** The jobs that it has not passed on, with the values that stand for them. */
+  readonly resting: Map<Trail, unknown>;
+  /** Own code gets the values, so what becomes of them cannot be seen. */
+  readonly isEnd: boolean;
+}
+
+export interface Traveller {
+  /** Whether the time-out stands still. */
+  readonly isWaiting: boolean;
+  wait(): void;
+  begin(): void;
+  /** The queue in which the job waits has moved. */
+  advance(): void;
+  /** The trail has changed, and the operators have returned. */
+  review(): void;
+}
+
+export class Trail {
+  readonly job: Traveller;
+  readonly #places = new Set<Place>();
+  #holds = 0;
+  #isReviewDue = false;
+  #hasEnded = false;
+  #failure: Failure | undefined;
+  #isDiscarded = false;
+
+  constructor(job: Traveller) {
+    this.job = job;
+  }
+
+  /** An operator works on the job, or has it in its queue. */
+  get isHeld(): boolean {
+    return this.#holds > 0;
+  }
+
+  get isInOwnCode(): boolean {
+    return [...this.#places].some(({ isEnd }) => isEnd);
+  }
+
+  /** Every operator that had the job was unsubscribed. */
+  get isDiscarded(): boolean {
+    return this.#isDiscarded && this.#places.size === 0;
+  }
+
+  get failure(): Failure | undefined {
+    return this.#failure;
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  arrive(place: Place, value: unknown): void {
+    if (this.#hasEnded) return;
+    this.#places.add(place);
+    place.resting.set(this, value);
+  }
+
+  leave(place: Place): void {
+    this.#places.delete(place);
+    place.resting.delete(this);
+  }
+
+  hold(): void {
+    this.#holds += 1;
+    this.#changed();
+  }
+
+  release(): void {
+    this.#holds -= 1;
+    this.#changed();
+  }
+
+  fail(failure: Failure): void {
+    this.#failure = failure;
+    this.#changed();
+  }
+
+  discard(): void {
+    this.#isDiscarded = true;
+    this.#changed();
+  }
+
+  /** The work on the job goes on, as after an inner `retry` or `catchError`. */
+  recover(): void {
+    this.#failure = undefined;
+    this.#isDiscarded = false;
+  }
+
+  /** The job is about to be emitted. */
+  reset(): void {
+    this.recover();
+    for (const place of this.#places) this.leave(place);
+  }
+
+  /** The job is settled, or with an operator that will settle it whatever happens. */
+  end(): void {
+    this.#hasEnded = true;
+    this.reset();
+  }
+
+  #changed(): void {
+    if (this.#isReviewDue || this.#hasEnded) return;
+    this.#isReviewDue = true;
+    void Promise.resolve().then(() => {
+      this.#isReviewDue = false;
+      if (!this.#hasEnded) this.job.review();
+    });
+  }
+}
