@@ -25,6 +25,7 @@ import { durationMs } from '../time/duration.ts';
 import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
 import { type DrainOptions, type DrainReport, drain } from './drain.ts';
 import { healthOf, type WorkerHealth } from './health.ts';
+import { openWorkers } from './shutdown.ts';
 import { createStatus, type StatusKeeper, type WorkerStatus } from './status.ts';
 import { announceStart } from './worker-started.ts';
 
@@ -137,6 +138,8 @@ class JobWorker implements RunningWorker {
     this.#cancelLeakDetection = detectsLeaks ? this.#detectLeaks() : () => {};
     this.status$ = this.#status.changes$;
     this.metrics$ = sample(this.metrics, METRICS_MS, this.#timing, this.#stop.signal);
+    // A worker on the clock of a test would never finish a drain that a signal begins.
+    if (this.#timing === realTiming) openWorkers().add(this);
     announceStart({ running: this, addresses: this.#connections.flatMap(({ addresses }) => addresses) });
   }
 
@@ -262,6 +265,7 @@ class JobWorker implements RunningWorker {
       close: () => this.#close(),
     };
     const report = await drain(context, deadlineMs);
+    openWorkers().delete(this);
     this.#status.setState('closed');
     this.#jobs.complete();
     this.#outcomes.complete();

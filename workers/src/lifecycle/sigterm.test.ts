@@ -1,9 +1,14 @@
 /**
  * The first signal drains the worker, a second one ends the process, and the exit code tells
  * whether jobs were left.
+ *
+ * @isolated A signal drains every worker of the process.
  */
 import { afterEach, expect, test, vi } from 'vitest';
+import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
+import { realTiming } from '../time/timing.ts';
+import { worker } from '../worker.ts';
 import type { DrainReport } from './drain.ts';
 import type { RunningWorker } from './running-worker.ts';
 import { drainOnSignal } from './sigterm.ts';
@@ -86,4 +91,40 @@ test('with passOn, the listener of a server gets the signal after the drain, and
   drainOnSignal([], { signals: [signal], passOn: true });
   process.emit(signal, signal);
   await vi.waitFor(() => expect(exit).toHaveBeenCalledWith(0), 5_000);
+});
+
+test.each([false, true])('calls of two copies drain together, and the exit waits for all drains and hooks (passOn: %s)', async (passOn) => {
+  const exit = vi.spyOn(process, 'exit').mockImplementation(() => undefined as never);
+  vi.resetModules();
+  const copy = await import('./sigterm.ts');
+  const ends: ((report: DrainReport) => void)[] = [];
+  const slow = () => new Promise<DrainReport>((resolve) => ends.push(resolve));
+  const running = { drain: slow } as unknown as RunningWorker;
+  drainOnSignal(running, { signals: [signal], passOn });
+  copy.drainOnSignal(running, { signals: [signal], passOn, onDrained: slow as () => unknown });
+  emit();
+  expect(ends).toHaveLength(2);
+  for (const left of [[], [{ type: 't', key: '1', cluster: 'c' }], []]) {
+    expect(exit).not.toHaveBeenCalled();
+    ends.shift()?.({ clean: true, left, tookMs: 1 });
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  expect(exit.mock.calls).toEqual([[1]]);
+});
+
+test('a worker that no call names is drained before an exit, and goes on with onDrained', async () => {
+  await using running = worker({ gateway: createMemoryGateway(realTiming) })
+    .task('one', () => ({}))
+    .run();
+  await new Promise((resolve) => {
+    drainOnSignal([], { signals: [signal], onDrained: resolve });
+    emit();
+  });
+  expect(running.status().state).toBe('running');
+  const stateAtExit = new Promise((resolve) =>
+    vi.spyOn(process, 'exit').mockImplementation(() => resolve(running.status().state) as never),
+  );
+  drainOnSignal([], { signals: [signal] });
+  emit();
+  expect(await stateAtExit).toBe('closed');
 });

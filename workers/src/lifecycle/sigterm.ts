@@ -6,8 +6,8 @@ import { checkNames, type NamesOf } from '@millrace/client';
 import type { Unsubscribable } from 'rxjs';
 import { type Duration, durationMs } from '../time/duration.ts';
 import type { DrainReport } from './drain.ts';
-import { drainPipelines } from './pipelines.ts';
 import type { RunningWorker } from './running-worker.ts';
+import { joinShutdown } from './shutdown.ts';
 
 /** How to end. */
 export interface DrainOnSignalOptions {
@@ -27,6 +27,9 @@ export interface DrainOnSignalOptions {
   readonly passOn?: boolean;
 }
 
+/** Marks the listeners of all copies of this package, which `passOn` does not hold back. */
+const listenerMark = Symbol.for('millrace.drainOnSignal');
+
 const hasMethod = (value: unknown, name: string) => typeof (value as Record<string, unknown> | null)?.[name] === 'function';
 
 const optionNames: NamesOf<DrainOnSignalOptions> = { signals: true, deadline: true, onDrained: true, passOn: true };
@@ -35,9 +38,9 @@ const optionNames: NamesOf<DrainOnSignalOptions> = { signals: true, deadline: tr
 export type Drainable = RunningWorker | Unsubscribable;
 
 /**
- * On the first SIGTERM or SIGINT, drains the workers and every RxJS pipeline of the process, then ends
- * the process. Pipelines need not be named; subscriptions that are named are unsubscribed after the
- * drain. Returns how to stop listening. Throws a TypeError for what is neither.
+ * On the first SIGTERM or SIGINT, drains every worker and RxJS pipeline of the process, then ends the process. Several calls wait
+ * for each other. If all of them have `onDrained`, the process may go on, and so do the workers that none of them names.
+ * Subscriptions that are named are unsubscribed after the drain. Returns how to stop listening. Throws a TypeError for what is neither.
  *
  * @example
  * drainOnSignal(running, { deadline: '20s' });
@@ -50,8 +53,8 @@ export function drainOnSignal(workers: Drainable | readonly Drainable[] = [], op
   if (!all.every((one) => hasMethod(one, 'drain') || hasMethod(one, 'unsubscribe')))
     throw new TypeError('Expected drainOnSignal to get running workers or subscriptions: pass what run() or subscribe() returns');
   const heldBack = (options.passOn ? signals : []).flatMap((signal) => {
-    const listeners = process.rawListeners(signal) as NodeJS.SignalsListener[];
-    process.removeAllListeners(signal);
+    const listeners = (process.rawListeners(signal) as NodeJS.SignalsListener[]).filter((listener) => !(listenerMark in listener));
+    for (const listener of listeners) process.off(signal, listener);
     return listeners.map((listener) => ({ signal, listener }));
   });
   const restore = () => {
@@ -63,15 +66,17 @@ export function drainOnSignal(workers: Drainable | readonly Drainable[] = [], op
   };
   const begin = (signal: NodeJS.Signals) => {
     stop();
-    const drains = all.flatMap((one) => ('drain' in one ? [one.drain(drainOptions)] : []));
-    void Promise.all([Promise.all(drains), drainPipelines(drainOptions)]).then((reports) => {
-      for (const one of all) if (!('drain' in one)) one.unsubscribe();
-      const waiting = restore().filter((one) => one.signal === signal);
-      if (options.onDrained) options.onDrained(reports.flat());
-      else if (waiting.length === 0) process.exit(reports.flat().every(({ left }) => left.length === 0) ? 0 : 1);
-      for (const { listener } of waiting) listener(signal);
+    joinShutdown({
+      workers: all.filter((one) => 'drain' in one),
+      drainOptions,
+      onDrained: options.onDrained,
+      release() {
+        for (const one of all) if (!('drain' in one)) one.unsubscribe();
+        return restore().flatMap((one) => (one.signal === signal ? [() => one.listener(signal)] : []));
+      },
     });
   };
+  Object.assign(begin, { [listenerMark]: true });
   for (const signal of signals) process.on(signal, begin);
   return () => {
     stop();
