@@ -3,7 +3,7 @@
  * writes. At run time they are plain workers.
  */
 import type { JobDefinition } from '@millrace/client';
-import type { BatchHandler, BatchOptions } from './execution/batch.ts';
+import type { AnyBatchHandler, BatchOptions } from './execution/batch.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
 import type { JobContext } from './job/context.ts';
 import type { Handler } from './job/handler.ts';
@@ -72,7 +72,7 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
   batch<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     options: BatchOptions<V, O>,
-    handler: BatchHandler<V, O>,
+    handler: AnyBatchHandler<V, O>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   /** Leaves a type to another worker. */
   without<T extends Open & string>(type: T): TypedWorkerBuilder<J, Exclude<Open, T>, C>;

@@ -1,7 +1,7 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
 import { checkNames, type Edition, type JobDefinition, resolveEdition } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
-import { type BatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
+import { type AnyBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
 import type { JobContext } from './job/context.ts';
 import type { Handler } from './job/handler.ts';
@@ -32,8 +32,12 @@ export interface WorkerBuilder<C extends object = JobContext> {
     handler: Handler<I, O, WithDurableCalls<C>>,
   ): WorkerBuilder<C>;
   /** Adds a task whose handler gets many jobs at once. */
-  batch<I = Variables, O extends object = object>(type: string, handler: BatchHandler<I, O>): WorkerBuilder<C>;
-  batch<I = Variables, O extends object = object>(type: string, options: BatchOptions<I, O>, handler: BatchHandler<I, O>): WorkerBuilder<C>;
+  batch<I = Variables, O extends object = object>(type: string, handler: AnyBatchHandler<I, O>): WorkerBuilder<C>;
+  batch<I = Variables, O extends object = object>(
+    type: string,
+    options: BatchOptions<I, O>,
+    handler: AnyBatchHandler<I, O>,
+  ): WorkerBuilder<C>;
   /** Connects and asks for jobs. Throws for a worker without tasks. */
   run(): RunningWorker;
 }
@@ -124,8 +128,8 @@ function builder<C extends object>(
       checkNames(`options of the task '${type}'`, taskOptions, taskOptionNames);
       return add(type, () => createTask(type, taskOptions, handler as Handler<never, object, never>, defaults));
     },
-    batch<I, O extends object>(type: string, first: BatchOptions<I, O> | BatchHandler<I, O>, second?: BatchHandler<I, O>) {
-      const [batchOptions, handler] = split<BatchOptions<I, O>, BatchHandler<I, O>>(first, second, {});
+    batch<I, O extends object>(type: string, first: BatchOptions<I, O> | AnyBatchHandler<I, O>, second?: AnyBatchHandler<I, O>) {
+      const [batchOptions, handler] = split<BatchOptions<I, O>, AnyBatchHandler<I, O>>(first, second, {});
       checkNames(`options of the batch task '${type}'`, batchOptions, batchOptionNames);
       const { size = batchDefaults.size, max = batchDefaults.max, linger: _, ...rest } = batchOptions;
       checkNumber(`size of the batch task '${type}'`, size, 1);

@@ -1,7 +1,6 @@
 /** Finds the handlers of an application. */
 import type { Handler, Job, StepContext } from '@millrace/worker';
 import { ContextIdFactory, type DiscoveryService, type ModuleRef } from '@nestjs/core';
-import { fromEvent, isObservable, lastValueFrom, takeUntil } from 'rxjs';
 import { type Mark, marksOf } from './decorators.ts';
 
 /** What `@Inject(REQUEST)` gives to a request-scoped provider while it serves a job. */
@@ -40,12 +39,6 @@ function handlerOf(wrapper: Wrapper, { method }: Mark, moduleRef: ModuleRef): An
   return async (job, ctx) => {
     const contextId = ContextIdFactory.create();
     moduleRef.registerRequestByContextId<JobRequest>({ job, ctx }, contextId);
-    const result = call(await moduleRef.resolve<object>(wrapper.token, contextId, { strict: false }), { job, ctx });
-    if (!isObservable(result)) return result;
-    // The worker does not subscribe to what is inside a promise.
-    ctx.signal.throwIfAborted();
-    const last = await lastValueFrom(result.pipe(takeUntil(fromEvent(ctx.signal, 'abort'))), { defaultValue: undefined });
-    ctx.signal.throwIfAborted();
-    return last;
+    return call(await moduleRef.resolve<object>(wrapper.token, contextId, { strict: false }), { job, ctx });
   };
 }

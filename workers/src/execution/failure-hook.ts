@@ -1,4 +1,5 @@
 /** Calls the worker's option `onFailure` for one job. Only a worker with that option keeps its jobs for so long. */
+import { settle } from '../job/handler.ts';
 import type { Job } from '../job/job.ts';
 import type { Logger } from '../telemetry/log.ts';
 import type { JobRun } from './job-run.ts';
@@ -28,7 +29,7 @@ export class FailureHook {
     try {
       // A value that does not open may be why the job has failed.
       const variables = (await this.#run.codec?.decode(job.variables).catch(() => undefined)) ?? job.variables;
-      await this.#onFailure({ ...job, variables } as Job, this.#failure.error, { final: this.#failure.final });
+      await settle(this.#onFailure({ ...job, variables } as Job, this.#failure.error, { final: this.#failure.final }));
     } catch (error) {
       log.error('onFailure has thrown', { code: 'worker-on-failure', type: job.type, jobKey: job.key, error });
     }

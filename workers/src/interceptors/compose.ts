@@ -2,6 +2,7 @@
 import { type AttemptScope, isFinished } from '../execution/attempt.ts';
 import { clockOf } from '../execution/attempt-clock.ts';
 import type { JobContext } from '../job/context.ts';
+import { isThenable } from '../job/handler.ts';
 import { isUnread, type Job } from '../job/job.ts';
 import { codecs } from '../job/job-codec.ts';
 import { copyOfJob } from '../job/job-copy.ts';
@@ -78,10 +79,6 @@ async function refusalOf(job: Job, conversions: readonly Conversion[], scope: At
     if (refusal) return refusal;
   }
   return undefined;
-}
-
-function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 }
 
 /** A run with steps can end while its handler still waits, as when the job is parked. */

@@ -5,6 +5,7 @@
 import { checkNames, type NamesOf } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { messageOf } from '../job/errors.ts';
+import { settle } from '../job/handler.ts';
 import type { Job } from '../job/job.ts';
 import { concealed } from '../job/job-codec.ts';
 import { isDeparture, type Outcome, outcome } from '../job/outcome.ts';
@@ -53,7 +54,7 @@ export function deadLetter(options: DeadLetterOptions): Interceptor {
     const letter: DeadLetter = { job: asSent(job, scope), message, cause: result.cause, attempts: ctx.attempt };
     if (scope?.sealedVariables) await scope.codec?.markDeadLetter?.(scope.sealedVariables);
     try {
-      await options.sink(letter);
+      await settle(options.sink(letter));
     } catch (error) {
       ctx.log.error('dead letter not taken', { code: 'worker-dead-letter-failed', jobKey: job.key, error: messageOf(error) });
       return outcome.fail(result.message, { retries: 1, backoff: options.sinkBackoff ?? '30s', cause: result.cause });

@@ -10,20 +10,46 @@ import type { Outcome } from './outcome.ts';
 export type HandlerResult<O> = O | Outcome<O> | void;
 
 /**
- * Works on a job. Of an Observable the last value counts; it is unsubscribed from when `ctx.signal`
+ * Works on a job. Of an Observable, also one in a promise, the last value counts; it is unsubscribed from when `ctx.signal`
  * aborts.
  */
 export type Handler<I = Variables, O = object, C extends object = JobContext> = (
   job: Job<I>,
   ctx: C,
-) => HandlerResult<O> | Promise<HandlerResult<O>> | Observable<HandlerResult<O>>;
+) => HandlerResult<O> | Promise<HandlerResult<O> | Observable<HandlerResult<O>>> | Observable<HandlerResult<O>>;
 
-/** The promise of what a handler returned. */
-export function settle(result: unknown, ctx: Pick<JobContext, 'signal'>): unknown {
-  return !isReference(result) && isObservable(result) ? lastOf(result, ctx.signal) : result;
+/** An Observable of any copy of RxJS. Their classes are not assignable to each other. */
+interface AnyObservable<T> {
+  readonly lift: unknown;
+  subscribe(next: (value: T) => void): unknown;
 }
 
-function lastOf(source: Observable<unknown>, signal: AbortSignal): Promise<unknown> {
+/** An Observable, or the promise of one, whose last value is the result. */
+export type Observed<T> = AnyObservable<T> | PromiseLike<AnyObservable<T>>;
+
+/**
+ * What code of the user has returned, with the promise of its last value in place of an Observable. Only an Observable makes it
+ * read the signal, because that counts as obeying it.
+ */
+export function settle(result: unknown, ctx?: Pick<JobContext, 'signal'>): unknown {
+  if (isSource(result)) return lastOf(result, ctx?.signal);
+  if (!isThenable(result)) return result;
+  return Promise.resolve(result).then((value) => {
+    if (!isSource(value)) return value;
+    ctx?.signal.throwIfAborted();
+    return lastOf(value, ctx?.signal);
+  });
+}
+
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+}
+
+function isSource(value: unknown): value is Observable<unknown> {
+  return !isReference(value) && isObservable(value);
+}
+
+function lastOf(source: Observable<unknown>, signal: AbortSignal = new AbortController().signal): Promise<unknown> {
   return new Promise((resolve, reject) => {
     let last: unknown;
     const subscription = new Subscription();
@@ -46,7 +72,8 @@ function lastOf(source: Observable<unknown>, signal: AbortSignal): Promise<unkno
         },
         complete() {
           subscription.unsubscribe();
-          resolve(last);
+          // `map` in place of `mergeMap` leaves an Observable as the value.
+          resolve(settle(last, { signal }));
         },
       }),
     );

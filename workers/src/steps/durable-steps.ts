@@ -2,6 +2,7 @@
 import { encodeVariables, type JournalEntry, parseJson } from '@millrace/client';
 import type { AttemptScope } from '../execution/attempt.ts';
 import { BpmnError, failureOf, isError, NonRetryable } from '../job/errors.ts';
+import { settle } from '../job/handler.ts';
 import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { withoutEnvelopes } from '../job/unopened.ts';
 import type { Logger } from '../telemetry/log.ts';
@@ -177,8 +178,8 @@ export class DurableSteps {
   }
 
   #use(kind: Kind | 'patch', name: string, begin: (onEntry: HandOver) => void): Promise<unknown> {
-    let settle!: { resolve(value: unknown): void; reject(error: unknown): void };
-    const use = new Use((resolve, reject) => (settle = { resolve, reject }));
+    let ends!: { resolve(value: unknown): void; reject(error: unknown): void };
+    const use = new Use((resolve, reject) => (ends = { resolve, reject }));
     use.label = typeof name === 'string' ? `the ${kind} '${name}'` : `a ${kind}`;
     // Sequential steps leave nothing behind.
     if (this.#unawaited.at(-1)?.isAwaited) void this.#unawaited.pop();
@@ -200,10 +201,10 @@ export class DurableSteps {
           return this.#refuse(`the result of ${use.label}`, error);
         }
         try {
-          settle.resolve(this.#resultOf(name, entry, value));
+          ends.resolve(this.#resultOf(name, entry, value));
         } catch (error) {
           use.markHandled();
-          settle.reject(error);
+          ends.reject(error);
         }
       });
     } catch (error) {
@@ -328,7 +329,8 @@ export class DurableSteps {
 
   #run(name: string, code: StepCode, argument: RunningStep, { timeoutMs }: Tries): Promise<unknown> {
     const { timing, aroundStep } = this.#scope;
-    const limited = timeoutMs === undefined ? code : withTimeout(code, timeoutMs, timing);
+    const settled: StepCode = (step) => settle(code(step), step);
+    const limited = timeoutMs === undefined ? settled : withTimeout(settled, timeoutMs, timing);
     return runAsStep(this.#replay, aroundStep ? () => aroundStep(name, () => limited(argument)) : limited, argument);
   }
 

@@ -2,6 +2,7 @@
 import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
 import type { JobContext, Reports } from '../job/context.ts';
 import type { BpmnError } from '../job/errors.ts';
+import type { Observed } from '../job/handler.ts';
 import type { Variables } from '../job/job.ts';
 import type { Duration } from '../time/duration.ts';
 import type { StepFailed } from './step-failed.ts';
@@ -94,14 +95,14 @@ export type CallTarget = { readonly job: string } | { readonly process: string }
 export interface Steps {
   /**
    * Runs `code` unless the journal has its result, and resolves with that result as JSON has it. The code runs at least once.
-   * Rejects with `StepFailed`, or with the `BpmnError` that the code threw.
+   * Rejects with `StepFailed`, or with the `BpmnError` that the code threw. Of an Observable the last value counts.
    *
    * @example
    * const account = await ctx.step('create', ({ id }) => crm.create(user, { idempotencyKey: id }));
    */
   readonly step: <T>(
     name: string,
-    code: (step: RunningStep) => T,
+    code: (step: RunningStep) => T | Observed<T>,
     options?: StepOptions & UndoOption<NoInfer<Jsonified<Awaited<T>>>>,
   ) => Promise<Jsonified<Awaited<T>>>;
   /** Waits for a duration or until a date, by the broker's clock; not at all if that is negative or past. Meanwhile the job is parked. */
