@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { type Client, defineJob } from '@millrace/client';
 import { type Codec, sweep } from '@millrace/codec';
 import { outbox } from '@millrace/outbox';
@@ -294,6 +295,16 @@ test('sweep keeps the objects of rows outside of the cluster', SLOW, async () =>
   expect(await run()).toMatchObject({ succeeded: false, text: expect.stringContaining('--keep') });
   writeFileSync(file, `{}\n${JSON.stringify(row)}\n`);
   expect((await run()).text).toContain('Deleted 1 object ');
+  const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}\r\n`, 'utf16le');
+  const appended = Buffer.concat([utf16('{}'), Buffer.from(row)]);
+  for (const bytes of [utf16(row), utf16(row).swap16(), appended, Buffer.from(`ü${row}`, 'latin1'), row.replaceAll('"', '\\u0022')]) {
+    writeFileSync(file, bytes);
+    expect((await run()).text).toContain('Deleted 0 objects');
+  }
+  writeFileSync(file, gzipSync(row));
+  expect(await run()).toMatchObject({ succeeded: false, text: expect.stringContaining('save it as text') });
+  const root = clientOf(cluster.broker(0), { auth: authOf('root'), deadline: '1m' });
+  expect(await sweep(root, store, { ...old, adopt: true, keep: [utf16(row).toString()] })).toMatchObject({ deleted: 0 });
   expect(await codec.decode(JSON.parse(row))).toEqual({ scan });
 });
 

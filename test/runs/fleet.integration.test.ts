@@ -71,6 +71,12 @@ describe('through a proxy', () => {
     expect(await bo.runs.get(own)).toBeUndefined();
     expect(await bo.runs.retry(own)).toMatchObject({ state: 'waiting', input: undefined, tenantId: 't' });
     expect(await bo.runs.cancelAll({ state: 'waiting' })).toEqual({ count: 1, skipped: 0 });
+    const forbidden = [{ job: 'shown' }, { job: ['mail', 'shown'] }, { state: 'waiting' }, { job: 'mail', tenantId: 'u' }] as const;
+    for (const filter of forbidden)
+      for (const change of [bo.runs.cancelAll, bo.runs.retryAll]) expect(await codeOf(change(filter))).toBe('PERMISSION_DENIED');
+    const instances = { processDefinitionId: 'job.shown' };
+    expect(await codeOf(bo.batchOperations.start({ type: 'CANCEL_PROCESS_INSTANCE', instances }))).toBe('PERMISSION_DENIED');
+    expect(await bo.runs.cancelAll({ job: 'mail' })).toEqual({ count: 0, skipped: 0 });
     await ada.runs.cancel(shown);
     expect(await codeOf(bo.runs.retry(shown))).toBe('NOT_FOUND');
   });

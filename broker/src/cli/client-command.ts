@@ -12,6 +12,8 @@ export interface ClientCommand {
   readonly description: string;
   readonly arguments?: string;
   readonly options?: readonly (readonly [flags: string, meaning: string])[];
+  /** It can delete, cancel or change many things, so its options are checked by `bulk-options.ts`. */
+  readonly isBulk?: boolean;
   /** Prints the answer: tables and sentences, or JSON. Resolves with false if something failed. */
   run(call: CommandCall): Promise<boolean>;
 }

@@ -205,6 +205,7 @@ function copyRows({ logKeptMs, hasPostgres, hasArchive, archiveKeptMs, exporters
 
 export const eraseCommand: ClientCommand = {
   name: 'erase',
+  isBulk: true,
   description: "cancel and delete a customer's instances, messages and schedules, and remove their bytes from the history",
   options: [
     ['--variable <pair...>', 'name=value or a path such as customer.id=17, which identifies the customer; 17 and "17" match each other'],

@@ -9,6 +9,7 @@ import { readKeep } from '../shell/downstream/read-model/keep.ts';
 import { brokerVersion } from '../shell/platform/version.ts';
 import { addMcp, addWorker } from './add-on-commands.ts';
 import { addBackupCommands } from './backup/backup-commands.ts';
+import { guardFlags } from './bulk-options.ts';
 import type { ClientCommand } from './client-command.ts';
 import { EXIT, UsageError } from './exit.ts';
 import { groupHelp } from './help-groups.ts';
@@ -403,6 +404,7 @@ function addPromote(admin: Command): void {
 
 function addClientCommand(commander: Command, command: ClientCommand, outcome: { code: number }): void {
   addSyntax(commander, command);
+  if (command.isBulk === true) guardFlags(commander);
   commander.action(async () => {
     const { withClient } = await import('./with-client.ts');
     const options: Options = commander.opts();

@@ -14,6 +14,7 @@ const QUIET_LOOKS = 6;
 
 export const removePartitionsCommand: ClientCommand = {
   name: 'remove-partitions',
+  isBulk: true,
   description: 'move the work of the highest partitions to the others, and delete them; the present total calls that off',
   arguments: '<total>',
   options: [

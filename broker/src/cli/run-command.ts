@@ -1,5 +1,6 @@
 /** Runs a command of `millrace` for another program: with that program's credentials, and with the output as a text. */
 import type { ClientOptions } from '@millrace/client';
+import { checkOptions } from './bulk-options.ts';
 import { UsageError } from './exit.ts';
 import { collectOutput } from './output.ts';
 import { questionCommands } from './questions/question-commands.ts';
@@ -38,6 +39,7 @@ export async function runCommand(request: CommandRequest, connection: Omit<Clien
 async function run(request: CommandRequest, { addresses, ...clientOptions }: ClientOptions): Promise<boolean> {
   const question = questionCommands.find(({ name }) => name === request.name);
   const rpc = rpcCommands.find(({ name }) => name === request.name);
+  if (question?.isBulk === true) checkOptions(question, request.options ?? {});
   const call = { clientOptions, positional: request.arguments ?? [], options: optionsOf(request), json: request.json === true };
   return await withClient(
     addresses?.join(','),

@@ -125,6 +125,7 @@ const ACTIONS: Readonly<Record<string, readonly [takes: readonly string[], run: 
 
 export const runsCommand: ClientCommand = {
   name: 'runs',
+  isBulk: true,
   description: 'list (default), count, watch, get, cancel, retry, cancel-all or retry-all runs of jobs',
   arguments: '[action] [key]',
   options: [

@@ -1,10 +1,10 @@
 /** `millrace sweep`: deletes the objects of the codec to which nothing refers. */
-import { open } from 'node:fs/promises';
 import type { Client } from '@millrace/client';
 import { isUrl } from '../shell/downstream/archive/stores/s3-address.ts';
 import { loadAddOn } from './add-on.ts';
 import type { ClientCommand } from './client-command.ts';
 import { UsageError } from './exit.ts';
+import { keptLines } from './keep-files.ts';
 import { print, printResult } from './output.ts';
 import { count } from './questions/text.ts';
 import { openS3Store, type S3Package } from './sweep-s3.ts';
@@ -16,18 +16,9 @@ interface CodecPackage {
 
 type Counts = Readonly<Record<'deleted' | 'deletedBytes' | 'referenced' | 'young', number>> & { readonly unproven?: number };
 
-/** A missing file fails the sweep before it deletes anything. */
-async function* linesOf(files: readonly string[]): AsyncGenerator<string> {
-  for (const file of files) {
-    const opened = await open(file).catch((error: Error) => {
-      throw new UsageError(`--keep: ${error.message}`);
-    });
-    yield* opened.readLines();
-  }
-}
-
 export const sweepCommand: ClientCommand = {
   name: 'sweep',
+  isBulk: true,
   description: "delete the codec's objects in a folder or s3://bucket/prefix that nothing refers to; needs the package @millrace/codec",
   arguments: '<store>',
   options: [
@@ -47,7 +38,7 @@ export const sweepCommand: ClientCommand = {
       ? await openS3Store(await loadAddOn<S3Package>('@millrace/codec/s3'), location, prefix)
       : codec.folderStore(location);
     // The package is installed on its own, and an earlier one refuses an unknown option.
-    const more = { ...(options.isSet('adopt') && { adopt: true }), ...(files.length > 0 && { keep: linesOf(files) }) };
+    const more = { ...(options.isSet('adopt') && { adopt: true }), ...(files.length > 0 && { keep: keptLines(files) }) };
     const result = await codec.sweep(client, store, { olderThan, dryRun, ...more }).catch((error: unknown) => {
       throw error instanceof RangeError ? new UsageError(`--older-than: ${error.message}`) : error;
     });

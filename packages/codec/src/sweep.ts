@@ -22,6 +22,9 @@ const BEHIND_MS_MAX = 60_000;
 /** Messages come whole, and a page has a limit of bytes. */
 const MESSAGES_PER_PAGE = 4;
 const WITH_ENVELOPE = { $like: `*${MEMBER}*` };
+const ID = /\b[0-9a-f]{32}\b/g;
+/** An export may escape the quote before an id, as `\u0022` or `%22`. UTF-16 or UTF-32 that was read as UTF-8 has NULs between the digits. */
+const EXPORTED_ID = /[0-9a-f]{32}(?![0-9a-f])|(?:[0-9a-f]\0{1,3}){31}[0-9a-f](?!\0{1,3}[0-9a-f])/gi;
 
 /** Options of `sweep`. */
 export interface SweepOptions {
@@ -72,9 +75,9 @@ export async function sweep(client: Client, store: SweepableStore, options: Swee
   if (!(ageMs >= AGE_MS_MIN)) throw new RangeError(`Expected an age of at least 1h, but got ${options.olderThan}`);
   const untilMs = Date.now() - ageMs;
   // These come first: a row that is sent meanwhile is then found in the cluster.
-  const kept = await idsInTexts(options.keep ?? []);
+  const kept = await idsInTexts(options.keep ?? [], EXPORTED_ID);
   const needed = await neededObjects(client, ageMs);
-  const shown = await idsInTexts(textsInHistory(client));
+  const shown = await idsInTexts(textsInHistory(client), ID);
   const own = needed.clusterIdentities;
   const canJudge = needed !== NO_RECORD && !(options.adopt === true && (await adopt(store, own, options.dryRun === true)));
   const fateOf = ({ id, writtenAtMs }: ListedObject): Fate => {
@@ -193,14 +196,14 @@ async function neededObjects(client: Client, withinMs: number): Promise<Referenc
   }
 }
 
-async function idsInTexts(texts: readonly string[] | AsyncIterable<string>): Promise<ReadonlySet<string>> {
+async function idsInTexts(texts: readonly string[] | AsyncIterable<string>, form: RegExp): Promise<ReadonlySet<string>> {
   const misfit = new TypeError('Expected a list of texts in the option keep, such as the JSON of each row');
   if (typeof texts !== 'object') throw misfit;
   const ids = new Set<string>();
   for await (const text of texts) {
     if (typeof text !== 'string') throw misfit;
     // A part of a string would keep the whole text in memory.
-    for (const [id] of text.matchAll(/\b[0-9a-f]{32}\b/g)) ids.add(Buffer.from(id, 'hex').toString('hex'));
+    for (const [id] of text.matchAll(form)) ids.add(Buffer.from(id.replaceAll('\0', ''), 'hex').toString('hex'));
   }
   return ids;
 }

@@ -93,6 +93,7 @@ async function stop({ client, options, json }: CommandCall, text: string): Promi
 
 export const moveCommand: ClientCommand = {
   name: 'move',
+  isBulk: true,
   description: 'move running instances, with all that they have called, to another cluster of the fleet; counts them first',
   arguments: '[instances...]',
   options: [

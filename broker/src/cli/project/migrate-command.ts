@@ -144,6 +144,7 @@ async function obstaclesOf(
 
 export const migrateCommand: ClientCommand = {
   name: 'migrate',
+  isBulk: true,
   description: 'move the running instances of one version of a process to another; elements with equal ids are mapped',
   arguments: '<process>',
   options: [

@@ -308,6 +308,7 @@ async function waitingFor(client: Client, incidents: readonly Incident[]): Promi
 
 export const retryCommand: ClientCommand = {
   name: 'retry',
+  isBulk: true,
   description: 'retry failed steps, or skip their backoff: of one instance, or of all that match; shows them first',
   arguments: '[instance]',
   options: [

@@ -16,7 +16,7 @@ export const RESULT_VARIABLE = 'millrace:result';
 export const ATTEMPTS_DEFAULT = 20;
 
 /** Longest job type, in UTF-16 units. Its process id is at most seven times as long. */
-const TYPE_LENGTH_MAX = 128;
+export const TYPE_LENGTH_MAX = 128;
 
 /** Whether a process definition was generated for a job type. */
 export function isJobDefinition({ versionTag }: { readonly versionTag: string | null }): boolean {

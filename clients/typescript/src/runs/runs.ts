@@ -89,7 +89,7 @@ export interface RunFilter {
 /** What a command for many runs has done. */
 export interface ChangedRuns {
   readonly count: number;
-  /** Runs that matched, but had changed meanwhile or do not allow the command. */
+  /** Runs that matched, but had changed meanwhile, were superseded or do not allow the command. */
   readonly skipped: number;
 }
 
@@ -165,12 +165,16 @@ export interface Runs {
    */
   watch(filter?: RunFilter, options?: CallOptions): AsyncIterable<RunSummary>;
   /**
-   * Cancels the runs that match and have not ended. INVALID_ARGUMENT for a filter without a condition. After an error, repeat it.
+   * Cancels the runs that match and have not ended, callers before their children. A child that ends with its caller is not counted.
+   * INVALID_ARGUMENT for a filter without a condition, PERMISSION_DENIED for a forbidden job type. After another error, repeat it.
    *
    * @example
    * const { count } = await client.runs.cancelAll({ job: 'send-mail', state: ['delayed', 'waiting'] });
    */
   cancelAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
-  /** Does `retry` for each run that matches, the oldest first. Without a `state`, for the failed ones. */
+  /**
+   * Does `retry` for each run that matches, the oldest first. Without a `state`, for the failed ones. It skips a failure if a later run
+   * with its id is open, completed or failed.
+   */
   retryAll(filter: RunFilter, options?: ChangeRunsOptions): Promise<ChangedRuns>;
 }

@@ -100,7 +100,13 @@ async function askForOne(action: Action, run: Run): Promise<void> {
 }
 
 function filterOf({ tenantId, type, queue, tags }: Selection, states: readonly RunState[]): object {
-  return { tenantId, types: type && [type], queue, tags, states: states.map((state) => state.toLowerCase()) };
+  return {
+    tenantId,
+    types: type && [type],
+    queue,
+    tags: tags?.length ? tags : undefined,
+    states: states.map((state) => state.toLowerCase()),
+  };
 }
 
 function scopeOf({ tenantId, type, queue, state, tags = [], errorHashCode }: Selection): string {

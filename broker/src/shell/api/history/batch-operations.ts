@@ -7,6 +7,7 @@ import { service } from '../grpc/service.ts';
 import { accepted, invalidRequest } from '../http/problem-document.ts';
 import { JsonText, writeJson } from '../rest/operation.ts';
 import { changeBatch, createBatch } from '../rest/operations/batch-operations.ts';
+import { expectUniqueMembers } from '../rest/unique-members.ts';
 import { type HistoryMethod, historyCall } from './history-call.ts';
 import { incidents, processInstances } from './searches.ts';
 import { TypedCollection, wordOf } from './typed-collection.ts';
@@ -23,6 +24,7 @@ function bodyOf(request: wire.CreateBatchOperationRequest): Uint8Array {
   const choice = { instances: instances && processInstances.filterOf(instances), incidents: failures && incidents.filterOf(failures) };
   const [filter, other] = Object.values(choice).filter((one) => one !== undefined);
   if (filter === undefined || other !== undefined) throw invalidRequest("set either 'instances' or 'incidents'");
+  expectUniqueMembers((instances ?? failures)?.conditions ?? '');
   // Clients fill in their tenant, which must not turn an empty filter into one that selects everything.
   if (Object.keys(filter).every((name) => name === 'tenantId'))
     throw invalidRequest('the filter has no condition, and would select everything: to act on all, name their state');

@@ -3,6 +3,7 @@
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { BATCH_OPERATION_TYPES, type BatchOperationType } from '../../../../core/protocol/values/batch-operation.ts';
+import { refusalOfScope } from '../../../gateway/service/authorization/command-limits.ts';
 import type { BatchControl } from '../../../gateway/service/batch-operations/batch-records.ts';
 import type { BatchPlan } from '../../../gateway/service/batch-operations/item-commands.ts';
 import type { ChosenItems } from '../../../gateway/service/batch-operations/item-list.ts';
@@ -27,6 +28,7 @@ import {
 import { ask, asker, read, search } from '../questions/ask.ts';
 import { get } from '../questions/get.ts';
 import { anything, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
+import { withUniqueMembers } from '../unique-members.ts';
 import { batchFilter } from './batch-filter.ts';
 import { operationReference } from './common-members.ts';
 
@@ -47,12 +49,19 @@ async function itemsOf(
   // An instance that has moved has a history at each of its places.
   const oldKeys = type === 'DELETE_PROCESS_INSTANCE' ? 'both' : 'followed';
   const itemsMax = itemsMaxOf(context.gateway.cluster.upgrade?.level);
-  return await read(
-    request,
-    context,
-    (readModel, options) => chosenItems(readModel, type, choice, itemsMax, { ...options, ...scope, ...source }),
-    oldKeys,
-  );
+  const find = (chosen: Choice, within: typeof scope): Promise<ChosenItems> =>
+    read(
+      request,
+      context,
+      (readModel, options) => chosenItems(readModel, type, chosen, itemsMax, { ...options, ...within, ...source }),
+      oldKeys,
+    );
+  const items = await find(choice, scope);
+  const { caller } = request;
+  if (items.length > 0 || scope.visible === undefined || caller?.grant(operations.getProcessInstance).refusal !== undefined) return items;
+  // An empty operation would hide that the items which the caller sees stay as they are.
+  const [seen] = await find({ ...choice, limit: 1 }, scopeOf(operations.getProcessInstance, caller));
+  return accepted((seen && refusalOfScope(operations[name], caller, seen.tenantId, seen.processDefinitionId)) ?? items);
 }
 
 /** Returns the options of a question that asks only the source of a move. Throws if the move cannot begin. */
@@ -80,7 +89,7 @@ function forInstances<Body extends { readonly filter: string }>(
     body: body.schema,
     answer: created.schema,
     run: async (request, bytes, context) => {
-      const asked = readBody(body, bytes);
+      const asked = readBody(withUniqueMembers(body), bytes);
       const choice = { instances: batchFilter<'processInstances'>(asked.filter, request) };
       return await begin({ type, plan: planOf(asked), choice }, described.id, request, context);
     },
@@ -307,7 +316,7 @@ export async function createBatch(
   request: RestRequest,
   context: HistoryContext,
 ): Promise<{ readonly total: number; readonly record?: WrittenBatch }> {
-  const { type, instances, incidents, incidentKeys, limit, plan = {}, isPreview = false } = readBody(ownBody, bytes);
+  const { type, instances, incidents, incidentKeys, limit, plan = {}, isPreview = false } = readBody(withUniqueMembers(ownBody), bytes);
   if ([instances, incidents, incidentKeys].filter((chosen) => chosen !== undefined).length !== 1)
     throw invalidRequest("use one of 'instances', 'incidents' and 'incidentKeys'");
   if (instances === undefined && type !== 'RESOLVE_INCIDENT')

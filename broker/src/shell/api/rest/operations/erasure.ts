@@ -11,6 +11,7 @@ import { accepted, invalidRequest, refusedRequest } from '../../http/problem-doc
 import { positionsFrom } from '../connection-writes.ts';
 import { type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
 import { anything, flag, integer, key, list, nullable, object, optional, text } from '../shape.ts';
+import { withUniqueMembers } from '../unique-members.ts';
 
 /** With five minutes for the purge itself, in milliseconds. */
 const LOG_KEPT_MS = PURGE_START_MS_MAX + 5 * 60_000;
@@ -103,7 +104,7 @@ export const erasureOperations: readonly Operation[] = [
     body: stepBody.schema,
     answer: stepAnswer.schema,
     run: async (request, bytes, { gateway, otherClusters }) => {
-      const { variable, value, tenantId, ...flags } = readBody(stepBody, bytes);
+      const { variable, value, tenantId, ...flags } = readBody(withUniqueMembers(stepBody), bytes);
       const { includesIds = false, includesShared = false, includesMentions = false, isDryRun = false } = flags;
       const subject = accepted(subjectOf(variable, value));
       const wanted = { subject, tenantId: tenantId || undefined, includesIds, includesShared, includesMentions, isDryRun };

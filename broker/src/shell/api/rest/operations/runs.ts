@@ -10,9 +10,11 @@ import type { Requester } from '../../../gateway/service/submit.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
 import { JsonText, type Operation, readBody, requesterOf, writeJson } from '../operation.ts';
 import { date, document, flag, integer, key, list, object, optional, type Shape, text, word } from '../shape.ts';
+import { withUniqueMembers } from '../unique-members.ts';
 import { requestOf, startMembers } from './enqueued-jobs.ts';
 
 const STATES = RUN_STATES.map((state) => state.toLowerCase());
+const NARROWING: ReadonlySet<string> = new Set(['types', 'tags', 'queue', 'before', 'keys', 'errorHashCode']);
 
 const [someText, someInteger, someDate] = [optional(text), optional(integer), optional(date)];
 const named = { key: optional(key), type: someText, id: someText, tenantId: someText };
@@ -74,8 +76,29 @@ function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
   };
 }
 
+/**
+ * The body of a call that changes runs. An empty list would select everything when a program has found nothing to change, so it is
+ * refused. Serializers write null for what is not set, so that is refused only where no other condition narrows the call.
+ */
+function withoutEmptyConditions<Body>(shape: Shape<Body>): Shape<Body> {
+  return withUniqueMembers({
+    ...shape,
+    read(json, at) {
+      const body = shape.read(json, at);
+      const { filter: given, ...beside } = JSON.parse(json) as { readonly filter?: object | null };
+      const conditions = Object.entries<unknown>({ ...given, ...beside });
+      const narrowing = conditions.filter(([name]) => NARROWING.has(name));
+      const [empty] =
+        conditions.find(([, value]) => Array.isArray(value) && value.length === 0) ??
+        (narrowing.every(([, value]) => value === null) ? narrowing[0] : undefined) ??
+        [];
+      if (empty === undefined) return body;
+      throw new RequestError(400, 'INVALID_ARGUMENT', `${empty} is empty: give it a value, or leave it out for all that match`);
+    },
+  });
+}
+
 function pageOf({ filter: given, keys, errorHashCode, pageToken = '' }: ReturnType<typeof onePage.read>): CancelRunsRequest & Narrowed {
-  if (keys?.length === 0) throw new RequestError(400, 'INVALID_ARGUMENT', 'keys is empty: name a run, or leave it out for all that match');
   return {
     filter: filterOf(given),
     pageToken,
@@ -206,7 +229,7 @@ export const runOperations: readonly Operation[] = [
       summary: 'Cancels one page of the runs that match. Repeat it with nextPageToken.',
       answer: changed,
     },
-    onePage,
+    withoutEmptyConditions(onePage),
     async (body, ...call) => changedToJson(accepted(await cancelRuns(pageOf(body), ...call))),
   ),
   post(
@@ -216,7 +239,7 @@ export const runOperations: readonly Operation[] = [
       summary: 'Retries one page of the runs that match, by default the failed ones. Repeat it with nextPageToken.',
       answer: changed,
     },
-    object({ ...ofPage, fromStep: someText }),
+    withoutEmptyConditions(object({ ...ofPage, fromStep: someText })),
     async (body, ...call) => changedToJson(accepted(await retryRuns({ ...pageOf(body), fromStep: body.fromStep ?? '' }, ...call))),
   ),
 ];

@@ -4,6 +4,7 @@
  * change what they can find there.
  */
 
+import { isAllowed } from '../../../../core/engine/schedules/views.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
@@ -13,8 +14,10 @@ import type { CollectionName } from '../../../downstream/read-model/collections.
 import type { PositionToken, ReadModel, VisiblePart } from '../../../downstream/read-model/questions.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { latestPosition } from '../latest-position.ts';
+import type { Operation } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { notAllowedTenant } from '../request-fields.ts';
+import type { Caller } from './caller.ts';
 
 /** Longest wait until the read model knows what was written before, ms. */
 const WAIT_MS = 5_000;
@@ -54,6 +57,19 @@ export function scopesOf(parts: readonly VisiblePart[]): ScheduleScopes {
     isAnyProcess: processIds === undefined,
     processIds: processIds ?? [],
   }));
+}
+
+/** Refuses an operation on a process that the caller's rules leave out; without `processId`, on a tenant. */
+export function refusalOfScope(
+  operation: Operation,
+  caller: Caller | undefined,
+  tenantId: string,
+  processId?: string,
+): Refusal | undefined {
+  const limits = caller?.grant(operation).limits;
+  if (limits === undefined || (limits.length > 0 && isAllowed(scopesOf(limits), tenantId, processId))) return undefined;
+  const place = `${processId === undefined ? '' : `for '${processId}' `}in tenant ${tenantId}`;
+  return refuse(status.PERMISSION_DENIED, `Expected a rule of --access that allows ${operation.name} ${place}, but there is none`);
 }
 
 /** Where to look for what a command is about, by its key. */

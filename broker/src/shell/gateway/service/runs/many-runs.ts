@@ -1,16 +1,16 @@
 /** Lists, counts, cancels and retries the runs of a filter. A call does one page, so nothing is stored, and its caller sets the pace. */
 import * as wire from '@millrace/proto/v1/runs';
-import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
-import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { jobProcessId, TYPE_LENGTH_MAX } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
-import type { Filter, Page } from '../../../downstream/read-model/questions.ts';
+import type { Filter } from '../../../downstream/read-model/questions.ts';
+import { refusalOfScope } from '../authorization/command-limits.ts';
 import { TIME_MS_MAX } from '../enqueue/enqueue-command.ts';
 import type { ServiceContext } from '../gateway-context.ts';
-import { operations } from '../operations.ts';
+import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
@@ -18,6 +18,8 @@ import { restart } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { RETRIABLE, runOfItem, stateWords } from './run-messages.ts';
+import { cursorBehind, linesOf, NEWEST_FIRST, pageToCancel, pageToRetry } from './run-pages.ts';
+import { supersededAmong } from './superseded-runs.ts';
 
 const LISTED_DEFAULT = 100;
 const LISTED_MAX = 500;
@@ -25,8 +27,6 @@ const LISTED_MAX = 500;
 const ERROR_LENGTH_MAX = 4_000;
 /** The runs of one call, and how many of them are under way together. */
 const CHANGED = { limit: 500, atOnce: 250 };
-/** For runs that are large, or wait for each other. */
-const RETRIED_SLOWLY = { limit: 100, atOnce: 10 };
 /** Refusals that are about one run, and do not stop the others. */
 const SKIPPED: ReadonlySet<number> = new Set([
   status.NOT_FOUND,
@@ -35,15 +35,19 @@ const SKIPPED: ReadonlySet<number> = new Set([
   status.INVALID_ARGUMENT,
 ]);
 
-const NEWEST_FIRST = [{ field: 'startDate', order: 'DESC' }] as const;
 const NO_FILTER = wire.RunFilter.create();
 const ALL_STATES = RUN_STATES.map((state) => wire.RunState[`RUN_STATE_${state}`]);
 
 type Run = Item<'runs'>;
+/** Whether a run was changed. One that has ended with its caller is neither counted nor skipped. */
+type Outcome = boolean | 'withCaller' | Refusal;
 
 /** Conditions beside the filter, with which the web page acts on chosen rows or on one error. */
 export interface Narrowed {
-  readonly only?: Pick<Filter<'runs'>, 'processInstanceKey' | 'errorHashCode'>;
+  readonly only?: {
+    readonly processInstanceKey: { readonly $in: readonly string[] } | undefined;
+    readonly errorHashCode: number | undefined;
+  };
 }
 
 export async function listRuns(
@@ -84,7 +88,10 @@ export async function countRuns(
   return counts;
 }
 
-/** The newest come first, so a sequence starts none of them, and runs that are enqueued meanwhile stay. */
+/**
+ * Runs that nobody has called come first, because a canceled child would wake its caller. Of those the newest come first, so a sequence
+ * starts none of them, and runs that are enqueued meanwhile stay. The children that are left follow, each before those that it has called.
+ */
 export async function cancelRuns(
   { filter: given = NO_FILTER, pageToken, pageSize, only }: wire.CancelRunsRequest & Narrowed,
   context: ServiceContext,
@@ -95,28 +102,50 @@ export async function cancelRuns(
       status.INVALID_ARGUMENT,
       'Expected a job, a queue, a state, a tag or a time that says which runs to cancel, but the filter has none',
     );
-  const filter = filterOf(given, context);
-  if (isProblem<Refusal>(filter)) return filter;
+  const matching = filterToChange(given, operations.cancelRuns, context, requester);
+  if (isProblem<Refusal>(matching)) return matching;
+  const filter = { ...matching, ...only, isOpen: true };
+  const history = new RunHistory(context, operations.cancelRuns, requester);
   const limit = Math.min(pageSize || CHANGED.limit, CHANGED.limit);
-  const search = {
-    filter: { ...filter, ...only, isOpen: true },
-    sort: NEWEST_FIRST,
-    page: { limit, after: pageToken || undefined },
-  };
-  const page = await new RunHistory(context, operations.cancelRuns, requester).search(search);
-  if (isProblem<Refusal>(page)) return page;
+  const found = await pageToCancel(history, filter, pageToken, limit);
+  if (isProblem<Refusal>(found)) return found;
+  const { runs, nextPageToken } = found;
+  const refused = await (runs.length === 0 && pageToken === ''
+    ? refusalOfReadable(filter, operations.cancelRuns, context, requester)
+    : refusalOfAll(runs, context, requester));
+  if (refused !== undefined) return refused;
+  const namesRuns = given.types.length > 0 || (given.queue ?? only?.processInstanceKey ?? only?.errorHashCode) !== undefined;
+  const spared = await heirsOfTags(history, runs, namesRuns ? [] : given.tags);
+  if (isProblem<Refusal>(spared)) return spared;
   const states = given.states.length > 0 ? given.states : ALL_STATES;
-  const done =
-    (await refusalOfAll(page, context, requester)) ??
-    (await changeEach(
-      page.items.map((run) => [run]),
-      CHANGED.atOnce,
-      (run) => changeOpen('CANCEL', run, states, context, requester),
-    ));
-  return isProblem(done) ? done : { ...done, nextPageToken: cursorBehind(page, limit) };
+  const isForFailed = states.every((state) => state === wire.RunState.RUN_STATE_FAILED);
+  const outcomes = new Map<string | null, Promise<Outcome>>();
+  const cancel = async (run: Run): Promise<Outcome> => {
+    const ofCaller = await outcomes.get(run.parentProcessInstanceKey);
+    if (ofCaller === true || ofCaller === 'withCaller') return 'withCaller';
+    if (isProblem(ofCaller) && !SKIPPED.has(ofCaller.code)) return ofCaller;
+    if (spared.has(run)) return false;
+    if (run.parentProcessInstanceKey !== null && run.state === 'FAILED' && !isForFailed) {
+      // It may have been canceled with its caller on an earlier page, and a second cancellation would give up its failed undo.
+      const now = await askEngine('GET', { processInstanceKey: BigInt(run.processInstanceKey), states }, context, requester);
+      if (isProblem(now)) return now;
+      if (now.run?.undoing === true) return false;
+    }
+    return await changeOpen('CANCEL', run, states, context, requester);
+  };
+  const done = await changeEach(
+    runs.map((run) => [run]),
+    CHANGED.atOnce,
+    (run) => {
+      const outcome = cancel(run);
+      outcomes.set(run.processInstanceKey, outcome);
+      return outcome;
+    },
+  );
+  return isProblem(done) ? done : { ...done, nextPageToken };
 }
 
-/** The oldest come first, so a sequence keeps its order. The token has the newest keys, so a run that fails again is left. */
+/** The oldest come first, so a sequence keeps its order. A run that a later one with its id has superseded is skipped. */
 export async function retryRuns(
   {
     filter: given = NO_FILTER,
@@ -129,49 +158,55 @@ export async function retryRuns(
   requester: Requester,
 ): Promise<wire.RetryRunsResponse | Refusal> {
   const states = given.states.length > 0 ? given.states : [wire.RunState.RUN_STATE_FAILED];
-  const filter = filterOf({ ...given, states }, context);
-  if (isProblem<Refusal>(filter)) return filter;
+  const matching = filterToChange({ ...given, states }, operations.retryRuns, context, requester);
+  if (isProblem<Refusal>(matching)) return matching;
+  const filter = { ...matching, ...only };
   const history = new RunHistory(context, operations.retryRuns, requester);
-  const [after, ...known] = pageToken === '' ? [] : pageToken.split(' ');
-  if (!known.every((key) => /^\d{1,19}$/.test(key)))
-    return refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');
-  const lastKeys = after === undefined ? await history.lastKeys() : known;
-  if (isProblem<Refusal>(lastKeys)) return lastKeys;
-  if (lastKeys.length === 0) return wire.RetryRunsResponse.create();
-  const $or = lastKeys.map(($lte) => ({ processInstanceKey: { $gte: String(wireKey(partitionOfKey(BigInt($lte)), 0)), $lte } }));
-  const found = await pageToRetry(history, { ...filter, ...only, $or }, after, Math.min(pageSize || CHANGED.limit, CHANGED.limit));
+  const found = await pageToRetry(history, filter, pageToken, Math.min(pageSize || CHANGED.limit, CHANGED.limit));
   if (isProblem<Refusal>(found)) return found;
-  const { page, limit, atOnce } = found;
+  const { runs, nextPageToken, atOnce = CHANGED.atOnce } = found;
+  const refused = await (runs.length === 0 && pageToken === ''
+    ? refusalOfReadable(filter, operations.retryRuns, context, requester)
+    : refusalOfAll(runs, context, requester));
+  if (refused !== undefined) return refused;
+  // This is how the web page retries a single open run.
+  const isSingle = only?.processInstanceKey?.$in.length === 1 && runs[0]?.isOpen === true;
+  const superseded = await supersededAmong(history, isSingle ? [] : runs, filter);
+  if (isProblem<Refusal>(superseded)) return superseded;
   const retriable = states.filter((state) => RETRIABLE.includes(state));
-  const done =
-    (await refusalOfAll(page, context, requester)) ??
-    (await changeEach(linesOf(page.items), atOnce, async (run) => {
-      if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
-      const key = await restart(run, fromStep, context, requester, history);
-      return isProblem(key) ? key : true;
-    }));
-  const cursor = cursorBehind(page, limit);
-  return isProblem(done) ? done : { ...done, nextPageToken: cursor && [cursor, ...lastKeys].join(' ') };
+  const done = await changeEach(linesOf(runs), atOnce, async (run) => {
+    if (superseded.has(run)) return false;
+    if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
+    const key = await restart(run, fromStep, context, requester, history);
+    return isProblem(key) ? key : true;
+  });
+  return isProblem(done) ? done : { ...done, nextPageToken };
 }
 
-/** Finds as many runs as one call has the time and the memory for. */
-async function pageToRetry(
-  history: RunHistory,
+/** The children that have inherited all of `tags`. Such tags select the caller, so the child stays if the caller does. */
+async function heirsOfTags(history: RunHistory, runs: readonly Run[], tags: readonly string[]): Promise<ReadonlySet<Run> | Refusal> {
+  const $in = [...new Set(runs.flatMap((run) => run.parentProcessInstanceKey ?? []))];
+  const callers = tags.length === 0 || $in.length === 0 ? [] : await history.all({ processInstanceKey: { $in }, tags }, $in.length);
+  if (isProblem<Refusal>(callers)) return callers;
+  const keys = new Set<string | null>(callers.map((caller) => caller.processInstanceKey));
+  return new Set(runs.filter((run) => keys.has(run.parentProcessInstanceKey)));
+}
+
+/** For a filter that matches no run which the caller may change: "0 runs" would hide that the runs which they see stay. */
+async function refusalOfReadable(
   filter: Filter<'runs'>,
-  after: string | undefined,
-  limit: number,
-): Promise<{ readonly page: Page<'runs'>; readonly limit: number; readonly atOnce: number } | Refusal> {
-  const page = await history.search({ filter, sort: [{ field: 'startDate' }], page: { limit, after } });
-  if (isProblem<Refusal>(page)) return page;
-  const hasShortLines = linesOf(page.items).every(({ length }) => length <= RETRIED_SLOWLY.limit);
-  if (hasShortLines && (await history.readAhead(page.items.filter(({ isOpen }) => !isOpen))))
-    return { page, limit, atOnce: CHANGED.atOnce };
-  if (page.items.length > RETRIED_SLOWLY.limit) return await pageToRetry(history, filter, after, RETRIED_SLOWLY.limit);
-  return { page, limit, atOnce: RETRIED_SLOWLY.atOnce };
+  operation: Operation,
+  context: ServiceContext,
+  requester: Requester,
+): Promise<Refusal | undefined> {
+  const { caller } = requester;
+  if (caller?.grant(operation).limits === undefined || caller.grant(operations.listRuns).refusal !== undefined) return undefined;
+  const runs = await new RunHistory(context, operations.listRuns, requester).all(filter, 1);
+  return isProblem<Refusal>(runs) ? runs : runs[0] && refusalOfScope(operation, caller, runs[0].tenantId, runs[0].processDefinitionId);
 }
 
 /** What the engine refuses even for a look, as below the feature level, must not count as skipped runs. */
-async function refusalOfAll({ items: [first] }: Page<'runs'>, context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
+async function refusalOfAll([first]: readonly Run[], context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
   const answer =
     first && (await askEngine('GET', { processInstanceKey: BigInt(first.processInstanceKey), states: ALL_STATES }, context, requester));
   return isProblem<Refusal>(answer) ? answer : undefined;
@@ -190,20 +225,11 @@ async function changeOpen(
   return isProblem(answer) ? answer : answer.run !== undefined;
 }
 
-function linesOf(runs: readonly Run[]): readonly (readonly Run[])[] {
-  const lines = new Map<string, readonly Run[]>();
-  for (const run of runs) {
-    const name = run.businessId ?? run.processInstanceKey;
-    lines.set(name, [...(lines.get(name) ?? []), run]);
-  }
-  return [...lines.values()];
-}
-
 /** The runs of one line are changed one after another. */
 async function changeEach(
   lines: readonly (readonly Run[])[],
   atOnce: number,
-  change: (run: Run) => Promise<boolean | Refusal>,
+  change: (run: Run) => Promise<Outcome>,
 ): Promise<{ readonly count: number; readonly skipped: number } | Refusal> {
   const done = { count: 0, skipped: 0 };
   const left = lines.values();
@@ -213,7 +239,7 @@ async function changeEach(
       for (const run of line) {
         const result = refusal ?? (await change(run));
         if (isProblem(result) && !SKIPPED.has(result.code)) refusal = result;
-        else done[result === true ? 'count' : 'skipped']++;
+        else if (result !== 'withCaller') done[result === true ? 'count' : 'skipped']++;
       }
   };
   await Promise.all(Array.from({ length: atOnce }, work));
@@ -224,19 +250,33 @@ async function changeEach(
     : refuse(status.UNAVAILABLE, `only some of the runs were changed, so repeat the call: ${refusal.problem}`);
 }
 
-function cursorBehind({ items, isShortened, endCursor }: Page<'runs'>, limit: number): string {
-  return items.length === limit || isShortened ? (endCursor ?? '') : '';
-}
-
 function dateOf(ms: bigint): string {
   return new Date(Math.max(0, Math.min(Number(ms), Number(TIME_MS_MAX)))).toISOString();
 }
 
-function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): Filter<'runs'> | Refusal {
+/** Also refuses an empty value, and a tenant or job type that the caller may not change. */
+function filterToChange(
+  given: wire.RunFilter,
+  operation: Operation,
+  context: ServiceContext,
+  { caller }: Requester,
+): Filter<'runs'> | Refusal {
+  if (given.types.includes('') || given.tags.includes(''))
+    return refuse(status.INVALID_ARGUMENT, 'Expected a name for each job type and tag of the filter, but one is empty');
+  const filter = filterOf(given, context);
+  if (isProblem<Refusal>(filter)) return filter;
+  const processIds = given.types.length === 0 ? [undefined] : given.types.map(jobProcessId);
+  return processIds.map((id) => refusalOfScope(operation, caller, filter.tenantId, id)).find((refusal) => refusal !== undefined) ?? filter;
+}
+
+function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): (Filter<'runs'> & { readonly tenantId: string }) | Refusal {
   const { types, states, tags, queue, beforeMs, tenantId: named } = given ?? NO_FILTER;
   const [words, tenantId] = [stateWords(states), checkedTenant('Runs', named, context)];
   if (isProblem(words)) return words;
   if (isProblem(tenantId)) return tenantId;
+  const tooLong = types.find(({ length }) => length > TYPE_LENGTH_MAX);
+  if (tooLong !== undefined)
+    return refuse(status.INVALID_ARGUMENT, `Expected job types of at most ${TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`);
   const hasEnded = words.length === 0 || words.some((word) => word === 'COMPLETED' || word === 'FAILED' || word === 'CANCELED');
   return {
     tenantId,

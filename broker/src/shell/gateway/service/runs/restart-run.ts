@@ -126,8 +126,15 @@ function lossOf({ input, checkpoint, resultKey }: RunVariables, { jobKey }: Item
 
 /** The runs of a schedule share an id, but each is work of its own. As a sequence, their retries neither refuse nor overlap each other. */
 function namesOfRetry(businessId: string, input: string): ReturnType<typeof namesOfRun> {
-  const isScheduled = businessId.startsWith(scheduleText('')) && documentEntries(input).has('scheduledAt');
-  return isScheduled ? { id: '', sequence: wellFormed(businessId.slice(0, SEQUENCE_LENGTH_MAX)) } : namesOfRun(businessId);
+  const isOfSchedule = businessId.startsWith(scheduleText('')) && documentEntries(input).has('scheduledAt');
+  return isOfSchedule ? { id: '', sequence: wellFormed(businessId.slice(0, SEQUENCE_LENGTH_MAX)) } : namesOfRun(businessId);
+}
+
+/** Whether a schedule has started the run. Its input is read only if its id leaves that open. */
+export async function isScheduled(run: Item<'runs'>, history: RunHistory): Promise<boolean | Refusal> {
+  if (run.businessId?.startsWith(scheduleText('')) !== true) return false;
+  const data = await history.dataOf(run);
+  return isProblem(data) ? data : namesOfRetry(run.businessId, data.input).id === '';
 }
 
 function optionsOf({ options, attempt }: Item<'runs'>, { priority, retries }: Item<'jobs'>): JobOptions {

@@ -71,12 +71,17 @@ export class RunHistory {
     return isProblem<Refusal>(found) ? found : found.item;
   }
 
-  /** Only a first page waits for the latest writes. */
-  async search(search: Search<'runs'>): Promise<Page<'runs'> | Refusal> {
-    const after = search.page?.after === undefined ? await allPositions(this.#context) : [];
+  /** `catchesUp`: waits for the latest writes, which by default only a first page does. */
+  async search(search: Search<'runs'>, catchesUp: boolean = search.page?.after === undefined): Promise<Page<'runs'> | Refusal> {
+    const after = catchesUp ? await allPositions(this.#context) : [];
     return isProblem<Refusal>(after)
       ? after
       : await this.#ask({ after }, (model, options) => model.search('runs', { ...search, mayShorten: true }, options));
+  }
+
+  /** At most `max` runs. It does not wait for the latest writes. */
+  all(filter: Filter<'runs'>, max: number): Promise<readonly Item<'runs'>[] | Refusal> {
+    return this.#ask({}, (model, options) => allItems(model, 'runs', { filter }, max, options));
   }
 
   /** The key of the newest run of each partition. */

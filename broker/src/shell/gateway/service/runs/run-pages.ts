@@ -1,0 +1,96 @@
+/** Finds the next page of a call that changes many runs. All that the next call must know is in the page token. */
+import { partitionOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import { status } from '../../../../core/protocol/status.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { Filter, Page } from '../../../downstream/read-model/questions.ts';
+import { type Refusal, refuse } from '../refusal.ts';
+import type { RunHistory } from './run-history.ts';
+
+/** For runs that are large, or wait for each other. */
+const RETRIED_SLOWLY = { limit: 100, atOnce: 10 };
+
+export const NEWEST_FIRST = [{ field: 'startDate', order: 'DESC' }] as const;
+const OLDEST_FIRST = [{ field: 'startDate' }] as const;
+const ROOTS = { parentProcessInstanceKey: { $exists: false } };
+const CHILDREN = { parentProcessInstanceKey: { $exists: true } };
+const NO_CURSOR = '-';
+const BAD_TOKEN = refuse(status.INVALID_ARGUMENT, 'Expected the page token of an earlier response, but got another text');
+
+type Run = Item<'runs'>;
+
+interface RunPage {
+  readonly runs: readonly Run[];
+  readonly nextPageToken: string;
+  /** Set if only so many of the runs may be changed together. */
+  readonly atOnce?: number;
+}
+
+/**
+ * Pages through the roots, and then through the children. The token has a cursor, the phase and, if any child matched at the start, the
+ * newest keys of that time. They end the second phase although callers start new children.
+ */
+export async function pageToCancel(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
+  const [after, phase, ...known] = (token || NO_CURSOR).split(' ');
+  if (!known.every(isKey) || ![undefined, 'roots', 'children'].includes(phase)) return BAD_TOKEN;
+  const lastKeys = phase === undefined ? await lastKeysIfAny(history, { ...filter, ...CHILDREN }) : known;
+  if (isProblem<Refusal>(lastKeys)) return lastKeys;
+  const isOfChildren = phase === 'children';
+  const search = isOfChildren
+    ? { filter: { ...filter, ...CHILDREN, ...upTo(lastKeys) }, sort: OLDEST_FIRST }
+    : { filter: { ...filter, ...ROOTS }, sort: NEWEST_FIRST };
+  // Children must be up to date, because earlier pages have ended some with their callers.
+  const page = await history.search({ ...search, page: { limit, after: after === NO_CURSOR ? undefined : after } }, isOfChildren);
+  if (isProblem<Refusal>(page)) return page;
+  const [runs, cursor] = [page.items, cursorBehind(page, limit)];
+  if (cursor !== '') return { runs, nextPageToken: [cursor, phase ?? 'roots', ...lastKeys].join(' ') };
+  if (isOfChildren || lastKeys.length === 0) return { runs, nextPageToken: '' };
+  const nextPageToken = [NO_CURSOR, 'children', ...lastKeys].join(' ');
+  return runs.length > 0 ? { runs, nextPageToken } : await pageToCancel(history, filter, nextPageToken, limit);
+}
+
+async function lastKeysIfAny(history: RunHistory, filter: Filter<'runs'>): Promise<readonly string[] | Refusal> {
+  const page = await history.search({ filter, sort: NEWEST_FIRST, page: { limit: 1 } });
+  if (isProblem<Refusal>(page)) return page;
+  return page.items.length === 0 ? [] : await history.lastKeys();
+}
+
+/** Finds as many runs as one call has the time and the memory for. The token has the newest keys, so a run that fails again is left. */
+export async function pageToRetry(history: RunHistory, filter: Filter<'runs'>, token: string, limit: number): Promise<RunPage | Refusal> {
+  const [after, ...known] = token === '' ? [] : token.split(' ');
+  if (!known.every(isKey)) return BAD_TOKEN;
+  const lastKeys = after === undefined ? await history.lastKeys() : known;
+  if (isProblem<Refusal>(lastKeys)) return lastKeys;
+  if (lastKeys.length === 0) return { runs: [], nextPageToken: '' };
+  const page = await history.search({ filter: { ...filter, ...upTo(lastKeys) }, sort: OLDEST_FIRST, page: { limit, after } });
+  if (isProblem<Refusal>(page)) return page;
+  const [runs, cursor] = [page.items, cursorBehind(page, limit)];
+  const nextPageToken = cursor && [cursor, ...lastKeys].join(' ');
+  const hasShortLines = linesOf(runs).every(({ length }) => length <= RETRIED_SLOWLY.limit);
+  if (hasShortLines && (await history.readAhead(runs.filter(({ isOpen }) => !isOpen)))) return { runs, nextPageToken };
+  if (runs.length > RETRIED_SLOWLY.limit) return await pageToRetry(history, filter, token, RETRIED_SLOWLY.limit);
+  return { runs, nextPageToken, atOnce: RETRIED_SLOWLY.atOnce };
+}
+
+function isKey(text: string): boolean {
+  return /^\d{1,19}$/.test(text);
+}
+
+function upTo(lastKeys: readonly string[]): Filter<'runs'> {
+  return { $or: lastKeys.map(($lte) => ({ processInstanceKey: { $gte: String(wireKey(partitionOfKey(BigInt($lte)), 0)), $lte } })) };
+}
+
+/** Groups the runs that share an id or a sequence. */
+export function linesOf(runs: readonly Run[]): readonly (readonly Run[])[] {
+  const lines = new Map<string, readonly Run[]>();
+  for (const run of runs) {
+    const name = run.businessId ?? run.processInstanceKey;
+    lines.set(name, [...(lines.get(name) ?? []), run]);
+  }
+  return [...lines.values()];
+}
+
+/** Empty behind the last page. */
+export function cursorBehind({ items, isShortened, endCursor }: Page<'runs'>, limit: number): string {
+  return items.length === limit || isShortened ? (endCursor ?? '') : '';
+}

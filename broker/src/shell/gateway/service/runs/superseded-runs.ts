@@ -1,0 +1,83 @@
+/** Finds the runs that a bulk retry must skip, because it would repeat finished work or bring back an old input. */
+import { namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { isProblem } from '../../../../core/protocol/problem.ts';
+import type { Item } from '../../../downstream/read-model/collections.ts';
+import type { Filter } from '../../../downstream/read-model/questions.ts';
+import type { Refusal } from '../refusal.ts';
+import { isScheduled } from './restart-run.ts';
+import type { RunHistory } from './run-history.ts';
+
+/** Runs that are read with one question. */
+const READ_MAX = 1_000;
+const LATEST_FIRST = [
+  { field: 'startDate', order: 'DESC' },
+  { field: 'processInstanceKey', order: 'DESC' },
+] as const;
+
+/** `isSuperseded` stands for a later run that has completed or failed, and whose `keep` is over. */
+const NOT_CANCELED: Filter<'runs'> = { $or: [{ state: { $neq: 'CANCELED' } }, { isSuperseded: true }] };
+const HAS_BEGUN: Filter<'runs'> = { $or: [{ state: { $notIn: ['WAITING', 'DELAYED'] } }, { errorMessage: { $exists: true } }] };
+
+type Run = Item<'runs'>;
+
+/** Which later runs of its id supersede a run. Undefined: none does. */
+function successorsOf({ state, isOpen }: Run, retried: Filter<'runs'>): readonly Filter<'runs'>[] | undefined {
+  // A later run that has not begun may be waiting for the one with the incident.
+  if (state === 'FAILED') return isOpen ? [NOT_CANCELED, HAS_BEGUN] : [NOT_CANCELED];
+  // Any later run does, as after `ifExists: 'replace'`.
+  if (state === 'CANCELED') return [];
+  // The caller wants finished work repeated, but only one run can take the id.
+  return state === 'COMPLETED' ? [retried] : undefined;
+}
+
+/** `runs` are of one tenant, and match the filter `retried`. */
+export async function supersededAmong(
+  history: RunHistory,
+  runs: readonly Run[],
+  retried: Filter<'runs'>,
+): Promise<ReadonlySet<Run> | Refusal> {
+  const groups = new Map<string, { readonly filter: Filter<'runs'>; readonly members: Run[] }>();
+  for (const run of runs) {
+    const { type, tenantId, state, isOpen, businessId, parentProcessInstanceKey } = run;
+    const $and = successorsOf(run, retried);
+    // A child has only its caller's id.
+    if ($and === undefined || parentProcessInstanceKey !== null || namesOfRun(businessId ?? '').id === '') continue;
+    const name = `${state} ${isOpen} ${type}`;
+    const group = groups.get(name) ?? { filter: { type, tenantId, parentProcessInstanceKey: { $exists: false }, $and }, members: [] };
+    const scheduled = await isScheduled(run, history);
+    if (isProblem(scheduled)) return scheduled;
+    if (scheduled) continue;
+    group.members.push(run);
+    groups.set(name, group);
+  }
+  const superseded = new Set<Run>();
+  for (const [index, { filter, members }] of [...groups.values()].entries()) {
+    const latest = await latestOfIds(history, filter, members, index === 0);
+    if (isProblem<Refusal>(latest)) return latest;
+    for (const run of members) {
+      const { processInstanceKey, isSuperseded } = latest.get(run.businessId) ?? run;
+      if (processInstanceKey !== run.processInstanceKey || isSuperseded) superseded.add(run);
+    }
+  }
+  return superseded;
+}
+
+/** Each question leaves out the ids that are answered, so an id with very many runs fills only one page. */
+async function latestOfIds(
+  history: RunHistory,
+  filter: Filter<'runs'>,
+  runs: readonly Run[],
+  catchesUp: boolean,
+): Promise<ReadonlyMap<string | null, Run> | Refusal> {
+  const latest = new Map<string | null, Run>();
+  let $in = [...new Set(runs.flatMap(({ businessId }) => businessId ?? []))];
+  while ($in.length > 0) {
+    const search = { filter: { ...filter, businessId: { $in } }, sort: LATEST_FIRST, page: { limit: READ_MAX } };
+    const page = await history.search(search, catchesUp && latest.size === 0);
+    if (isProblem<Refusal>(page)) return page;
+    for (const run of page.items) if (!latest.has(run.businessId)) latest.set(run.businessId, run);
+    const left = $in.filter((id) => !latest.has(id));
+    $in = left.length < $in.length ? left : [];
+  }
+  return latest;
+}
