@@ -58,6 +58,7 @@ describe('a packet of Raft', () => {
     const sent: string[] = [];
     const peers: Peers = {
       id: '0',
+      isIsolated: false,
       send: (to, topic, payload) => {
         sent.push(`${topic} to ${to}`);
         handlers.get(topic)?.('0', payload);

@@ -155,6 +155,11 @@ export class ConnectedPeers implements Peers {
     this.#handlers.requests.set(topic, handler);
   }
 
+  get isIsolated(): boolean {
+    for (const link of this.#links.values()) if (link.isLive) return false;
+    return true;
+  }
+
   /**
    * Tells all members that this one may say nothing for so long, because it begins a long piece of work. They do
    * not give up their requests meanwhile. Await a turn of the event loop before the work, so that the packets leave.

@@ -39,6 +39,8 @@ export const PAYLOAD_BYTES_MAX = 32 * 1024 * 1024;
 export interface Peers {
   /** Id of this member. */
   readonly id: string;
+  /** Whether every other member is silent or not connected. */
+  readonly isIsolated: boolean;
   /**
    * Sends a packet. It may get lost. Returns false when it was dropped at once: there is no
    * connection, or too many bytes wait for it.

@@ -23,6 +23,12 @@ export const REPEAT_MS_MAX = 1_000;
  * be lost otherwise, and the caller waits in any case. On a busy machine a new leader may need some seconds.
  */
 export const REPEAT_RESULT_MS_MAX = 10_000;
+/**
+ * The same for the outcome of a job that may have been written, in milliseconds. A client's own repeat has a new request number, so it
+ * would get NOT_FOUND for an outcome that has worked. It stays below the ten seconds that clients wait by default.
+ */
+const REPEAT_OUTCOME_MS_MAX = 5_000;
+const OUTCOMES: ReadonlySet<string> = new Set(['COMPLETE', 'FAIL', 'THROW_ERROR']);
 /** Pause between two attempts, in milliseconds. It ends early when the leader changes. */
 const REPEAT_PAUSE_MS = 50;
 /** How long a former leader may still answer after another one is known, in milliseconds. */
@@ -151,9 +157,16 @@ export class CommandSender {
     const awaitsResult = ({ answer }: Outcome): boolean => first.isCancellable && mayBeWritten(answer);
     let endMs = clock.monotonicMs() + (awaitsResult(failed) ? REPEAT_RESULT_MS_MAX : REPEAT_MS_MAX);
     let [submission, outcome] = [first, failed];
+    const isOutcome = first.command.valueType === 'JOB' && OUTCOMES.has(first.command.intent);
+    const outcomeEndMs = clock.monotonicMs() + REPEAT_OUTCOME_MS_MAX;
+    const hasTime = (): boolean => {
+      const isInDoubt = isOutcome && (submission.isRepeated || mayBeWritten(outcome.answer));
+      // The client of an isolated member is better off at another gateway.
+      return clock.monotonicMs() < (isInDoubt && !this.#parts.peers.isIsolated ? outcomeEndMs : endMs);
+    };
     if (this.#repeatedCommands >= REPEATED_COMMANDS_MAX) return outcome.answer;
     this.#repeatedCommands++;
-    while (mayRepeat(outcome) && !this.#isClosed && signal?.aborted !== true && clock.monotonicMs() < endMs) {
+    while (mayRepeat(outcome) && !this.#isClosed && signal?.aborted !== true && hasTime()) {
       if (mayBeWritten(outcome.answer)) submission = { ...submission, isRepeated: true };
       if (outcome.committedPosition === 0) await this.#nextAttempt();
       else {

@@ -203,6 +203,37 @@ describe('a leader that says nothing', () => {
     }
   };
 
+  /** The answer to a completion that the leader has got just as the gateway stops hearing `others`. The next leader needs three seconds. */
+  async function completionOverCut(others: readonly string[]) {
+    const { cluster, gateway } = await openCluster();
+    // Gossip connects the members of a real cluster. Here only a command does.
+    for (const leader of ['1', '0']) {
+      cluster.lead(leader);
+      await cluster.scheduler.runFor(100);
+      await settled(cluster, gateway.partition.submit(createInstance(1)));
+    }
+    const [{ key = -1 } = {}] = cluster.events('JOB', 'CREATED');
+    const answer = gateway.partition.submit(completeJob(key), { exempt: true });
+    for (const other of others) cluster.network.cut(other, 'mgateway');
+    cluster.scheduler.at(cluster.scheduler.elapsedMs() + 3_000, () => cluster.lead('2'));
+    const first = await settled(cluster, answer);
+    expect(cluster.events('JOB', 'COMPLETED')).toHaveLength(1);
+    return { cluster, first, again: () => settled(cluster, gateway.partition.submit(completeJob(key), { exempt: true })) };
+  }
+
+  it('does not turn a completion that has worked into NOT_FOUND for a client that repeats after UNAVAILABLE', async () => {
+    const { cluster, first, again } = await completionOverCut(['m0']);
+    await cluster.scheduler.runFor(3_000);
+    const { result } = first.result.kind === 'unavailable' ? await again() : first;
+    expect(result).toMatchObject({ record: { recordType: 'EVENT', intent: 'COMPLETED' } });
+  });
+
+  it('does not hold up a completion at a gateway that hears nobody', async () => {
+    const { first } = await completionOverCut(['m0', 'm1', 'm2']);
+    expect(first.result).toMatchObject({ kind: 'unavailable', written: 'unknown' });
+    expect(first.afterMs).toBeLessThan(1000 + REPEAT_MS_MAX + 100);
+  });
+
   it('is given up within a second, and then another one is awaited for a second', async () => {
     const { cluster, gateway, second } = await openCluster();
     for (const { partition } of [gateway, second]) await settled(cluster, partition.submit(createInstance(0)));
