@@ -1,4 +1,6 @@
 /** How much memory this process may use. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 
 const MIB = 1024 * 1024;
@@ -17,8 +19,32 @@ export interface MemoryLimits {
 export function memoryLimits(): MemoryLimits {
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
   // Without a limit, Node returns 0, undefined or 2^64, depending on its version.
-  const containerBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
+  const containerBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, inheritedLimitBytes('/'));
   return { heapBytes: oldGenerationBytes(flags, getHeapStatistics().heap_size_limit), containerBytes };
+}
+
+/**
+ * The lowest memory limit of this process's cgroup and its parents, of which Node reads only the first. Infinite without one. A cgroup
+ * namespace hides the parents in v2, while v1 reports their limit. `root` is that of the file system.
+ */
+export function inheritedLimitBytes(root: string): number {
+  const read = (...path: string[]): string => {
+    try {
+      return readFileSync(join(root, ...path), 'utf8');
+    } catch {
+      return '';
+    }
+  };
+  const groups = read('proc/self/cgroup');
+  const v1 = /^\d+:(?:\w+,)*memory(?:,\w+)*:(.*)$/m.exec(groups)?.[1];
+  const names = (v1 ?? /^0::(.*)$/m.exec(groups)?.[1] ?? '').split('/');
+  const limits = names.map((_, depth) => {
+    const group = names.slice(0, depth + 1);
+    if (v1 === undefined) return read('sys/fs/cgroup', ...group, 'memory.max');
+    return /^hierarchical_memory_limit (\d+)$/m.exec(read('sys/fs/cgroup/memory', ...group, 'memory.stat'))?.[1];
+  });
+  // No limit is "max" in v2, and nearly 2^63 in v1.
+  return Math.min(...limits.map(Number).filter((bytes) => Number.isSafeInteger(bytes) && bytes > 0));
 }
 
 /** What one of so many processes in a container should stay within. Node gives its heap half of a container, and the reverse is assumed. */
