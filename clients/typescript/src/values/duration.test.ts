@@ -26,6 +26,10 @@ describe('parseDuration', () => {
     expect(() => parseDuration(text)).toThrow('largest unit first, and days instead of months or years');
   });
 
+  it.each(['10 mins', '30 sec', '2 Hours'])('says how the unit of %s is spelled', (text) => {
+    expect(() => parseDuration(text)).toThrow(/'10 minutes', in lower case$/);
+  });
+
   it.each(['', '10', '10 sec', 's', '30m1h', Number.NaN, Number.POSITIVE_INFINITY, undefined, null])('refuses %s', (duration) => {
     expect(() => parseDuration(duration as never)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   });

@@ -21,13 +21,20 @@ export function parseDuration(duration: number | string): number {
   if (!Number.isFinite(spanMs)) {
     // A text may come from a command line or the environment, where nobody can write a number.
     const examples = typeof duration === 'string' ? 'with a unit, such as' : 'such as 1500,';
-    const cure = /\d ?[a-z]/i.test(String(duration)) ? '. Write the largest unit first, and days instead of months or years' : '';
     throw invalidArgument(
-      `Expected a duration ${examples} '500ms', '10s', '5m', '3h' or '2d', but got ${JSON.stringify(String(duration))}${cure}`,
+      `Expected a duration ${examples} '500ms', '10s', '5m', '3h' or '2d', but got ${JSON.stringify(String(duration))}${cureOf(String(duration))}`,
     );
   }
   // A backoff that keeps doubling must still fit the 64 bits of the wire.
   return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Math.round(spanMs), Number.MAX_SAFE_INTEGER));
+}
+
+function cureOf(text: string): string {
+  const units = text.match(/(?<=\d ?)[a-z]+/gi) ?? [];
+  if (units.length === 0) return '';
+  const spelling = ". Use the units ms, s, m, h, d and w, or their full names such as '10 minutes', in lower case";
+  const isSpelling = units.length === 1 && !/^\s*P|\d ?(mo|y)/i.test(text);
+  return isSpelling ? spelling : `${spelling}. Write the largest unit first, and days instead of months or years`;
 }
 
 function signedMs(text: string): number {
