@@ -155,6 +155,26 @@ test.each(['fail', 'incident'] as const)(
   },
 );
 
+test('the time of a call overrides a default delay, and is refused in seconds', async () => {
+  const [remind, at] = [defineJob('remind', { delay: '24h' }), new Date(broker.nowMs() + 600_000)];
+  serve(broker.worker().task('reminding', async (_job, ctx) => void (await ctx.call('remind', remind, {}, { at }))));
+  await client.enqueueAll([{ job: remind, at }, { job: 'reminding' }]);
+  await broker.untilIdle();
+  expect(await all(client.runs.list({ job: remind }))).toMatchObject(Array(2).fill({ times: { dueAt: at.toISOString() } }));
+  await client.runs.cancelAll({ job: [remind, 'reminding'] });
+  await expect(client.enqueue(remind, {}, { at: new Date(at.getTime() / 1_000) })).rejects.toThrow('multiply seconds by 1000');
+});
+
+test('a canceled run has its end time at once, and the id of another system names no run', async () => {
+  const run = await client.enqueue('short-lived');
+  const endedAt = (await client.runs.cancel(run))?.times.endedAt;
+  expect(endedAt).toBeDefined();
+  expect(await client.runs.get(run)).toMatchObject({ times: { endedAt } });
+  expect([await client.runs.get('123'), await client.runs.cancel('123')]).toEqual([undefined, undefined]);
+  const calls = [client.runs.retry('123'), client.runs.send('123', 'hello'), client.result('123')];
+  expect(await Promise.all(calls.map(codeOf))).toEqual(calls.map(() => 'NOT_FOUND'));
+});
+
 test('a job runs at its time, at once if that is over, and at the latest when its debounce ends', async () => {
   const inMinutes = (minutes: number): string => new Date(broker.nowMs() + minutes * 60_000).toISOString();
   const dueAt = inMinutes(15);

@@ -170,7 +170,7 @@ function jobOptionsOf(own: OutboxJobOptions, defaults: EnqueueOptions): RowOptio
     priority: own.priority ?? defaults.priority,
     backoffFromMs: msOf(own.backoff?.from ?? defaults.backoff?.from),
     backoffToMs: msOf(own.backoff?.to ?? defaults.backoff?.to),
-    delayMs: msOf(own.delay ?? defaults.delay),
+    delayMs: msOf(own.delay ?? (own.at === undefined ? defaults.delay : undefined)),
     keepMs: msOf(own.keepId ?? defaults.keepId),
     ...runOptionsOf(own, defaults),
   };

@@ -112,7 +112,7 @@ function callOfJob(
   if (foreign)
     throw new TypeError(`Expected a job that belongs to its caller alone, but '${type}' has the option ${foreign}. Use ctx.enqueue`);
   checkNames('options of call', options, optionNames);
-  const { attempts = defaults.attempts, delay = defaults.delay, tags } = options;
+  const { attempts = defaults.attempts, delay = options.at === undefined ? defaults.delay : undefined, tags } = options;
   const onExhausted = options.onExhausted ?? defaults.onExhausted ?? defaultEnd;
   const [backoff, keep] = [
     { ...defaults.backoff, ...options.backoff },

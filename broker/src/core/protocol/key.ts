@@ -46,3 +46,8 @@ export function clusterOfKey(key: bigint): number {
 export function clustersAway(partitionId: number): number {
   return Math.floor(partitionId / PARTITIONS_PER_CLUSTER);
 }
+
+/** Whether a number is below the keys of every partition, as the id of another system is. */
+export function isBelowAllKeys(key: bigint): boolean {
+  return key < wireKey(1, 0);
+}

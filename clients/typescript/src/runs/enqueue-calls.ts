@@ -264,7 +264,7 @@ export function requestOf(
   const { sequence } = own;
   if (sequence !== undefined && typeof sequence !== 'string')
     throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
-  const { delayMs, atMs } = dueToWire(own.delay ?? defaults.delay, own.at);
+  const { delayMs, atMs } = dueToWire(own.delay ?? (own.at === undefined ? defaults.delay : undefined), own.at);
   const debounceMs = msOf(own.debounce ?? defaults.debounce) ?? 0n;
   return {
     type,

@@ -27,6 +27,8 @@ export const NEWER_PARTS = 1_000;
 export const SEQUENCE_LENGTH_MAX = 200;
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999n;
+/** The year 1971 begins here. An earlier time to start or end is a duration, or a time in seconds. */
+export const BOUND_MS_MIN = 31_536_000_000;
 
 type Enqueue = Extract<AnyCommand, { readonly valueType: 'PROCESS_INSTANCE_CREATION' }>;
 
@@ -90,7 +92,7 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${partOf(request)}`;
   const bpmnProcessId = jobProcessId(type);
   const enqueued = optionsOf(request, bpmnProcessId);
-  const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request) ?? queueProblem(request.queue);
+  const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request, context) ?? queueProblem(request.queue);
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
   if (isProblem(variables)) return variables;
@@ -124,9 +126,12 @@ function idProblem(request: EnqueueJobRequest): string | undefined {
   return id === '' && debounceMs > 0n ? 'Expected an id that says which calls the debounce joins, but there is none' : undefined;
 }
 
-function runProblem(request: EnqueueJobRequest): string | undefined {
+function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): string | undefined {
   const { id, debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
   if (atMs > TIME_MS_MAX) return `Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`;
+  // Zero is a common way to say "now", and the clock of a test may start there.
+  if (atMs > 0n && atMs < BOUND_MS_MIN && clock.nowMs() >= BOUND_MS_MIN)
+    return `Expected a time in ms since the epoch, but ${atMs} is in 1970: multiply seconds by 1000, and pass a duration as the delay`;
   if (debounceMaxMs !== undefined && (debounceMs <= 0n || debounceMaxMs < debounceMs))
     return `Expected a debounce of at most its longest wait of ${debounceMaxMs} ms, but it is ${debounceMs > 0n ? `${debounceMs} ms` : 'missing'}`;
   if (sequence !== undefined && (sequence === '' || sequence.length > SEQUENCE_LENGTH_MAX))

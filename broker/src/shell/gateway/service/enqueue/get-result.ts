@@ -1,6 +1,7 @@
 /** Waits for the result of a process instance. The leader of its partition knows that of a run for a moment, and the history all others. */
 
 import { type GetResultRequest, type GetResultResponse, ResultState } from '@millrace/proto/v1/jobs';
+import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
@@ -42,6 +43,8 @@ export async function getResult(
       ? outcomeInLog
       : async (key: bigint) => (await outcomeAtLeader(key, context, caller)) ?? outcomeInHistory(key, readModel, context, caller);
   if (look === undefined) return NO_RESULTS;
+  if (isBelowAllKeys(processInstanceKey))
+    return refuse(status.NOT_FOUND, `Expected the key of a run or instance, which has at least 16 digits, but got ${processInstanceKey}`);
   const over = new AbortController();
   const end = (): void => over.abort();
   const cancelTimer = timers.schedule(Math.max(0, Math.min(durationMs(waitMs), RESULT_WAIT_MS_MAX)), end);

@@ -3,6 +3,7 @@
 import * as wire from '@millrace/proto/v1/runs';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
 import { jobTypeProblem, namesOfRun } from '../../../../core/protocol/job-definition.ts';
+import { isBelowAllKeys } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { RunCommand } from '../../../../gen/proto/millrace/fleet/v1/forward.ts';
@@ -123,6 +124,7 @@ async function reach(
   requester: Requester,
 ): Promise<Reached | Refusal> {
   if (isProblem(first)) return first;
+  if (first.processInstanceKey !== undefined && isBelowAllKeys(first.processInstanceKey)) return {};
   const history = new RunHistory(context, OPERATIONS[intent], requester);
   let target = first;
   for (let keys = 0; keys < KEYS_MAX; keys++) {

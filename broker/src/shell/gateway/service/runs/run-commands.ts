@@ -48,8 +48,10 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     const answer = expectRecord(record, 'RUN');
     if (isProblem(answer)) return answer;
     const { key, value } = answer;
+    const { view } = value;
+    const end = view.state === 'CANCELED' && !view.isUndoing && { endedAtMs: BigInt(answer.timestampMs) };
     return {
-      run: value.view.type === '' ? undefined : runOfView(partition.number, key, value.view),
+      run: view.type === '' ? undefined : { ...runOfView(partition.number, key, view), ...end },
       holderKey: value.otherKey < 0n ? undefined : value.otherKey,
     };
   },

@@ -1,7 +1,8 @@
 /** Sends a message to a run, wherever that is now. */
+
 import { RunRef, SendToRunRequest, SendToRunResponse } from '@millrace/proto/v1/runs';
 import { jobProcessId } from '../../../../core/protocol/job-definition.ts';
-import { counterOfKey, wireKey } from '../../../../core/protocol/key.ts';
+import { counterOfKey, isBelowAllKeys, wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { run } from '../../../../core/protocol/values/run.ts';
@@ -112,6 +113,7 @@ export async function sendToRun(request: SendToRunRequest, context: ServiceConte
 
 /** Only the history knows under which key a run goes on after a retry. */
 async function sendToOpen(request: SendToRunRequest, first: Target, context: ServiceContext, requester: Requester): Promise<Result> {
+  if (first.processInstanceKey !== undefined && isBelowAllKeys(first.processInstanceKey)) return NO_RUN;
   const history = new RunHistory(context, operations.sendToRun, requester);
   let target = first;
   for (let keys = 0; keys < KEYS_MAX; keys++) {

@@ -10,7 +10,7 @@ import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { MISSED_RULES, OVERLAPS, type ScheduleSettings, type ScheduleView } from '../../../../core/protocol/values/schedule.ts';
-import { jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
+import { BOUND_MS_MIN, jobOptionsOf, jobOptionsToWire } from '../enqueue/enqueue-command.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedVariables, durationMs } from '../request-fields.ts';
 
@@ -18,8 +18,6 @@ import { checkedVariables, durationMs } from '../request-fields.ts';
 const VARIABLES_LENGTH_MAX = 64 * 1024;
 /** The year 9999 ends here. */
 export const TIME_MS_MAX = 253_402_300_799_999;
-/** The year 1971 begins here. An earlier start or end is a duration, or a time in seconds. */
-const BOUND_MS_MIN = 31_536_000_000;
 const PREVIEWED_TIMES = 3;
 /** A start that is so close to the present was probably read from a clock. */
 const NEAR_NOW_MS = 60_000;
