@@ -86,6 +86,7 @@ export const commandIntents = {
   JOURNAL_ENTRY: ['CONTINUE'],
   JOB_PERMIT: ['EXCHANGE', 'RETRY', 'SETTLE'],
   JOB_LIMIT_USE: ['INSPECT'],
+  JOB_GIVE_BACK: [],
   JOB_PROGRESS: ['REPORT'],
   FLEET: [
     'JOIN',

@@ -12,7 +12,7 @@ import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
 import { instanceMove, keyLookup } from './values/instance-move.ts';
 import { instanceWatch } from './values/instance-watch.ts';
-import { job, jobBatch, userTask } from './values/job.ts';
+import { job, jobBatch, jobGiveBack, userTask } from './values/job.ts';
 import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
 import { jobProgress } from './values/job-progress.ts';
 import { journal, journalEntry } from './values/journal.ts';
@@ -125,6 +125,7 @@ export const valueTypes = {
   JOB_LIMIT_KEY: jobLimitKey,
   JOB_PERMIT: jobPermit,
   JOB_LIMIT_USE: jobLimitUse,
+  JOB_GIVE_BACK: jobGiveBack,
   JOB_PROGRESS: jobProgress,
   FLEET: fleet,
   FLEET_COPY: fleetCopy,

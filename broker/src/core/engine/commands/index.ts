@@ -124,6 +124,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   JOURNAL_ENTRY: { CONTINUE: continueFanOut },
   JOB_PERMIT: jobPermitCommands,
   JOB_LIMIT_USE: jobLimitUseCommands,
+  JOB_GIVE_BACK: {},
   JOB_PROGRESS: jobProgressCommands,
   FLEET: fleetCommands,
   FLEET_COPY: fleetCopyCommands,

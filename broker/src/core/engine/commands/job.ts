@@ -15,6 +15,7 @@ import { nextAttempt, renewedRetries, storedBackoffMs } from '../lifecycle/attem
 import { findErrorCatch, uncaughtErrorText } from '../lifecycle/catches.ts';
 import { letResultPass } from '../lifecycle/checkpoints.ts';
 import { contextOf, failure } from '../lifecycle/element-context.ts';
+import { countGiveBack, offerGivenBack } from '../lifecycle/given-back.ts';
 import { raiseIncident } from '../lifecycle/incident.ts';
 import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob, NO_RETRIES, revokeJob } from '../lifecycle/jobs.ts';
@@ -135,7 +136,10 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
   const row = openJob(p, command, 'fail', OPEN);
   if (isProblem(row)) return row;
   if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
-  if (isGivenBack(command.value, row)) return yieldJob(p, command);
+  const isReturn = isGivenBack(command.value, row);
+  // As a failure, it would use up a start of the rate.
+  if (isReturn && row.value.lostLeasesMax >= 0 && command.value.retryBackoff <= 0) return yieldJob(p, command);
+  const giveBacks = isReturn ? countGiveBack(p, command.key, row) : 0;
   const { retries: asked, errorMessage, variables, stackTrace } = command.value;
   // Any other number is the handler's own choice, and 0 may be.
   const left = asked > 0 && asked === row.value.retries - 1 ? renewedRetries(row.value) - 1 : asked;
@@ -158,7 +162,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     deadline: -1,
     recurringTime: backsOff ? p.nowMs + retryBackoff : -1,
     leaseToken: tokenAfterAttempt(row.value),
-    lostLeases: 0,
+    lostLeases: isReturn ? row.value.lostLeases : 0,
   };
   p.answer(p.emit('JOB', 'FAILED', command.key, failed));
   const context = contextOf(p, row.value.elementInstanceKey);
@@ -168,7 +172,7 @@ function failJob(p: Processing, command: Command): Rejection | undefined {
     // Below 0, the worker blames its code and not the run, so the run must outlast a deployment.
     const stop = asked < 0 ? raiseIncident : exhaustJob;
     stop(context, failure(NO_RETRIES[row.value.jobKind], message === '' ? 'No more retries left.' : message), command.key);
-  } else if (!backsOff) announceJob(p, row.value);
+  } else if (!backsOff) offerGivenBack(p, command.key, { ...failed, stackTrace: '' }, giveBacks);
   return undefined;
 }
 
@@ -177,9 +181,8 @@ function attemptAfter(p: Processing, { state, value }: JobRow): number {
   return state === 'ACTIVATED' ? nextAttempt(p, value) : value.attempt;
 }
 
-/** As a failure, it would use up a start of the rate and reset the count of lost leases. */
-function isGivenBack({ errorMessage, retries, retryBackoff }: Command['value'], { state, value }: JobRow): boolean {
-  return saysGivenBack(errorMessage) && state === 'ACTIVATED' && value.lostLeasesMax >= 0 && retries === value.retries && retryBackoff <= 0;
+function isGivenBack({ errorMessage, retries }: Command['value'], { state, value }: JobRow): boolean {
+  return saysGivenBack(errorMessage) && state === 'ACTIVATED' && retries === value.retries;
 }
 
 function timeOutJob(p: Processing, command: Command): Rejection | undefined {
@@ -205,8 +208,11 @@ function yieldJob(p: Processing, command: Command): Rejection | undefined {
   if (isInterrupted(p, command.key, row.value)) return yieldForUndo(p, command, row);
   if (command.value.lostLeases > 0 && row.value.lostLeasesMax > 0) p.answer(loseLease(p, 'YIELDED', command.key, row.value));
   else {
-    p.answer(p.emit('JOB', 'YIELDED', command.key, { ...row.value, deadline: -1 }));
-    announceJob(p, row.value);
+    // Only a broker names the deadline. Then no worker has seen the job.
+    const giveBacks = deadline < 0 ? countGiveBack(p, command.key, row) : 0;
+    const yielded = { ...row.value, deadline: -1 };
+    p.answer(p.emit('JOB', 'YIELDED', command.key, yielded));
+    offerGivenBack(p, command.key, yielded, giveBacks);
   }
   return undefined;
 }

@@ -56,6 +56,10 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   JOB_LIMIT_KEY: jobLimitKeyEvents,
   JOB_PERMIT: jobPermitEvents,
   JOB_LIMIT_USE: { INSPECTED: noStateChange },
+  JOB_GIVE_BACK: {
+    COUNTED: (state, { key, value: { jobKey, count, goesLast } }) =>
+      state.jobs.setGivenBack(jobKey, { count, place: goesLast ? key : jobKey }),
+  },
   JOB_PROGRESS: { REPORTED: noStateChange },
   TIMER: timerEvents,
   MESSAGE_START_EVENT_SUBSCRIPTION: messageStartEventSubscriptionEvents,

@@ -194,6 +194,11 @@ describe('lost leases', () => {
   test.each<[string, (cluster: Attempts) => unknown, number]>([
     ['a failure resets the count', (cluster) => cluster.say(cluster.attempt(2), 'FAIL', { retries: 1 }), 2],
     ['a lease that was handed over does not count', (cluster) => [cluster.say(cluster.attempt(2), 'HAND_OVER'), cluster.pass(11)], 1],
+    [
+      'a job that was given back with a delay keeps its count',
+      (cluster) => cluster.say(cluster.attempt(2), 'FAIL', { ...GIVE_BACK, retryBackoff: 1 }),
+      1,
+    ],
     ['a job that was given back does not count', (cluster) => cluster.say(cluster.attempt(2), 'YIELD'), 1],
     ['a job that a poller gave back does not count', (cluster) => cluster.say(cluster.attempt(2), 'FAIL', GIVE_BACK), 1],
     [

@@ -47,9 +47,12 @@ export function loseLease(p: Processing, intent: 'TIMED_OUT' | 'YIELDED', key: n
   return event;
 }
 
-/** Whether a job waits because it is a suspect. It still takes the outcome of its last attempt. A failure would have reset the count. */
-export function isPostponed({ state, value }: JobRow): boolean {
-  return state === 'FAILED' && value.lostLeases > 0 && value.recurringTime >= 0;
+/**
+ * Whether a job waits because it is a suspect or was given back. It still takes the outcome of its last attempt. A failure would have
+ * reset both counts.
+ */
+export function isPostponed({ state, value, givenBack }: JobRow): boolean {
+  return state === 'FAILED' && (value.lostLeases > 0 || givenBack !== undefined) && value.recurringTime >= 0;
 }
 
 /** Keeps the suspects of one activation apart from each other. */

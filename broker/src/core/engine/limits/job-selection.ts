@@ -46,7 +46,8 @@ export function selectJobs(p: Processing, type: string, tenantIds: readonly stri
     return { keys: plain, buckets: [], isPending: false };
   const { keys, buckets, isPending } = selectFromLanes(p, type, tenantIds, max);
   // The older job begins, or a worker that asks for one at a time would serve only one side.
-  const sides = (keys[0] ?? 0) < (plain[0] ?? 0) ? [keys, plain] : [plain, keys];
+  const placeOf = ([key = -1]: readonly number[]): number => jobs.get(key)?.givenBack?.place ?? key;
+  const sides = keys.length > 0 && plain.length > 0 && placeOf(keys) < placeOf(plain) ? [keys, plain] : [plain, keys];
   return { keys: inTurn(sides, max), buckets, isPending };
 }
 

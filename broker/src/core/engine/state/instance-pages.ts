@@ -5,7 +5,7 @@
 
 import type { ElementInstanceRow, ElementInstances } from './element-instances.ts';
 import { laneOf } from './job-lanes.ts';
-import { backsOffInMemory, type JobRow, type Jobs, queueName, type UserTasks } from './jobs.ts';
+import { backsOffInMemory, type JobRow, type Jobs, queueName, type UserTasks, waitingJobOf } from './jobs.ts';
 import type { Journals } from './journals.ts';
 import type { WaitingJob } from './paged-jobs.ts';
 import { PagedMap } from './paged-map.ts';
@@ -352,7 +352,7 @@ export function pageIndexOf(instance: number, rows: readonly PageRow[]): PageInd
       }
       keys.push(key);
       if (state === 'ACTIVATABLE')
-        jobs.push({ key, priority: value.priority, queue: laneOf(row as JobRow) ?? queueName(value.tenantId, value.type) });
+        jobs.push({ ...waitingJobOf(key, row as JobRow), queue: laneOf(row as JobRow) ?? queueName(value.tenantId, value.type) });
     }
   }
   return processDefinitionKey < 0 ? undefined : { instance, processDefinitionKey, keys, jobs };

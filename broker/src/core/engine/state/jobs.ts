@@ -31,6 +31,19 @@ export interface JobRow {
   readonly hasDelayRow?: true;
   /** Of a plain run: see `plain-runs.ts`. */
   readonly input?: string;
+  /** Since it has last used an attempt or was parked. It does not move with the job, because a place is a key of this partition. */
+  readonly givenBack?: GivenBack;
+}
+
+interface GivenBack {
+  readonly count: number;
+  /** See {@link WaitingJob.place}. */
+  readonly place: number;
+}
+
+/** The entry of a job in its queue. */
+export function waitingJobOf(key: number, { value: { priority }, givenBack }: JobRow): WaitingJob {
+  return givenBack === undefined ? { key, priority } : { key, priority, place: givenBack.place };
 }
 
 /** From this feature level on, jobs that back off can be paged out. Earlier builds cannot read such a page. */
@@ -129,7 +142,15 @@ export class Jobs {
     const before = this.get(key);
     const staysPlain = before?.input !== undefined && before.value.processDefinitionKey === value.processDefinitionKey;
     if (!staysPlain) this.#expand(before);
-    this.#put(key, staysPlain ? { state, value, input: before.input } : { state, value }, bucket);
+    const row = staysPlain ? { state, value, input: before.input } : { state, value };
+    const staysGivenBack = before?.givenBack !== undefined && state !== 'PARKED' && value.attempt === before.value.attempt;
+    this.#put(key, staysGivenBack ? { ...row, givenBack: before.givenBack } : row, bucket);
+  }
+
+  /** Only for a leased job. */
+  setGivenBack(key: number, givenBack: GivenBack): void {
+    const row = this.get(key);
+    if (row !== undefined) this.table.put(key, { ...row, givenBack });
   }
 
   addPlain(key: number, value: Value<'JOB'>, input: string): void {
@@ -191,16 +212,20 @@ export class JobQueue {
   /** The current entries of all queues. A map for each would take 8 kB. */
   readonly #entries = new PagedMap<number, WaitingJob>();
   readonly #isCurrent = (entry: WaitingJob): boolean => this.#entries.get(entry.key) === entry;
+  /** The places of the jobs in each lane. */
   readonly #lanes = new Map<string, SortedKeys>();
+  /** Of the jobs in lanes whose place is not their key. */
+  readonly #keysByPlace = new Map<number, number>();
 
   constructor(jobs: Table<number, JobRow>, residency: Residency) {
     this.paged = new PagedJobs(residency);
     jobs.watch((key, before, after) => {
       const was = before?.state === 'ACTIVATABLE' && before.bucket === undefined;
       const is = after?.state === 'ACTIVATABLE' && after.bucket === undefined;
-      if (before?.bucket !== undefined || after?.bucket !== undefined) this.#changeLane(key, laneOf(before), laneOf(after));
-      if (is && !was) this.#add(queueName(after.value.tenantId, after.value.type), { key, priority: after.value.priority });
-      else if (was && !is) this.#remove(queueName(before.value.tenantId, before.value.type), key);
+      if (before?.bucket !== undefined || after?.bucket !== undefined) this.#changeLane(key, before, after);
+      if (was && is && before.givenBack === after.givenBack) return;
+      if (was) this.#remove(queueName(before.value.tenantId, before.value.type), key);
+      if (is) this.#add(queueName(after.value.tenantId, after.value.type), waitingJobOf(key, after));
     });
   }
 
@@ -238,9 +263,9 @@ export class JobQueue {
   firstOfLanes(lanes: readonly { readonly name: string; readonly priority: number; readonly max: number }[]): number[][] {
     this.paged.require(lanes);
     return lanes.map(({ name, priority, max }) => {
-      const keys = this.#lanes.get(name)?.first(max) ?? [];
-      if (this.paged.count(name) === 0) return keys;
-      const resident = keys.map((key) => ({ key, priority }));
+      const places = this.#lanes.get(name)?.first(max) ?? [];
+      if (this.paged.count(name) + this.#keysByPlace.size === 0) return places;
+      const resident = places.map((place) => ({ key: this.#keysByPlace.get(place) ?? place, priority, place }));
       return this.paged.merge(name, resident, max);
     });
   }
@@ -257,17 +282,23 @@ export class JobQueue {
     return counts;
   }
 
-  #changeLane(key: number, from: string | undefined, to: string | undefined): void {
-    if (from === to) return;
+  #changeLane(key: number, before: JobRow | undefined, after: JobRow | undefined): void {
+    const from = laneOf(before);
+    const to = laneOf(after);
+    if (from === to && before?.givenBack === after?.givenBack) return;
     if (from !== undefined) {
-      const keys = this.#lanes.get(from);
-      keys?.delete(key);
-      if (keys?.size === 0) this.#lanes.delete(from);
+      const place = before?.givenBack?.place ?? key;
+      const places = this.#lanes.get(from);
+      places?.delete(place);
+      if (places?.size === 0) this.#lanes.delete(from);
+      if (place !== key) this.#keysByPlace.delete(place);
     }
     if (to === undefined) return;
-    const keys = this.#lanes.get(to);
-    if (keys === undefined) this.#lanes.set(to, new SortedKeys(key));
-    else keys.add(key);
+    const place = after?.givenBack?.place ?? key;
+    const places = this.#lanes.get(to);
+    if (places === undefined) this.#lanes.set(to, new SortedKeys(place));
+    else places.add(place);
+    if (place !== key) this.#keysByPlace.set(place, key);
   }
 
   #first(name: string, max: number): readonly WaitingJob[] {

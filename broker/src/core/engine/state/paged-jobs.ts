@@ -5,6 +5,8 @@ import type { Residency } from './residency.ts';
 export interface WaitingJob {
   readonly key: number;
   readonly priority: number;
+  /** Stands for its key in the order of the queue, if it was given back. No other job has it as its key or place. */
+  readonly place?: number;
 }
 
 /** Jobs of one queue that stay known in memory; up to twice as many before the rest is dropped. */
@@ -12,7 +14,7 @@ const KNOWN_MAX = 2_000;
 
 /** Service order: the highest priority first, then the oldest. */
 export function compareJobs(a: WaitingJob, b: WaitingJob): number {
-  return b.priority - a.priority || a.key - b.key;
+  return b.priority - a.priority || (a.place ?? a.key) - (b.place ?? b.key);
 }
 
 interface Queue {

@@ -171,6 +171,25 @@ export const jobBatch = valueType({
   },
 });
 
+/** The feature level from which the broker counts how often a job is given back. */
+export const GIVE_BACK_LEVEL = 5;
+
+/** JOB_GIVE_BACK: a worker gives a job back. The record has a new key. */
+export const jobGiveBack = valueType({
+  number: 249,
+  level: GIVE_BACK_LEVEL,
+  intents: { COUNTED: 0 },
+  fields: {
+    jobKey: key(),
+    /** Since the job has last used an attempt or was parked. */
+    count: int(),
+    /** The job waits as if it had the key of this record, and so behind all that exist. */
+    goesLast: flag(),
+    processInstanceKey: key(),
+    tenantId: text('<default>'),
+  },
+});
+
 /** Whether a job was never leased, and has never backed off. */
 export function isUntried({ timeout, retryBackoff }: FieldsValue<typeof jobFields>): boolean {
   return timeout < 0 && retryBackoff <= 0;

@@ -45,7 +45,7 @@ export class LeaseHolders {
       if (before?.state !== 'ACTIVATED') return;
       const holder = this.of(before.value.worker);
       holder.held--;
-      if (after === undefined) holder.isFailing = false;
+      if (after === undefined || after.state === 'PARKED') holder.isFailing = false;
       else if (isSetback(before, after)) holder.isFailing = true;
     });
     return () => {
@@ -65,6 +65,9 @@ export class LeaseHolders {
   }
 }
 
-function isSetback(_before: JobRow, after: JobRow): boolean {
-  return after.state === 'FAILED' || after.state === 'ACTIVATABLE';
+/** A job that a gateway returns says nothing about its worker. */
+function isSetback(before: JobRow, after: JobRow): boolean {
+  return (
+    after.state === 'FAILED' || after.value.attempt > before.value.attempt || (after.givenBack?.count ?? 0) > (before.givenBack?.count ?? 0)
+  );
 }

@@ -27,9 +27,9 @@ export function nextJobs(state: State, times: KeyTimes, { tenantId, type, taken 
   if (known.length === 0) return [{ jobs: count, priority: 0, ageMs: times.ageMs(0) }];
   const runs: { jobs: number; readonly priority: number; readonly ageMs: number }[] = [];
   const described = known.slice(Math.min(taken, known.length - 1));
-  for (const [index, { key, priority }] of described.entries()) {
+  for (const [index, { key, priority, place = key }] of described.entries()) {
     const jobs = index === described.length - 1 ? count - index : 1;
-    const ageMs = times.ageMs(key);
+    const ageMs = times.ageMs(place);
     const last = runs.at(-1);
     if (last?.priority === priority && last.ageMs === ageMs) last.jobs += jobs;
     else runs.push({ jobs, priority, ageMs });

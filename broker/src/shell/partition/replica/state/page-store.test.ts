@@ -222,6 +222,23 @@ test.each([1, 2, 3])('gives the same results as with everything in memory (seed 
   await pair.compare();
 });
 
+test('a job that went to the end of its queue is still there after a restart', async () => {
+  const pair = await start();
+  await pair.run({ valueType: 'PARTITION', intent: 'CONFIGURE', key: -1, value: valueTypes.PARTITION.codec.complete({ level: 5 }) });
+  for (let index = 0; index < 6; index++) await pair.run(create(0));
+  let key = -1;
+  for (let count = 0; count < 3; count++) {
+    [key = -1] = jobsOf(await pair.run(activate(1)));
+    await pair.run({ valueType: 'JOB', intent: 'YIELD', key, value: valueTypes.JOB.codec.initial });
+    await pair.write();
+  }
+  await pair.run(create(0));
+  await pair.write();
+  await pair.restart();
+  expect(jobsOf(await pair.run(activate(7))).indexOf(key)).toBe(5);
+  await pair.compare();
+});
+
 test('the digest does not depend on the release that has stored a page', async () => {
   const pair = await start();
   for (let index = 0; index < 6; index++) await pair.run(create(0));

@@ -423,7 +423,7 @@ export class PageStore {
       const found = rows.map(([, row]) => row as StoredJob);
       if (this.#instancesOfJobs.size >= JOBS_REMEMBERED_MAX) this.#instancesOfJobs = new Map();
       for (const { key, instance } of found) this.#instancesOfJobs.set(key, instance);
-      const pagedOut = found.filter(({ instance }) => !pages.isResident(instance)).map(({ key, priority }) => ({ key, priority }));
+      const pagedOut = found.filter(({ instance }) => !pages.isResident(instance)).map(({ instance: _, ...job }) => job);
       jobs.queue.paged.extend(name, pagedOut, found.at(-1), rows.length < JOBS_PER_READ);
     }
     return undefined;
@@ -463,8 +463,7 @@ function linkRowsOf(page: PageIndex | undefined): RowChange[] {
   if (page === undefined) return [];
   const { instance, keys, jobs } = page;
   const links: RowChange[] = keys.map((key) => ({ table: PAGE_KEYS, key, row: { instance } }));
-  for (const { queue, key, priority } of jobs)
-    links.push({ table: PAGE_JOBS, key: orderKey(queue, { key, priority }), row: { key, priority, instance } });
+  for (const { queue, ...job } of jobs) links.push({ table: PAGE_JOBS, key: orderKey(queue, job), row: { ...job, instance } });
   return links;
 }
 
@@ -483,5 +482,5 @@ const USUAL_PRIORITY = priorityDigits(0);
 function orderKey(queue: string, job: WaitingJob | undefined): string {
   if (job === undefined) return queuePrefix(queue);
   const priority = job.priority === 0 ? USUAL_PRIORITY : priorityDigits(job.priority);
-  return `${queuePrefix(queue)}${priority}${job.key.toString(16).padStart(14, '0')}`;
+  return `${queuePrefix(queue)}${priority}${(job.place ?? job.key).toString(16).padStart(14, '0')}`;
 }

@@ -44,7 +44,11 @@ function openPartition(id: number, timers: Timers) {
   return { id, state, add, waiting, openJobDemand: (subscription: JobSubscription) => dispatch.open(subscription) };
 }
 
-function openWorker(max: number, types: Record<string, Partial<Membership>>, { partitionCount = 1, handlerMs = 5, reportMs = 0 } = {}) {
+function openWorker(
+  max: number,
+  types: Record<string, Partial<Membership & { handlerMs: number }>>,
+  { partitionCount = 1, handlerMs = 5, reportMs = 0 } = {},
+) {
   const scheduler = createSimScheduler(createSeededRandom(1));
   const timers = createSimTimers(scheduler);
   const partitions = Array.from({ length: partitionCount }, (_, index) => openPartition(index + 1, timers));
@@ -62,10 +66,11 @@ function openWorker(max: number, types: Record<string, Partial<Membership>>, { p
     all: partitions.map(sourceOf),
     onAdded: (listener) => list.onAdded((partition) => listener(sourceOf(partition as unknown as (typeof partitions)[number]))),
   };
-  const pool = new CreditPool({ sources, timers, nowMs: () => scheduler.elapsedMs() });
+  const keyOf = (source: JobSource, job: object): bigint => BigInt(sources.all.indexOf(source) * 1e9 + (job as ActivatedJob).key);
+  const pool = new CreditPool({ sources, timers, nowMs: () => scheduler.elapsedMs(), keyOf });
   const members = Object.entries(types).map(([type, given]) => {
     const membership = { share: 1, priority: 0, weight: 1, limited: false, ...given };
-    const deliver = (_: JobSource, jobs: readonly unknown[]): boolean => {
+    const deliver = (source: JobSource, jobs: readonly object[]): boolean => {
       const credits = jobs.length * membership.weight;
       seen.order.push(...jobs.map(() => type));
       seen.held += credits;
@@ -79,7 +84,11 @@ function openWorker(max: number, types: Record<string, Partial<Membership>>, { p
         timers.schedule(reportMs, () => pool.outcomesEnded(jobs.length));
         timers.schedule(reportMs + 1, free);
       };
-      timers.schedule(handlerMs, reportMs === 0 ? free : report);
+      timers.schedule(given.handlerMs ?? handlerMs, () => {
+        for (const job of jobs) pool.ended(keyOf(source, job));
+        if (reportMs === 0) free();
+        else report();
+      });
       return true;
     };
     return pool.join({ type, worker: 'w', timeoutMs: 60_000, fetchVariables: [], tenantIds: [], deliver }, membership);
@@ -120,6 +129,31 @@ test.each([1, 12])('%i credits are divided by share, and all partitions are serv
   await run(1_200);
   expect(count('a') / count('b')).toBeCloseTo(3, 0);
   for (const { waiting } of partitions) expect(waiting.get('b')).toBeLessThan(10_000 - count('b') / 3);
+});
+
+test.each([
+  [1, 1, 4],
+  [1, 3, 4],
+  [3, 1, 6],
+])(
+  'a slow type with share %i holds no more than that while a fast one has jobs, on %i partitions',
+  async (share, partitionCount, slots) => {
+    const { add, run, count } = openWorker(8, { slow: { share, handlerMs: 60_000 }, fast: {} }, { partitionCount });
+    for (let index = 0; index < 3; index++) for (const type of ['slow', 'fast']) add(type, 50, index);
+    await run(150);
+    expect(count('slow')).toBe(slots);
+    await run(500);
+    expect([count('slow'), count('fast')]).toEqual([8, 150]);
+  },
+);
+
+test('a type whose jobs came while a slow one had all slots gets its share when they come free', async () => {
+  const { add, run, count } = openWorker(8, { slow: { handlerMs: 2_000 }, fast: {} });
+  add('slow', 100);
+  await run(1_000);
+  add('fast', 1_000);
+  await run(1_100);
+  expect(count('slow')).toBe(8 + 4);
 });
 
 test('a higher priority goes first, also when its job comes while the worker is full, and a lower one does not starve', async () => {
