@@ -160,6 +160,23 @@ test("a failure reaches Nest's logger with its job type and stack", async () => 
   await expect.poll(() => lines.join('\n'), WAIT).toMatch(/'broken'.*\nError: out of paper\n +at Broken.run/);
 });
 
+test("Nest's logger gets the causes of a failure, but not their other members", async () => {
+  class Mailer {
+    send(): never {
+      const refused = Object.assign(new Error('no route'), { code: 'EHOSTUNREACH', headers: 'Bearer secret' });
+      refused.cause = new AggregateError([refused, new Error('refused', { cause: { message: 'port closed', key: 'secret' } })]);
+      throw new TypeError('fetch failed', { cause: refused.cause });
+    }
+  }
+  OnJob('mail')(...methodOf(Mailer, 'send'));
+  const lines: string[] = [];
+  const note = (line: string): void => void lines.push(line);
+  await start([Mailer], [millrace()], { log: note, warn: note, error: note });
+  await broker.client.enqueue('mail', {}, { attempts: 1 });
+  await expect.poll(() => lines.join(), WAIT).toMatch(/fetch failed.*Caused by: Error: no route.*EHOSTUNREACH.*Caused by: port closed/s);
+  expect(lines.join()).not.toContain('secret');
+});
+
 test('a process that runs no handlers is ready without a worker', async () => {
   for (const app of [await start([Broken], [millrace(false)]), await start([])])
     expect([app.get(MillraceWorker).running, app.get(MillraceWorker).health()]).toEqual([undefined, { ready: true }]);
