@@ -59,6 +59,9 @@ for (const [name, number] of Object.entries(status)) {
 }
 const RETRYABLE_CODES: ReadonlySet<string> = new Set(['RESOURCE_EXHAUSTED', 'UNAVAILABLE', 'DEADLINE_EXCEEDED']);
 
+/** Marks the prototype of MillraceError in every copy of the package. */
+const MARK = Symbol.for('millrace.MillraceError');
+
 /** The name of a gRPC status number; UNKNOWN when there is none. */
 export function codeOf(number: number): ErrorCode {
   return CODE_BY_STATUS.get(number) ?? 'UNKNOWN';
@@ -66,8 +69,7 @@ export function codeOf(number: number): ErrorCode {
 
 /**
  * The error that every method of this package throws or rejects with. Branch on `code`, not on the
- * message. Recognise it with `MillraceError.is`, which also knows errors of another copy of the
- * package; `instanceof` does not.
+ * message. `MillraceError.is` and `instanceof` also know errors of another copy of the package.
  *
  * @example
  * try {
@@ -93,6 +95,17 @@ export class MillraceError extends Error {
     const { details = {} } = settings;
     const ofText = code === 'RESOURCE_EXHAUSTED' && details.typedReason === undefined ? reasonOfText(message) : undefined;
     this.details = ofText === undefined ? details : { ...details, ...ofText };
+  }
+
+  // Next.js bundles a copy for each part of an application, while all share one client. Subclasses keep the ordinary test.
+  static {
+    Object.defineProperty(MillraceError.prototype, MARK, { value: true });
+    Object.defineProperty(MillraceError, Symbol.hasInstance, {
+      value(this: unknown, value: unknown): boolean {
+        if (this !== MillraceError) return Function.prototype[Symbol.hasInstance].call(this, value);
+        return typeof value === 'object' && value !== null && MARK in value && !Object.hasOwn(value, MARK);
+      },
+    });
   }
 
   /** Whether a value is an error of this class, from any copy of the package. */
