@@ -98,6 +98,7 @@ const files = {
   }),
   'webpack.config.cjs': `module.exports = { entry: './common.cjs', target: 'node', mode: 'development', devtool: false, output: { path: __dirname + '/out', filename: 'webpack.cjs' } };`,
   'esbuild.cjs': `require('esbuild').buildSync({ entryPoints: ['module.mjs'], bundle: true, platform: 'node', format: 'cjs', outfile: 'out/esbuild.cjs' });`,
+  'esbuild-esm.cjs': `require('esbuild').buildSync({ entryPoints: ['module.mjs'], bundle: true, platform: 'node', format: 'esm', outfile: 'out/esbuild.mjs' });`,
   'webpack.cjs': `require('webpack')(require('./webpack.config.cjs'), (error, stats) => { if (error || stats.hasErrors()) { console.error(error ?? stats.toString()); process.exit(1); } });`,
 };
 
@@ -112,6 +113,7 @@ const ways = {
   Jest: [['node_modules/jest/bin/jest.js', '--no-cache']],
   webpack: [['webpack.cjs'], ['out/webpack.cjs']],
   esbuild: [['esbuild.cjs'], ['out/esbuild.cjs']],
+  'esbuild, ES module': [['esbuild-esm.cjs'], ['out/esbuild.mjs']],
   tsx: [['node_modules/tsx/dist/cli.mjs', 'old.ts']],
   'TypeScript, old resolution': [['node_modules/typescript/bin/tsc'], ['out/old.js']],
 };

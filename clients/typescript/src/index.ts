@@ -1,5 +1,8 @@
 /** The public API of @millrace/client. */
 
+// It must run before grpc-js is loaded.
+import './bundled-require.ts';
+
 export { readDurationMs } from '@millrace/proto/duration';
 export type { ArchiveHealth, Backup, BackupCommands } from './admin/backup-commands.ts';
 export type { ClockState, ClusterCommands } from './admin/cluster-commands.ts';
