@@ -43,7 +43,8 @@ test('a result needs no query and no sync, the next query shows its run, and a d
   onTestFinished(() => search.mockRestore());
   const before = syncs;
   const result = client.result(key);
-  await expect(client.result(key, { timeout: 50 })).rejects.toThrow('still runs');
+  expect(await client.api.getResult({ processInstanceKey: key, wait: 50 })).toMatchObject({ state: 'running' });
+  await expect(client.result(key, { timeout: 0 })).rejects.toThrow('has not ended');
   expect(syncs).toBe(before);
   await client.completeJob({ jobKey: job?.key ?? '', variables: { n: 1 } });
   expect(await result).toEqual({ n: 1 });

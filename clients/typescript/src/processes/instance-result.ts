@@ -14,6 +14,8 @@ import { decodeVariables } from '../values/variables.ts';
 const TIMEOUT_DEFAULT = '1m';
 /** Longest wait of a gateway, ms. */
 const WAIT_MS_MAX = 50_000;
+/** Longest time that a gateway takes to explain a missing result, ms. */
+const EXPLAIN_MS_MAX = 2_000;
 const method = 'GetResult';
 const GET_RESULT = withFastWire(CALLS.getResult, GetResultRequest);
 
@@ -22,11 +24,18 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
   const { timeout = TIMEOUT_DEFAULT, ...ofCall } = options;
   const timeoutMs = parseDuration(timeout);
   const untilMs = performance.now() + timeoutMs;
-  const request = { processInstanceKey: keyToWire(key), waitMs: 0n, acceptsFailed: true };
+  const request = { processInstanceKey: keyToWire(key), waitMs: 0n, acceptsFailed: true, explain: false };
   // A deadline of the caller's own must leave time for the answer.
   const sliceMs = Math.min(WAIT_MS_MAX, parseDuration(ofCall.deadline ?? transport.deadline ?? 2 * WAIT_MS_MAX) / 2);
   const waitMs = (): number => Math.ceil(Math.max(0, Math.min(untilMs - performance.now(), sliceMs)));
-  const renew = (): void => void (request.waitMs = BigInt(waitMs()));
+  // A program that only looks may do so often, and must not pay for queries.
+  const wantsCause = timeoutMs > 0 && sliceMs > EXPLAIN_MS_MAX;
+  const renew = (): void => {
+    request.waitMs = BigInt(waitMs());
+    // A call that ends shortly before the timeout can turn out to be the last one.
+    request.explain = wantsCause && untilMs - performance.now() <= sliceMs + EXPLAIN_MS_MAX;
+  };
+  let explanation: string | undefined;
   let outage: MillraceError | undefined;
   do {
     renew();
@@ -48,8 +57,10 @@ export async function awaitResult<Out>(transport: Transport, key: KeyInput, opti
     if (answer.state === ResultState.RESULT_STATE_CANCELED)
       throw new MillraceError('ABORTED', `Expected a result of instance ${key}, but it was canceled`, { details: { method } });
     request.processInstanceKey = answer.processInstanceKey;
+    explanation = answer.explanation;
   } while (waitMs() > 0);
-  const reason = `Expected a result of instance ${key} within ${timeoutMs} ms, but it still runs: ask again, or set a longer timeout`;
+  explanation ??= `it has not ended: 'millrace show ${key}' tells what it waits for`;
+  const reason = `Expected a result of instance ${key} within ${timeoutMs} ms, but ${explanation}`;
   throw outage ?? new MillraceError('DEADLINE_EXCEEDED', reason, { retryable: true, details: { method, reason } });
 }
 

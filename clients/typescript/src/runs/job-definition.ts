@@ -118,8 +118,8 @@ export interface EnqueueCommands {
   ): Promise<readonly (JobRun<Out> | MillraceError)[]>;
   /**
    * Resolves with the JSON of what the handler of a job returned, or with the variables of another instance at its end. Errors:
-   * FAILED_PRECONDITION with `details.incident` or `details.failure`; ABORTED after a cancellation; DEADLINE_EXCEEDED when the instance still runs after
-   * `timeout`; NOT_FOUND when the history does not have it; UNIMPLEMENTED when the broker keeps no history.
+   * FAILED_PRECONDITION with `details.incident` or `details.failure`; ABORTED after a cancellation; DEADLINE_EXCEEDED after `timeout`,
+   * with what it waits for; NOT_FOUND when the history does not have it; UNIMPLEMENTED when the broker keeps no history.
    *
    * @example
    * const run = await client.enqueue('send-mail', { to: 'ada@example.com' });

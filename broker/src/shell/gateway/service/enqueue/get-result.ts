@@ -16,6 +16,7 @@ import type { Requester } from '../submit.ts';
 import { type Outcome, outcomeInHistory } from './instance-outcome.ts';
 import { outcomeNoticed } from './instance-watches.ts';
 import { outcomeAtLeader } from './leader-outcome.ts';
+import { explainMissingResult } from './missing-result.ts';
 
 /** Longest wait of one call, ms. Load balancers end calls that are silent for a minute, and a caller may have gone unnoticed. */
 const RESULT_WAIT_MS_MAX = 50_000;
@@ -32,7 +33,7 @@ const NO_RESULTS = refuse(NO_HISTORY.code, 'this broker keeps no history, which 
 
 /** Answers when the instance has ended or has an incident, or else when the wait is over. */
 export async function getResult(
-  { processInstanceKey, waitMs, acceptsFailed }: GetResultRequest,
+  { processInstanceKey, waitMs, acceptsFailed, explain }: GetResultRequest,
   context: ServiceContext,
   { caller }: Requester,
 ): Promise<GetResultResponse | Refusal> {
@@ -52,6 +53,8 @@ export async function getResult(
   if (waitMs <= 0n || shuttingDown.aborted) end();
   try {
     const outcome = await new ResultWait(processInstanceKey, look, context, over.signal).result();
+    if (explain && !isProblem<Refusal>(outcome) && outcome.state === ResultState.RESULT_STATE_RUNNING)
+      return { ...outcome, explanation: await explainMissingResult(outcome.processInstanceKey, context, { caller }) };
     if (acceptsFailed || isProblem<Refusal>(outcome) || outcome.failure === undefined) return outcome;
     // An SDK that does not know the state would take it for a cancellation, or go on waiting.
     const failure = wellFormed(outcome.failure.slice(0, FAILURE_LENGTH_MAX));
