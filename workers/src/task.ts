@@ -3,6 +3,7 @@
 import { checkNames, type Edition, type NamesOf, type Schema, type VariableCodec } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
 import { demandLimitOf } from './deprecated.ts';
+import type { DefinitionCheck } from './execution/definition-check.ts';
 import type { FailurePolicy } from './execution/report.ts';
 import { withAttempts } from './execution/task-attempts.ts';
 import type { DemandLimit } from './flow-control/demand-limit.ts';
@@ -153,6 +154,8 @@ export interface Task {
   readonly hasCodec: boolean;
   readonly onDuplicate: 'join' | 'restart';
   readonly work: Work;
+  /** Of a task that was declared with a job definition. */
+  readonly checkDefinition?: DefinitionCheck | undefined;
   /** Jobs that have come and wait to begin. */
   readonly waiting: Waiting;
 }

@@ -1,7 +1,9 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
 import { checkNames, type Edition, type JobDefinition, resolveEdition } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
+import { CHAIN_CURE, Declaration } from './declaration.ts';
 import { type AnyBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
+import { definitionCheck } from './execution/definition-check.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
 import type { JobContext } from './job/context.ts';
 import type { Handler } from './job/handler.ts';
@@ -13,25 +15,28 @@ import { createTask, type Task, type TaskDefaults, type TaskOptions, taskOptionN
 import { durationMs } from './time/duration.ts';
 import { realTiming } from './time/timing.ts';
 
-/** A worker being declared. `C` is the context of its interceptors; handlers get durable steps as well. */
+/**
+ * A worker being declared. A builder never changes: each method returns a new one, so chain the calls. `C` is the context of its
+ * interceptors; handlers get durable steps as well.
+ */
 export interface WorkerBuilder<C extends object = JobContext> {
-  /** Adds an interceptor inside those before it, for the tasks declared after it. */
+  /** Returns a builder with an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
-  /** Adds the task of a definition, whose types, schemas and tenant it takes. */
+  /** Returns a builder with the task of a definition, whose types, schemas and tenant it takes. Its other options are for `enqueue`. */
   task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>): WorkerBuilder<C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     options: TaskOptions<I, O>,
     handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
   ): WorkerBuilder<C>;
-  /** Adds a task. Throws for a blank type, or one that was added before. */
+  /** Returns a builder with this task, too. Throws for a blank type, or one that was added before. */
   task<I = Variables, O extends object = object>(type: string, handler: Handler<I, O, WithDurableCalls<C>>): WorkerBuilder<C>;
   task<I = Variables, O extends object = object>(
     type: string,
     options: TaskOptions<I, O>,
     handler: Handler<I, O, WithDurableCalls<C>>,
   ): WorkerBuilder<C>;
-  /** Adds a task whose handler gets many jobs at once. */
+  /** Returns a builder with a task whose handler gets many jobs at once. */
   batch<I = Variables, O extends object = object>(type: string, handler: AnyBatchHandler<I, O>): WorkerBuilder<C>;
   batch<I = Variables, O extends object = object>(
     type: string,
@@ -47,7 +52,7 @@ export interface WorkerBuilder<C extends object = JobContext> {
  */
 export function worker<const U extends readonly AnyInterceptor[]>(options: WorkerOptions<U> = {}): WorkerBuilder<HandlerContext<U>> {
   checkOptions(options);
-  return builder<HandlerContext<U>>(options, [], options.use ?? []);
+  return builder<HandlerContext<U>>(options, [], options.use ?? [], new Declaration());
 }
 
 /** Refuses names and values that only plain JavaScript lets through, such as a text from the environment as `max`. */
@@ -96,6 +101,7 @@ function builder<C extends object>(
   options: WorkerOptions,
   tasks: readonly DeclaredTask[],
   use: readonly AnyInterceptor[],
+  declaration: Declaration,
 ): WorkerBuilder<C> {
   const timing = options.timing ?? realTiming;
   const edition = editionOf(options);
@@ -117,16 +123,19 @@ function builder<C extends object>(
       throw new RangeError(`Expected one task for each job type, but '${type}' was declared twice`);
     // Invalid options are refused here, not when the worker runs.
     create();
-    return builder<C>(options, [...tasks, { type, create }], use);
+    return builder<C>(options, [...tasks, { type, create }], use, declaration.derive(`task '${type}'`));
   };
   return {
     use: <Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never) =>
-      builder<C & Adds>(options, tasks, [...use, interceptor]),
+      builder<C & Adds>(options, tasks, [...use, interceptor], declaration.derive('an interceptor')),
     task(job: string | JobDefinition<unknown, unknown>, first: TaskOptions | AnyHandler, second?: AnyHandler) {
       const [own, handler] = split<TaskOptions, AnyHandler>(first, second, {});
       const [type, taskOptions] = typeof job === 'string' ? [job, own] : [job.type, { ...optionsOf(job, defaults), ...own }];
       checkNames(`options of the task '${type}'`, taskOptions, taskOptionNames);
-      return add(type, () => createTask(type, taskOptions, handler as Handler<never, object, never>, defaults));
+      return add(type, () => ({
+        ...createTask(type, taskOptions, handler as Handler<never, object, never>, defaults),
+        checkDefinition: typeof job === 'string' ? undefined : definitionCheck(job.defaults, own.attempts),
+      }));
     },
     batch<I, O extends object>(type: string, first: BatchOptions<I, O> | AnyBatchHandler<I, O>, second?: AnyBatchHandler<I, O>) {
       const [batchOptions, handler] = split<BatchOptions<I, O>, AnyBatchHandler<I, O>>(first, second, {});
@@ -141,10 +150,11 @@ function builder<C extends object>(
       });
     },
     run() {
-      if (tasks.length === 0) throw new RangeError('Expected a worker with at least one task, but it has none');
+      if (tasks.length === 0) throw new RangeError(`Expected a worker with at least one task, but it has none. ${CHAIN_CURE}`);
       return runWorker(
         options,
         tasks.map((task) => task.create()),
+        declaration,
       );
     },
   };

@@ -239,6 +239,7 @@ export class Runner {
   /** Calls the handler and reports its outcome. */
   #work(held: HeldJob, raw: RawJob, job: Job): void {
     held.phase = 'working';
+    held.task.checkDefinition?.(raw, this.#context.log);
     this.#context.onStart(job);
     const run = new JobRun(held, raw, this.#context);
     held.run = run;

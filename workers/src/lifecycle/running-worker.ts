@@ -5,6 +5,7 @@ import { checkNamesOfCall, type NamesOf } from '@millrace/client';
 import { defer, type Observable, Subject } from 'rxjs';
 import { Cluster } from '../connection/cluster.ts';
 import { type Connection, connect } from '../connection/connect.ts';
+import type { Declaration } from '../declaration.ts';
 import { answerForHeldRuns } from '../execution/held-runs.ts';
 import { Runner, type SettledJob } from '../execution/runner.ts';
 import { CreditPool } from '../flow-control/credit-pool.ts';
@@ -25,6 +26,7 @@ import { durationMs } from '../time/duration.ts';
 import { type Cancel, realTiming, type Timing } from '../time/timing.ts';
 import { type DrainOptions, type DrainReport, drain } from './drain.ts';
 import { healthOf, type WorkerHealth } from './health.ts';
+import { replaceReloadedWorkers } from './hot-reload.ts';
 import { openWorkers } from './shutdown.ts';
 import { createStatus, type StatusKeeper, type WorkerStatus } from './status.ts';
 import { announceStart } from './worker-started.ts';
@@ -77,8 +79,8 @@ const METRICS_MS = 1_000;
 const drainOptionNames: NamesOf<DrainOptions> = { deadline: true };
 
 /** Starts a worker. Called by `worker(...).run()`. */
-export function runWorker(options: WorkerOptions, tasks: readonly Task[]): RunningWorker {
-  return new JobWorker(options, tasks);
+export function runWorker(options: WorkerOptions, tasks: readonly Task[], declaration: Declaration): RunningWorker {
+  return new JobWorker(options, tasks, declaration);
 }
 
 class JobWorker implements RunningWorker {
@@ -114,7 +116,7 @@ class JobWorker implements RunningWorker {
   });
   readonly metrics$: Observable<WorkerMetrics>;
 
-  constructor(options: WorkerOptions, tasks: readonly Task[]) {
+  constructor(options: WorkerOptions, tasks: readonly Task[], declaration: Declaration) {
     this.#options = options;
     this.#tasks = tasks;
     this.#timing = options.timing ?? realTiming;
@@ -140,6 +142,8 @@ class JobWorker implements RunningWorker {
     this.metrics$ = sample(this.metrics, METRICS_MS, this.#timing, this.#stop.signal);
     // A worker on the clock of a test would never finish a drain that a signal begins.
     if (this.#timing === realTiming) openWorkers().add(this);
+    this.#draining.signal.addEventListener('abort', declaration.started(this.#log, this.#timing));
+    replaceReloadedWorkers([...this.#metrics.keys()], this.drain, this.#stop.signal);
     announceStart({ running: this, addresses: this.#connections.flatMap(({ addresses }) => addresses) });
   }
 

@@ -104,6 +104,10 @@ export interface Job<V extends object = Variables> {
   readonly leaseToken?: string | undefined;
   /** Of an enqueued, scheduled or called job with a `leaseToken`, from feature level 4. */
   readonly run?: RunOfJob | undefined;
+  /** With `run`: whether it ends as failed after its last attempt. Older brokers send neither this nor `runQueue`. */
+  readonly runFailsWhenExhausted?: boolean | undefined;
+  /** With `run`: its queue, if it is in one. */
+  readonly runQueue?: string | undefined;
 }
 
 const KINDS: Readonly<Record<number, JobKind>> = {
@@ -170,6 +174,8 @@ class WireBackedJob<V extends object> implements Job<V> {
   readonly tags: readonly string[];
   readonly leaseToken: string | undefined;
   readonly run: RunOfJob | undefined;
+  readonly runFailsWhenExhausted: boolean | undefined;
+  readonly runQueue: string | undefined;
   #variables: V | undefined;
   #headers: JobHeaders | undefined;
 
@@ -198,6 +204,8 @@ class WireBackedJob<V extends object> implements Job<V> {
     this.leaseToken = wire.jobLeaseToken;
     const { runEnqueuedAt, runId, runAttempts = 0, tags } = wire;
     this.run = runEnqueuedAt === undefined ? undefined : { id: runId, enqueuedAt: Number(runEnqueuedAt), attempts: runAttempts, tags };
+    this.runFailsWhenExhausted = wire.runFailsWhenExhausted;
+    this.runQueue = wire.runQueue;
   }
 
   get variables(): V {

@@ -31,6 +31,8 @@ const JOB_FIELDS: NamesOf<Job & { readonly cluster: string }> = {
   tags: true,
   leaseToken: true,
   run: true,
+  runFailsWhenExhausted: true,
+  runQueue: true,
   cluster: true,
 };
 /** Every job has this field, and no request has it. */

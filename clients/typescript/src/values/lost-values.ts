@@ -20,7 +20,7 @@ const CURES: ReadonlyMap<string, string> = new Map([
   ['Error', ERROR],
   ['DOMException', ERROR],
   ['ArrayBuffer', `an ArrayBuffer: ${BYTES}`],
-  ['Response', 'a Response: read its body, as with await response.json()'],
+  ['Response', 'a Response: check response.ok, and then use await response.json(), or nothing'],
 ]);
 
 /**

@@ -2,7 +2,7 @@
 import { MillraceError } from '@millrace/client';
 import { afterAll, expect, expectTypeOf, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { defineJob } from '../../index.ts';
+import { defineJob, type Logger, silentLogger } from '../../index.ts';
 import { worker as declareWorker, type WorkerBuilder } from '../../worker.ts';
 import { createMemoryGateway } from '../memory-gateway.ts';
 import { createVirtualTiming } from '../virtual-timing.ts';
@@ -134,4 +134,28 @@ test.each([
 ])('the options %j are refused', async (options, text) => {
   const refused = { code: 'INVALID_ARGUMENT', message: expect.stringContaining(text) };
   await expect(client.enqueue('refused', {}, options as object)).rejects.toMatchObject(refused);
+});
+
+test('a worker warns once of each option in which a run differs from its definition, and changes none', async () => {
+  const warnings: unknown[][] = [];
+  const log: Logger = {
+    ...silentLogger,
+    warn: (_, fields = {}) => void warnings.push([fields['option'], fields['defined'], fields['actual']]),
+  };
+  const payOut = defineJob('pay-out', { attempts: 1, backoff: { from: '5s' }, onExhausted: 'fail', queue: 'bank' });
+  const capped = defineJob('capped', { attempts: 1 });
+  serve(
+    worker({ log })
+      .task(payOut, ({ retries }) => ({ retries }))
+      .task(capped, { attempts: 1 }, () => ({})),
+  );
+  const resultOf = async (job: string | typeof payOut): Promise<unknown> => await client.result((await client.enqueue(job)).key);
+  expect([await resultOf(payOut), await resultOf('capped'), warnings]).toEqual([{ retries: 1 }, {}, []]);
+  expect([await resultOf('pay-out'), await resultOf('pay-out')]).toEqual([{ retries: 20 }, { retries: 20 }]);
+  expect(warnings).toEqual([
+    ['attempts', 1, 20],
+    ['backoff.from', 5_000, 1_000],
+    ['onExhausted', 'fail', 'incident'],
+    ['queue', 'bank', null],
+  ]);
 });

@@ -41,7 +41,9 @@ const values = fc.record({
   leaseToken: text,
   lostLeasesMax: fc.integer({ min: -1, max: 3 }),
   enqueuedAt: fc.oneof(fc.constant(-1), counter),
-  run: fc.record({ id: text, attempts: fc.nat() }).map((run) => ({ ...valueTypes.JOB.codec.initial.run, ...run })),
+  run: fc
+    .record({ id: text, attempts: fc.nat(), failsWhenExhausted: fc.boolean(), queue: text })
+    .map((run) => ({ ...valueTypes.JOB.codec.initial.run, ...run })),
 });
 
 test('the generated decoder reads each field of a job, and the contract has no field that is never written', () => {
@@ -55,7 +57,13 @@ test('the generated decoder reads each field of a job, and the contract has no f
       const decoded = ActivatedJob.decode(source.bytesOf(job));
       // Only our own workers, which fence their attempts, hear of the run.
       const hasRun = value.leaseToken !== '' && value.lostLeasesMax >= 0 && value.enqueuedAt >= 0;
-      const run = { runEnqueuedAt: BigInt(value.enqueuedAt), runId: value.run.id || undefined, runAttempts: value.run.attempts };
+      const run = {
+        runEnqueuedAt: BigInt(value.enqueuedAt),
+        runId: value.run.id || undefined,
+        runAttempts: value.run.attempts,
+        runFailsWhenExhausted: value.run.failsWhenExhausted,
+        runQueue: value.run.queue || undefined,
+      };
       expect(decoded).toEqual({ ...expected, ...(hasRun && run) });
       for (const [field, read] of Object.entries(decoded)) if (String(read) !== String(unwritten.get(field))) unwritten.delete(field);
     }),

@@ -35,6 +35,8 @@ const TAGS = [0x92, 0x01] as const;
 const RUN_ENQUEUED_AT = [0xc0, 0x3e] as const;
 const RUN_ID = [0xca, 0x3e] as const;
 const RUN_ATTEMPTS = [0xd0, 0x3e] as const;
+const RUN_FAILS_WHEN_EXHAUSTED = [0xd8, 0x3e] as const;
+const RUN_QUEUE = [0xe2, 0x3e] as const;
 
 /** Partition numbers that become part of the keys of a job. */
 export interface JobOrigin {
@@ -94,6 +96,10 @@ function writeJob(out: ByteWriter, { key, value }: ActivatedJob, origin: JobOrig
     writeText(out, RUN_ID[1], value.run.id);
   }
   writeShort(out, RUN_ATTEMPTS, value.run.attempts);
+  writeShort(out, RUN_FAILS_WHEN_EXHAUSTED, Number(value.run.failsWhenExhausted));
+  if (value.run.queue === '') return;
+  out.byte(RUN_QUEUE[0]);
+  writeText(out, RUN_QUEUE[1], value.run.queue);
 }
 
 /** The jobs of a batch often share their headers. */
