@@ -2,13 +2,30 @@
  * Writes the ES modules of the packages below; the compiler writes only their declarations. A bundle is loaded
  * sooner than a file for each source, and does not repeat the comments of the declarations. The set-up calls it.
  */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';
 import { publicDeclarations } from './build-cjs.mjs';
 import { root } from './run.mjs';
 
 /** Packages whose `tsconfig.json` has `emitDeclarationOnly`. */
 export const bundledPackages = ['packages/bpmn', 'clients/typescript', 'workers', 'packages/codec'];
+
+/**
+ * Ships the client's `bundled-require` as it is written. In the bundle it would run after the imports of other packages, and
+ * would get rolldown's own stub for `require`.
+ * @param {string} dist
+ * @returns {import('rolldown').Plugin}
+ */
+function requireApart(dist) {
+  return {
+    name: 'require-apart',
+    resolveId(id) {
+      if (id !== './bundled-require.ts') return null;
+      copyFileSync(join(dist, '../src', id), join(dist, 'bundled-require.js'));
+      return { id: './bundled-require.js', external: true };
+    },
+  };
+}
 
 /**
  * Writes the entry points of one package into its `dist`, with source maps that lead to `src`. Rejects when the package is not compiled.
@@ -32,6 +49,7 @@ export async function buildEsm(folder) {
     transform: { target: 'es2023', typescript: { onlyRemoveTypeImports: true } },
     // A development dependency is bundled: the builder reads durations, but its users need not install the contract and gRPC.
     external: (id) => !/^[.\0]/.test(id) && !isAbsolute(id) && !Object.keys(devDependencies).some((name) => id.startsWith(`${name}/`)),
+    plugins: [requireApart(dist)],
     experimental: { attachDebugInfo: 'none' },
   });
   await bundle.write({

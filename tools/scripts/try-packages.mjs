@@ -75,6 +75,7 @@ export const some = () => worker({ max: 'many' });
 const files = {
   'old.ts': `${typed}${typesAreThere}void ${say}`,
   'module.mjs': [...imports, plain, say].join('\n'),
+  'no-global.mjs': `import '@millrace/client'; if ('require' in globalThis) throw new Error('require has become global');`,
   'common.cjs': [...requires, plain.replace('export ', ''), say].join('\n'),
   'loads.test.cjs': [
     ...requires,
@@ -109,7 +110,7 @@ const files = {
 const ways = {
   require: [['common.cjs']],
   'require, without require(esm)': [['--no-experimental-require-module', 'common.cjs']],
-  import: [['module.mjs']],
+  import: [['no-global.mjs'], ['module.mjs']],
   Jest: [['node_modules/jest/bin/jest.js', '--no-cache']],
   webpack: [['webpack.cjs'], ['out/webpack.cjs']],
   esbuild: [['esbuild.cjs'], ['out/esbuild.cjs']],
