@@ -15,6 +15,10 @@ lint:
     - SERVICE_SUFFIX
   ignore:
     - gateway
+  # A job session carries the messages of the job stream.
+  ignore_only:
+    RPC_REQUEST_RESPONSE_UNIQUE: [millrace/v1/job_session.proto, millrace/v1/job_stream.proto]
+    RPC_RESPONSE_STANDARD_NAME: [millrace/v1/job_session.proto]
 breaking:
   use:
     - WIRE_JSON

@@ -46,6 +46,7 @@ import { adminService } from '../v1/admin.ts';
 import { commandsService } from '../v1/commands.ts';
 import { fleetService } from '../v1/fleet.ts';
 import { recordsService } from '../v1/follow-records.ts';
+import { jobSessionService } from '../v1/job-session.ts';
 import { jobStreamService } from '../v1/job-stream.ts';
 import { jobsService } from '../v1/jobs.ts';
 import { journalService } from '../v1/journal.ts';
@@ -58,6 +59,7 @@ export const zeebeService = service(gatewayService, rpcs, { tellsPosition: true 
 const services = [
   zeebeService,
   jobStreamService,
+  jobSessionService,
   commandsService,
   recordsService,
   adminService,

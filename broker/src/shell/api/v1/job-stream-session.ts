@@ -21,6 +21,7 @@ import { CREDITS_MAX } from '../../gateway/service/jobs/job-source.ts';
 import { OUTCOMES_MAX, settleOutcomes } from '../../gateway/service/jobs/outcomes.ts';
 import { SharedDemand, type SharedSubscription } from '../../gateway/service/jobs/shared-demand.ts';
 import { type Refusal, refuse } from '../../gateway/service/refusal.ts';
+import type { WorkerOrigin } from '../../gateway/service/workers/local-workers.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import { grpcError } from '../grpc/grpc-error.ts';
 import { callerOf, userAgentOf } from '../grpc/guarded-services.ts';
@@ -42,6 +43,12 @@ const NOTICE_UNSENT_BYTES_MAX = 8 * UNSENT_BYTES_MAX;
 /** Most batches of outcomes without an answer. Above it, nothing more is read from the client. */
 const BATCHES_MAX = 256;
 
+/** The call that has opened a job stream. Unless the protocol is `job-stream`, it is the first call of a job session. */
+interface Opener {
+  readonly call: object;
+  readonly protocol: WorkerOrigin['protocol'];
+}
+
 /**
  * A job stream between a worker and this gateway.
  *
@@ -55,6 +62,8 @@ const BATCHES_MAX = 256;
  */
 export class JobStreamSession implements SubscriptionStream {
   readonly context: ServiceContext;
+  readonly keepsSentJobs: boolean;
+  readonly #origin: WorkerOrigin;
   readonly #call: DuplexCall<WorkRequest, Buffer>;
   readonly #shutdownGraceMs: number;
   /** Undefined: the broker does not ask who calls. */
@@ -76,9 +85,16 @@ export class JobStreamSession implements SubscriptionStream {
   #halfClosed = false;
   #ended = false;
 
-  constructor(call: DuplexCall<WorkRequest, Buffer>, context: ServiceContext, shutdownGraceMs: number) {
+  constructor(
+    call: DuplexCall<WorkRequest, Buffer>,
+    context: ServiceContext,
+    shutdownGraceMs: number,
+    opener: Opener = { call, protocol: 'job-stream' },
+  ) {
     this.#call = call;
-    this.#caller = callerOf(call);
+    this.#caller = callerOf(opener.call);
+    this.#origin = { protocol: opener.protocol, userAgent: userAgentOf(opener.call) };
+    this.keepsSentJobs = opener.protocol !== 'job-stream';
     this.context = context;
     this.#shutdownGraceMs = shutdownGraceMs;
     this.#startedMs = context.clock.monotonicMs();
@@ -109,12 +125,13 @@ export class JobStreamSession implements SubscriptionStream {
     if (this.context.shuttingDown.aborted) this.#shutDown();
   }
 
-  send(message: Buffer): void {
+  send(message: Buffer, sent?: () => void): void {
     if (this.#ended) return;
     this.#idle.sent();
     this.#unsentBytes += message.length;
     if (this.#unsentBytes > UNSENT_BYTES_MAX) this.#setCongested(true);
     this.#call.write(message, () => {
+      sent?.();
       this.#unsentBytes -= message.length;
       if (this.#isCongested && this.#unsentBytes <= UNSENT_BYTES_MAX / 2) this.#setCongested(false);
     });
@@ -125,6 +142,8 @@ export class JobStreamSession implements SubscriptionStream {
   }
 
   revoked(source: JobSource, jobs: readonly LeasedJob[]): void {
+    // These jobs still wait for a poll, which must not get them any more.
+    if (this.keepsSentJobs) return this.#fail(refuse(status.UNAVAILABLE, 'jobs were not received in time; open a new job session'));
     const jobKeys = jobs.map((job) => source.keyOf(job));
     this.#pool?.revoked(jobKeys);
     this.send(jobStreamMessage({ revoked: { jobKeys, reason: JobsRevoked_Reason.REASON_NOT_ACKNOWLEDGED } }));
@@ -155,7 +174,7 @@ export class JobStreamSession implements SubscriptionStream {
         ? new SharedDemand(this.context.jobSources, { ...checked, deliver, refused })
         : this.#openPool().join({ ...checked, deliver, refused }, membership);
     const slots = slotsOf(() => subscription.open, membership && { membership, pool: this.#openPool() });
-    const registration = this.context.workers.register({ protocol: 'job-stream', userAgent: userAgentOf(this.#call) }, checked, slots);
+    const registration = this.context.workers.register(this.#origin, checked, slots);
     const ackTimeoutMs = ackTimeoutOf(checked.timeoutMs);
     const subscription: JobStreamSubscription = new JobStreamSubscription(
       { id, ackTimeoutMs },
@@ -286,7 +305,7 @@ export class JobStreamSession implements SubscriptionStream {
   #halfClose(): void {
     this.#settleHeld();
     this.#halfClosed = true;
-    for (const subscription of this.#subscriptions.values()) subscription.abandon(false);
+    for (const subscription of this.#subscriptions.values()) subscription.abandon('closed');
     this.#finish();
   }
 
@@ -316,7 +335,7 @@ export class JobStreamSession implements SubscriptionStream {
     this.#ended = true;
     this.#settleHeld();
     this.#idle.stop();
-    for (const subscription of this.#subscriptions.values()) subscription.abandon(code === status.CANCELLED);
+    for (const subscription of this.#subscriptions.values()) subscription.abandon(code === status.CANCELLED ? 'vanished' : 'failed');
     this.#cancellations.close();
     this.#pool?.close();
     this.context.metrics.open.jobStreams--;

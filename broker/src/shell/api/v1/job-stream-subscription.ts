@@ -46,7 +46,12 @@ export interface SubscriptionStream {
   readonly context: ServiceContext;
   /** Whether the client still receives messages. */
   readonly alive: boolean;
-  send(message: Buffer): void;
+  /**
+   * Whether jobs that have left the gateway stay leased without an acknowledgement. In a job session it may wait for an earlier
+   * call while the handlers run.
+   */
+  readonly keepsSentJobs: boolean;
+  send(message: Buffer, sent?: () => void): void;
   /** The client is late with an acknowledgement. It gets no more jobs until it speaks. */
   overdue(): void;
   /** Tells the client that jobs were given back, because it did not acknowledge them. */
@@ -65,6 +70,8 @@ export class JobStreamSubscription {
   readonly #registration: Registration;
   readonly #unacknowledged: SentBatch[] = [];
   #sequence = 0;
+  /** The last batch that stays leased because it was sent. */
+  #keptSequence = 0;
   #ended = false;
   #cancelWatch: Cancel | undefined;
 
@@ -129,13 +136,17 @@ export class JobStreamSubscription {
     this.#ended = true;
   }
 
-  /** Called when the client has left. Gives back all batches that it did not acknowledge. `hasVanished`: without closing its side. */
-  abandon(hasVanished: boolean): void {
+  /** Called when the client has left. Gives back all batches that it did not acknowledge. Only one that has `closed` its side has said all. */
+  abandon(how: 'closed' | 'vanished' | 'failed'): void {
     void this.#demand.close();
     this.#unwatch();
     this.#registration.end(false);
-    for (const { source, jobs, delivery } of this.#unacknowledged.splice(0)) {
-      void source.giveBack(jobs, hasVanished);
+    for (const { sequence, source, jobs, delivery } of this.#unacknowledged.splice(0)) {
+      if (how !== 'closed' && sequence <= this.#keptSequence) {
+        source.passedOn(jobs);
+        continue;
+      }
+      void source.giveBack(jobs, how === 'vanished' && !this.#stream.keepsSentJobs);
       this.#stream.context.workers.deliveries.settled(delivery, jobs.length, 'disconnected');
     }
   }
@@ -172,7 +183,9 @@ export class JobStreamSubscription {
       delivery: this.#stream.context.workers.deliveries.sent(this.#registration.recipient, source, jobs),
     });
     if (this.#cancelWatch === undefined) this.#watchOldest();
-    this.#stream.send(jobBatchMessage(this.#id, this.#sequence, bodies));
+    const sequence = this.#sequence;
+    const sent = this.#stream.keepsSentJobs ? () => void (this.#keptSequence = sequence) : undefined;
+    this.#stream.send(jobBatchMessage(this.#id, sequence, bodies), sent);
   }
 
   #watchOldest(): void {
@@ -192,8 +205,12 @@ export class JobStreamSubscription {
 
   #expire(nowMs: number): void {
     while ((this.#unacknowledged[0]?.dueMs ?? Number.POSITIVE_INFINITY) <= nowMs) {
-      const { source, jobs, delivery } = this.#unacknowledged.shift() as SentBatch;
+      const { sequence, source, jobs, delivery } = this.#unacknowledged.shift() as SentBatch;
       this.#stream.overdue();
+      if (sequence <= this.#keptSequence) {
+        source.passedOn(jobs);
+        continue;
+      }
       void source.giveBack(jobs);
       this.#stream.context.workers.deliveries.settled(delivery, jobs.length, 'unacknowledged');
       this.#stream.revoked(source, jobs);

@@ -175,6 +175,7 @@ const rows = {
   activateJobs: { permission: ['work'], routing: 'all', fleet: 'proxy', askedBy: 'client' },
   streamActivatedJobs: { permission: ['work'], routing: 'all', fleet: 'proxy', askedBy: 'client' },
   work: { permission: ['work'], routing: 'all', fleet: 'proxy', askedBy: 'client' },
+  exchangeWork: { permission: ['work'], routing: 'all', fleet: 'proxy', askedBy: 'client' },
   feed: { permission: ['work'], routing: 'all', fleet: 'none', askedBy: 'fleet' },
   watchCanceledJobs: { permission: ['work'], routing: 'all', fleet: 'none', askedBy: 'fleet' },
   completeJob: { permission: ['work'], routing: 'key', fleet: 'key', askedBy: 'client', endsWork: true },
