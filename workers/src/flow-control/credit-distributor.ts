@@ -23,6 +23,7 @@ export interface SourceDemand extends Claim, SourceCount {
   turnStartedMs: number;
   /** One of its demand limits allowed nothing in this round. */
   isHeldBack: boolean;
+  readonly hasBacklog: boolean;
   readonly isWaiting: boolean;
   readonly isClosed: boolean;
   /** Ends its wait with the right to request so many jobs; 0 when the pool closes. */
@@ -46,6 +47,7 @@ const isActive = ({ isClosed, isPooled, jobType }: SourceDemand): boolean => !is
 const competes = (source: SourceDemand): boolean =>
   isActive(source) && (source.reclaim !== undefined || source.isWaiting || source.requested > 0);
 const hasStreamCredits = ({ reclaim, isPooled, requested }: SourceDemand): boolean => reclaim !== undefined && !isPooled && requested > 0;
+const isFetchingBacklog = (source: SourceDemand): boolean => source.hasBacklog && source.requested > 0 && isActive(source);
 const revokesCredits = (limit: DemandLimit): boolean => limit.revokesCredits?.() === true;
 
 /** A rate may allow less than all these grants. Then the source that has waited longest goes first, so that none starves. */
@@ -61,7 +63,7 @@ function inTurn(grants: ReadonlyMap<SourceDemand, number>): Iterable<readonly [S
  * 1. Paused sources and those behind a revoking limit give back what their streams have.
  *    Sources that a pool at the broker pays for get all that their limits allow.
  * 2. A source that has waited too long behind higher priorities gets one job.
- * 3. The others get their shares by priority, and inside one priority by deficit round robin.
+ * 3. The others get their shares by priority, and inside one priority by what they use of them.
  * 4. A source that still has nothing takes credits from streams that do not need them at once. When
  *    there are fewer credits than sources, streams take turns.
  */
@@ -69,7 +71,6 @@ export class CreditDistributor {
   readonly #counts: CreditCounts;
   readonly #sources: ReadonlySet<SourceDemand>;
   readonly #timing: Timing;
-  #rounds = 0;
   #isScheduled = false;
   #isClosed = false;
   /** Cancels the round at the time when the first demand limit allows more. */
@@ -146,7 +147,7 @@ export class CreditDistributor {
    */
   #demandOf(source: SourceDemand): number {
     if (source.jobType.paused) return 0;
-    let jobs = this.hasOthers(source) ? Math.min(source.limit, source.window) : source.limit;
+    let jobs = source.isWaiting && this.hasOthers(source) ? Math.min(source.limit, source.window) : source.limit;
     for (const limit of source.jobType.demandLimits) jobs = Math.min(jobs, limit.allowance(source.requested));
     for (const limit of source.demandLimits) jobs = Math.min(jobs, limit.allowance(source.requested));
     source.isHeldBack ||= jobs < 1;
@@ -195,9 +196,11 @@ export class CreditDistributor {
     const priorities = [...new Set(waiting.map(({ jobType }) => jobType.priority))].sort((a, b) => b - a);
     for (const priority of priorities) {
       const claims = waiting.filter(({ jobType }) => jobType.priority === priority);
-      const grants = shareOut(claims, {
+      // Slow jobs would take the credits that fast ones free while their next poll is under way.
+      const isRival = ({ jobType }: SourceDemand) => jobType.priority === priority && claims.every((claim) => claim.jobType !== jobType);
+      const polling = [...this.#sources].filter((source) => isFetchingBacklog(source) && isRival(source));
+      const grants = shareOut([...claims, ...polling], {
         free: this.#counts.free,
-        round: ++this.#rounds,
         weightOf: ({ jobType }) => jobType.weight,
         wantOf: (source) => this.#allowanceOf(source),
       });

@@ -279,3 +279,23 @@ test('a limit that allows a job again while it is being looked at is not missed'
     expect({ shutCalls, granted }).toEqual({ shutCalls, granted: 1 });
   }
 });
+
+test.each(['polls', 'streams'])('with %s, slow jobs leave half of the credits to fast ones', async (kind) => {
+  const timing = createVirtualTiming();
+  const pool = new CreditPool(32, timing);
+  const add = (name: string) => pool.addSource({ jobType: pool.addJobType({ name }), ...(kind === 'streams' && { reclaim: () => 0 }) });
+  const work = async (source: SourceCredits, holdMs: number) => {
+    for (let jobs = await source.request(100); jobs > 0; jobs = await source.request(100)) {
+      if (kind === 'polls') await new Promise<void>((resolve) => timing.after(40, resolve));
+      source.received(jobs);
+      if (kind === 'polls') source.reportPoll(jobs, jobs);
+      for (let job = 0; job < jobs; job += 1) timing.after(holdMs + 10 * (job % 3), () => source.release(1));
+    }
+  };
+  const [slow, fast] = [add('slow'), add('fast')];
+  void work(slow, 20_000);
+  void work(fast, 50);
+  await timing.advance(2_000);
+  expect([16, 17]).toContain(slow.held);
+  pool.close();
+});

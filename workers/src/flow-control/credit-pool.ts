@@ -75,6 +75,8 @@ export interface SourceCredits {
   readonly isOverdrawn: boolean;
   /** True when other sources use the same pool. */
   readonly isShared: boolean;
+  /** True when its last poll was answered in full. Its share is then kept free during the next one, which therefore must not wait. */
+  readonly hasBacklog: boolean;
   /**
    * Waits for credits. Resolves with the number of jobs to request, 1 to `limit`, or with 0 when
    * the source is closed. One call at a time.
@@ -168,11 +170,15 @@ class PooledSource implements SourceCredits, SourceDemand {
   readonly isPooled: boolean;
   readonly #pool: PoolParts;
   readonly #admitting: readonly DemandLimit[];
+  /** The pool at the broker that pays for its jobs. */
+  readonly #payer: PooledSource | undefined;
+  /** Of such a pool: the credits that the jobs of its members hold. */
+  #paid = 0;
   #resolve: ((jobs: number) => void) | undefined;
   held = 0;
   requested = 0;
-  deficit = 0;
-  served = 0;
+  pass = 0;
+  hasBacklog = false;
   window: number;
   limit = 0;
   waitingSinceMs = 0;
@@ -190,7 +196,12 @@ class PooledSource implements SourceCredits, SourceDemand {
     this.window = options.reclaim ? Number.POSITIVE_INFINITY : 1;
     this.#pool = pool;
     this.isPooled = options.pool !== undefined;
+    this.#payer = options.pool as PooledSource | undefined;
     if (options.pool && options.isUnlimited) this.jobType.pools.set(this, options.pool);
+  }
+
+  get used(): number {
+    return (this.held + this.requested) * this.jobType.weight + this.#paid;
   }
 
   get isScarce(): boolean {
@@ -241,12 +252,14 @@ class PooledSource implements SourceCredits, SourceDemand {
 
   received(jobs: number): void {
     this.#pool.counts.receive(this, jobs);
+    this.#charge(jobs);
     // Their requests no longer count against a rate.
     if (this.#admitting.length > 0) this.#changed();
   }
 
   hold(jobs: number): void {
     this.#pool.counts.hold(this, jobs);
+    this.#charge(jobs);
   }
 
   admit(waitMsMax: number): number {
@@ -256,12 +269,14 @@ class PooledSource implements SourceCredits, SourceDemand {
   }
 
   cancelRequested(jobs: number): void {
+    if (jobs > 0) this.hasBacklog = false;
     this.#pool.counts.cancelRequested(this, jobs);
     this.#changed();
   }
 
   release(jobs: number): void {
     this.#pool.counts.release(this, jobs);
+    this.#charge(-jobs);
     this.#changed();
   }
 
@@ -276,7 +291,8 @@ class PooledSource implements SourceCredits, SourceDemand {
 
   reportPoll(requested: number, received: number): void {
     const { max } = this.#pool.counts;
-    if (received >= requested) this.window = Math.min(max, Math.max(this.window, requested) * WINDOW_GROWTH);
+    this.hasBacklog = received >= requested;
+    if (this.hasBacklog) this.window = Math.min(max, Math.max(this.window, requested) * WINDOW_GROWTH);
     else this.window = Math.max(1, received);
   }
 
@@ -285,6 +301,10 @@ class PooledSource implements SourceCredits, SourceDemand {
     this.jobType.pools.delete(this);
     this.withdraw();
     this.#changed();
+  }
+
+  #charge(jobs: number): void {
+    if (this.#payer) this.#payer.#paid += jobs * this.jobType.weight;
   }
 
   #changed(): void {

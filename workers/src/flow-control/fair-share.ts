@@ -1,71 +1,64 @@
-/**
- * Deficit round robin: shares free credits among the sources that wait. It changes only the
- * deficits of the claims.
- */
+/** Shares free credits among sources: the next one goes to the source that uses the least of its share. */
 
-/** A source that waits for credits. */
+/** A source that wants credits. */
 export interface Claim {
-  /** Credits it may take per round, relative to others, above 0. */
+  /** Its part of the credits, relative to others, above 0. */
   readonly share: number;
-  /** Credits it is owed from earlier rounds. */
-  deficit: number;
-  /** Number of the round that last gave it something; who was served longest ago comes first. */
-  served: number;
+  /** Credits that it holds or has requested. */
+  readonly used: number;
+  /** All credits that it was given, divided by its share (stride scheduling). It decides between claims that use about the same. */
+  pass: number;
 }
 
 /** What is to be shared, and how to ask a claim. */
 export interface ShareOptions<C> {
   /** Free credits. */
   readonly free: number;
-  /** Number of this round, growing. */
-  readonly round: number;
   /** Credits one job of the claim costs, at least 1. */
   weightOf(claim: C): number;
   /** Jobs the claim wants, 0 or more. */
   wantOf(claim: C): number;
 }
 
+interface Candidate<C extends Claim> {
+  readonly claim: C;
+  readonly weight: number;
+  want: number;
+  used: number;
+}
+
 /**
- * Shares the free credits. Returns the jobs of each claim that gets any. When the next claim needs
- * more credits than are free, the rest is kept for it: otherwise light jobs would starve heavy
- * ones.
+ * Returns the jobs of each claim that gets any, and changes only the passes. When the next claim needs more credits than are
+ * free, the rest is kept for it: otherwise light jobs would starve heavy ones.
  */
 export function shareOut<C extends Claim>(claims: readonly C[], options: ShareOptions<C>): Map<C, number> {
   const grants = new Map<C, number>();
-  const wanting = claims.filter((claim) => options.wantOf(claim) >= 1);
-  const only = wanting[0];
-  if (options.free < 1) return grants;
-  if (wanting.length === 1 && only) {
-    const jobs = Math.min(options.wantOf(only), Math.floor(options.free / options.weightOf(only)));
-    if (jobs >= 1) grants.set(only, jobs);
-    return grants;
-  }
-  wanting.sort((a, b) => a.served - b.served);
-  let free = options.free;
-  const open = new Map(wanting.map((claim) => [claim, options.wantOf(claim)]));
-  const scale = 1 / Math.max(...wanting.map((claim) => claim.share));
-  // Each round pays the largest share at least one credit, so no claim waits longer than its weight
-  // over its share in rounds.
-  while (open.size > 0 && free > 0) {
-    for (const claim of wanting) {
-      if (!open.has(claim)) continue;
-      const weight = options.weightOf(claim);
-      claim.deficit = Math.min(claim.deficit + claim.share * scale, weight * 2);
-      while (claim.deficit >= weight) {
-        if (free < weight) return grants;
-        free -= weight;
-        claim.deficit -= weight;
-        claim.served = options.round;
-        grants.set(claim, (grants.get(claim) ?? 0) + 1);
-        const want = (open.get(claim) ?? 0) - 1;
-        open.set(claim, want);
-        if (want < 1) {
-          open.delete(claim);
-          claim.deficit = 0;
-          break;
-        }
-      }
-    }
+  const open = claims
+    .map((claim) => ({ claim, weight: options.weightOf(claim), want: options.wantOf(claim), used: claim.used }))
+    .filter(({ want }) => want >= 1);
+  // A claim that was idle or slow has not saved up turns.
+  const passMin = Math.max(...open.map(({ claim, weight }) => claim.pass - weight / claim.share));
+  for (const { claim } of open) claim.pass = Math.max(claim.pass, passMin);
+  for (let { free } = options; open.length > 0; ) {
+    const next = open.reduce((first, other) => (goesBefore(other, first) ? other : first));
+    const { claim, weight } = next;
+    if (free < weight) break;
+    const jobs = open.length > 1 ? 1 : Math.min(next.want, Math.floor(free / weight));
+    grants.set(claim, (grants.get(claim) ?? 0) + jobs);
+    free -= jobs * weight;
+    claim.pass += weight / claim.share;
+    next.used += jobs * weight;
+    next.want -= jobs;
+    if (next.want < 1) open.splice(open.indexOf(next), 1);
   }
   return grants;
+}
+
+/** Only a difference of a whole job counts, so that shares also hold with fewer credits than they need. */
+function goesBefore(one: Candidate<Claim>, other: Candidate<Claim>): boolean {
+  return isOneJobBehind(one, other) || (!isOneJobBehind(other, one) && one.claim.pass < other.claim.pass);
+}
+
+function isOneJobBehind(one: Candidate<Claim>, other: Candidate<Claim>): boolean {
+  return (one.used + one.weight) / one.claim.share <= other.used / other.claim.share;
 }

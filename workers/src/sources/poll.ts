@@ -24,7 +24,7 @@ export const runPoll: RunSource = async (context) => {
       // Several credits must not wait at the broker while other sources need them. Nor must the
       // probe of a cluster that was down, because only its response shows the other sources that
       // the cluster is back.
-      const returnsAtOnce = (credits.isShared && requested > 1) || context.cluster.health.state === 'down';
+      const returnsAtOnce = (credits.isShared && (requested > 1 || credits.hasBacklog)) || context.cluster.health.state === 'down';
       // 0 means the default of the broker.
       const waitMs =
         returnsAtOnce || context.longPollMs === 0
