@@ -18,18 +18,26 @@ export class Cluster {
   readonly role: ClusterRole;
   readonly gateway: JobGateway;
   readonly health: ClusterHealth;
-  readonly channel: JobStreamChannel;
+  readonly jobStream: JobStreamChannel;
+  /** The job stream by polls or push. */
+  readonly session: JobStreamChannel;
   readonly cancelWatch: CancelWatch;
   readonly #holds = new Set<Promise<void>>();
 
-  constructor(id: string, gateway: JobGateway, timing: Timing, weight = 1, role: ClusterRole = 'active') {
+  constructor(id: string, gateway: JobGateway, timing: Timing, sessionWaitMs: number, weight = 1, role: ClusterRole = 'active') {
     this.id = id;
     this.weight = weight;
     this.role = role;
     this.gateway = gateway;
     this.health = new ClusterHealth(timing);
-    this.channel = new JobStreamChannel(gateway, this.health, timing);
+    this.jobStream = new JobStreamChannel(gateway, this.health, timing);
+    this.session = new JobStreamChannel(gateway, this.health, timing, sessionWaitMs);
     this.cancelWatch = new CancelWatch(gateway, timing);
+  }
+
+  /** The channel for commands. */
+  get channel(): JobStreamChannel {
+    return this.session.state === 'open' && this.jobStream.state !== 'open' ? this.session : this.jobStream;
   }
 
   /**
@@ -55,7 +63,7 @@ export class Cluster {
 
   #send(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits, waiter: Waiter): void {
     try {
-      if (this.channel.state === 'open') return this.channel.sendCommand(jobKey, command, limits, waiter);
+      if (this.channel.takesCommands) return this.channel.sendCommand(jobKey, command, limits, waiter);
       // A gateway of the program's own may throw, or return no promise.
       Promise.resolve(this.gateway.sendCommand(jobKey, command, limits)).then(
         () => waiter.resolve(),
@@ -68,7 +76,7 @@ export class Cluster {
 
   /** Sets the lease of a job to end `leaseMs` milliseconds from now. */
   extendLease(jobKey: RawJob['key'], leaseMs: number, limits: CallLimits, leaseToken?: string): Promise<void> {
-    const carrier = this.channel.state === 'open' ? this.channel : this.gateway;
+    const carrier = this.channel.takesCommands ? this.channel : this.gateway;
     return carrier.extendLease(jobKey, leaseMs, limits, leaseToken);
   }
 }

@@ -12,6 +12,8 @@ import {
   GatewayError,
   type JobCommand,
   type JobGateway,
+  type JobStream,
+  type JobStreamEvents,
   type PushSink,
   type PushStream,
   type RawJob,
@@ -66,25 +68,8 @@ function callsOf(client: Client): JobGateway {
       if (isEmpty && signal?.aborted) throw new GatewayError('CANCELLED', 'The poll was cancelled');
     },
     openPush: (subscription, sink) => openPush(client, subscription, sink),
-    openJobStream: async (events) => {
-      const stream = await translated(() =>
-        client.openJobStream({
-          onRevoked: (keys, reason) => events.onRevoked(keys, reason),
-          onDrain: (graceMs) => events.onDrain(graceMs),
-        }),
-      );
-      return {
-        closed: stream.closed.then((error) => (error ? gatewayErrorOf(error) : undefined)),
-        subscribe: (subscription, onJobs) =>
-          translated(() => stream.subscribe({ ...requestOf(subscription), pool: subscription.pool, onJobs: (jobs) => onJobs(jobs) })),
-        sendCommand: (jobKey, command) => stream.report(outcomeOf(jobKey, command)).then(nothing, rethrow),
-        extendLease: (jobKey, leaseMs, leaseToken) =>
-          stream.report({ kind: 'extend', jobKey, leaseToken, lease: leaseMs }).then(nothing, rethrow),
-        writeJournal: (request) => stream.writeJournal?.(request).catch(rethrow),
-        end: () => stream.end(),
-        cancel: () => stream.cancel(),
-      };
-    },
+    openJobStream: (events) => openJobStream(client, events),
+    openJobSession: (events, waitMs) => openJobStream(client, events, waitMs),
     sendCommand: (jobKey, command, limits) => sendCommand(client, jobKey, command, limits).then(nothing, rethrow),
     extendLease: (jobKey, leaseMs, limits, leaseToken) =>
       client.updateJobTimeout({ jobKey, leaseToken, timeout: leaseMs }, once(limits)).then(nothing, rethrow),
@@ -97,6 +82,30 @@ function callsOf(client: Client): JobGateway {
     writeJournal: (request, limits) => client.writeJournal(request, once(limits)).catch(rethrow),
     readOutcomes: (request, limits) => client.runs.outcomes(request, once(limits)).catch(rethrow),
     close: () => client.close(),
+  };
+}
+
+async function openJobStream(client: Client, events: JobStreamEvents, sessionWait?: number): Promise<JobStream> {
+  const stream = await translated(() =>
+    client.openJobStream({
+      onRevoked: (keys, reason) => events.onRevoked(keys, reason),
+      onDrain: (graceMs) => events.onDrain(graceMs),
+      ...(sessionWait !== undefined && { sessionWait }),
+    }),
+  );
+  // The client's interceptors see the commands of a worker that polls or uses push.
+  const needsCalls = sessionWait !== undefined && 'bypassesInterceptors' in stream && stream.bypassesInterceptors === true;
+  return {
+    takesCommands: !needsCalls,
+    closed: stream.closed.then((error) => (error ? gatewayErrorOf(error) : undefined)),
+    subscribe: (subscription, onJobs) =>
+      translated(() => stream.subscribe({ ...requestOf(subscription), pool: subscription.pool, onJobs: (jobs) => onJobs(jobs) })),
+    sendCommand: (jobKey, command) => stream.report(outcomeOf(jobKey, command)).then(nothing, rethrow),
+    extendLease: (jobKey, leaseMs, leaseToken) =>
+      stream.report({ kind: 'extend', jobKey, leaseToken, lease: leaseMs }).then(nothing, rethrow),
+    writeJournal: (request) => stream.writeJournal?.(request).catch(rethrow),
+    end: () => stream.end(),
+    cancel: () => stream.cancel(),
   };
 }
 

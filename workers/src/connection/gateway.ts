@@ -167,6 +167,8 @@ export interface JobStreamSubscription {
 export interface JobStream {
   /** Resolves when the stream has ended; undefined means in order. */
   readonly closed: Promise<GatewayError | undefined>;
+  /** False: commands go as calls of their own. Default: true. */
+  readonly takesCommands?: boolean;
   subscribe(subscription: Subscription, onJobs: (jobs: readonly RawJob[]) => void): Promise<JobStreamSubscription>;
   /** Sends a command. Commands of the same moment are sent together. */
   sendCommand(jobKey: RawJob['key'], command: JobCommand): Promise<void>;
@@ -192,6 +194,8 @@ export interface JobGateway {
    * with UNIMPLEMENTED.
    */
   openJobStream?(events: JobStreamEvents): Promise<JobStream>;
+  /** The same without a bidirectional stream: by long polls of `waitMs` milliseconds, or with 0 by push. */
+  openJobSession?(events: JobStreamEvents, waitMs: number): Promise<JobStream>;
   sendCommand(jobKey: RawJob['key'], command: JobCommand, limits: CallLimits): Promise<void>;
   /** Sets the lease to end `leaseMs` milliseconds from now. */
   extendLease(jobKey: RawJob['key'], leaseMs: number, limits: CallLimits, leaseToken?: string): Promise<void>;

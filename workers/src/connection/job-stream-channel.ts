@@ -31,8 +31,8 @@ export interface JobStreamListener {
   onLost(): void;
   /** The broker refused the subscription. */
   onRefused(error: GatewayError): void;
-  /** The broker does not offer the stream. */
-  onUnsupported(): void;
+  /** The broker does not offer the stream. `cause` is given when that is found out. */
+  onUnsupported(cause?: GatewayError): void;
 }
 
 /** A subscription of the channel. It outlives the streams that carry it. */
@@ -52,6 +52,8 @@ interface SubscriptionState {
   current: JobStreamSubscription | undefined;
   /** The stream that has been asked for it, and has not refused. */
   askedStream: JobStream | undefined;
+  /** Resolves when that stream has answered, or has ended. */
+  answered: Promise<void> | undefined;
   isClosed: boolean;
 }
 
@@ -61,6 +63,8 @@ type RevokedListener = (jobKeys: readonly string[], reason: string) => void;
 const FIRST_MESSAGE_MS_MAX = 5_000;
 /** After so many streams without any message the broker counts as one without job streams. */
 const SILENT_STREAMS_MAX = 2;
+/** After so many job sessions in a row that did not open, or whose calls missed their gateway, sessions count as not offered. */
+const FAILED_SESSIONS_MAX = 3;
 /** Longest wait for the broker to end the stream after our half-close, in milliseconds. */
 const END_MS_MAX = 1_000;
 /** A stream that lived so long resets the backoff, in milliseconds. */
@@ -70,7 +74,8 @@ const unsupportedStatuses: ReadonlySet<Status> = new Set(['UNIMPLEMENTED', 'PERM
 
 /** The job stream of one cluster. It connects with its first subscription. */
 export class JobStreamChannel {
-  readonly #gateway: JobGateway;
+  readonly #open: JobGateway['openJobStream'];
+  readonly #isSession: boolean;
   readonly #health: ClusterHealth;
   readonly #timing: Timing;
   readonly #backoff: Backoff;
@@ -82,10 +87,16 @@ export class JobStreamChannel {
   #stream: JobStream | undefined;
   /** Streams in a row on which no message came. */
   #silentStreams = 0;
+  #failedSessions = 0;
+  #unsubscribing = 0;
   #hasEverAnswered = false;
 
-  constructor(gateway: JobGateway, health: ClusterHealth, timing: Timing) {
-    this.#gateway = gateway;
+  /** With `sessionWaitMs`, job sessions carry the stream. */
+  constructor(gateway: JobGateway, health: ClusterHealth, timing: Timing, sessionWaitMs?: number) {
+    const openSession = gateway.openJobSession?.bind(gateway);
+    this.#open =
+      sessionWaitMs === undefined ? gateway.openJobStream?.bind(gateway) : openSession && ((events) => openSession(events, sessionWaitMs));
+    this.#isSession = sessionWaitMs !== undefined;
     this.#health = health;
     this.#timing = timing;
     this.#backoff = createBackoff(timing);
@@ -96,15 +107,31 @@ export class JobStreamChannel {
     return this.#state;
   }
 
+  get takesCommands(): boolean {
+    return this.#state === 'open' && this.#stream?.takesCommands !== false;
+  }
+
+  /** Jobs may still arrive for a subscription that was closed. */
+  get isUnsubscribing(): boolean {
+    return this.#unsubscribing > 0;
+  }
+
   subscribe(request: Subscription, listener: JobStreamListener): ChannelSubscription {
-    const subscription: SubscriptionState = { request, listener, current: undefined, askedStream: undefined, isClosed: false };
+    const subscription: SubscriptionState = {
+      request,
+      listener,
+      current: undefined,
+      askedStream: undefined,
+      answered: undefined,
+      isClosed: false,
+    };
     this.#subscriptions.add(subscription);
-    if (!this.#gateway.openJobStream) this.#state = 'unsupported';
+    if (!this.#open) this.#state = 'unsupported';
     if (this.#state === 'unsupported') this.#timing.soon(() => listener.onUnsupported());
     else if (this.#state === 'idle') void this.#keepOpen();
-    else void this.#subscribe(subscription);
+    else this.#subscribe(subscription);
     return {
-      retry: () => void this.#subscribe(subscription),
+      retry: () => this.#subscribe(subscription),
       close: () => this.#unsubscribe(subscription),
     };
   }
@@ -126,7 +153,7 @@ export class JobStreamChannel {
 
   /** Gives undefined if the write needs a call of its own. Rejects like `sendCommand`. */
   writeJournal(request: WriteJournalRequest, limits: CallLimits): Promise<WrittenJournal | undefined> | undefined {
-    const written = this.#state === 'open' ? this.#stream?.writeJournal?.(request) : undefined;
+    const written = this.takesCommands ? this.#stream?.writeJournal?.(request) : undefined;
     return written && new Promise((resolve, reject) => this.#waits.add(written, limits, { resolve, reject }));
   }
 
@@ -137,9 +164,10 @@ export class JobStreamChannel {
 
   /** A broker that did not offer the stream may offer it now: the next subscription tries again. */
   retryUnsupported(): void {
-    if (this.#state !== 'unsupported' || !this.#gateway.openJobStream) return;
+    if (this.#state !== 'unsupported' || !this.#open) return;
     this.#state = 'idle';
     this.#silentStreams = 0;
+    this.#failedSessions = 0;
     this.#hasEverAnswered = false;
   }
 
@@ -163,10 +191,11 @@ export class JobStreamChannel {
       const openedAtMs = this.#timing.now();
       const error = await this.#runStream();
       this.#state = 'waiting';
+      this.#failedSessions = error && this.#isFailedSession(error, openedAtMs) ? this.#failedSessions + 1 : 0;
       if (error && this.#isUnsupported(error)) {
         this.#health.abandoned();
         this.#state = 'unsupported';
-        for (const { listener } of [...this.#subscriptions]) listener.onUnsupported();
+        for (const { listener } of [...this.#subscriptions]) listener.onUnsupported(error);
         return;
       }
       if (this.#timing.now() - openedAtMs >= STABLE_MS_MIN) this.#backoff.reset();
@@ -184,7 +213,7 @@ export class JobStreamChannel {
   async #runStream(): Promise<GatewayError | undefined> {
     this.#state = 'opening';
     try {
-      const open = this.#gateway.openJobStream?.bind(this.#gateway, {
+      const open = this.#open?.bind(undefined, {
         onRevoked: (jobKeys, reason) => {
           for (const listener of this.#revokedListeners) listener(jobKeys, reason);
         },
@@ -194,12 +223,13 @@ export class JobStreamChannel {
       const stream = await JoinedJobStreams.open(open);
       this.#stream = stream;
       if (this.#closing.signal.aborted) this.#endStream();
-      const cancelTimer = this.#timing.after(FIRST_MESSAGE_MS_MAX, () => {
+      // A session needs two round trips for it.
+      const cancelTimer = this.#timing.after(FIRST_MESSAGE_MS_MAX * (this.#isSession ? 2 : 1), () => {
         if (this.#state !== 'opening') return;
         this.#silentStreams += 1;
         stream.cancel();
       });
-      for (const subscription of this.#subscriptions) void this.#subscribe(subscription);
+      for (const subscription of this.#subscriptions) this.#subscribe(subscription);
       const error = await stream.closed;
       cancelTimer();
       return error;
@@ -210,17 +240,27 @@ export class JobStreamChannel {
     }
   }
 
+  /** An intermediary may refuse an unknown method with any status, and a load balancer may never choose the session's gateway. */
+  #isFailedSession({ status, isUnreached }: GatewayError, openedAtMs: number): boolean {
+    if (!this.#isSession || isUnreached) return false;
+    return !this.#hasEverAnswered || (status === 'NOT_FOUND' && !wasOpenForLong(openedAtMs, this.#timing.now()));
+  }
+
   /** A stream that once worked is given up only when the broker says that it has none any more. */
   #isUnsupported({ status }: GatewayError): boolean {
-    if (status === 'UNIMPLEMENTED') return true;
+    if (status === 'UNIMPLEMENTED' || this.#failedSessions >= FAILED_SESSIONS_MAX) return true;
     return !this.#hasEverAnswered && (unsupportedStatuses.has(status) || this.#silentStreams >= SILENT_STREAMS_MAX);
   }
 
-  async #subscribe(subscription: SubscriptionState): Promise<void> {
+  #subscribe(subscription: SubscriptionState): void {
     const stream = this.#stream;
     // After a refusal the stream may open again before the next try: then it has been asked already.
     if (!stream || subscription.isClosed || subscription.askedStream === stream || this.#state === 'ending') return;
     subscription.askedStream = stream;
+    subscription.answered = this.#ask(stream, subscription);
+  }
+
+  async #ask(stream: JobStream, subscription: SubscriptionState): Promise<void> {
     try {
       // A pool may have credits already, so jobs can arrive before this function goes on.
       let early: RawJob[] | undefined = [];
@@ -255,8 +295,12 @@ export class JobStreamChannel {
     this.#subscriptions.delete(subscription);
     const { current } = subscription;
     subscription.current = undefined;
+    this.#unsubscribing += 1;
     // It fails only when the stream has ended, and then no job can arrive any more.
-    await current?.unsubscribe().catch(() => {});
+    if (current) await current.unsubscribe().catch(() => {});
+    // The pool of an open stream may pay for jobs of a subscription that is not answered yet.
+    else if (this.#state === 'open') await subscription.answered;
+    this.#unsubscribing -= 1;
   }
 
   /** The broker has answered on this stream. */

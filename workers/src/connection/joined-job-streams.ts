@@ -45,6 +45,10 @@ export class JoinedJobStreams implements JobStream {
     this.#add(Promise.resolve(first));
   }
 
+  get takesCommands(): boolean {
+    return this.#first.takesCommands !== false;
+  }
+
   async subscribe(request: Subscription, onJobs: (jobs: readonly RawJob[]) => void): Promise<JobStreamSubscription> {
     const stream = this.#streams.find(({ subscriptions }) => subscriptions < SUBSCRIPTIONS_MAX) ?? this.#add(this.#open());
     stream.subscriptions += 1;

@@ -33,6 +33,8 @@ export interface DrainContext {
   readonly unconfirmed: DrainReport['left'];
   /** Ends all demand and gives back what was not begun; resolves when the sources have ended. */
   stopDemand(): Promise<unknown>;
+  /** Whether a broker has yet to confirm that it sends no more jobs. */
+  expectsJobs(): boolean;
   /** Aborts the commands that are under way, and repeats none. */
   abortCommands(): void;
   /** Closes the connections. */
@@ -63,7 +65,7 @@ export async function drain(context: DrainContext, deadlineMs: number): Promise<
   /** Waits until every job is settled, at most so long. */
   const settled = async (limitMs: number) => {
     const endMs = timing.now() + limitMs;
-    while (held.size + givingBack.size + runner.runningHooks > 0 && timing.now() < endMs)
+    while ((held.size + givingBack.size + runner.runningHooks > 0 || context.expectsJobs()) && timing.now() < endMs)
       await pause(timing, Math.min(CHECK_MS, endMs - timing.now()));
   };
   const leftMs = () => Math.max(0, beganAtMs + deadlineMs - timing.now());

@@ -16,7 +16,7 @@ import { Slots } from '../flow-control/slots.ts';
 import type { Job } from '../job/job.ts';
 import { type ClusterOptions, type WorkerOptions, workerDefaults } from '../options.ts';
 import { sample } from '../rx/sample.ts';
-import { type RunningSources, startSources } from '../sources/start-sources.ts';
+import { type RunningSources, sessionWaitMsOf, startSources } from '../sources/start-sources.ts';
 import type { Task } from '../task.ts';
 import { createFailureLog, noFailureLog } from '../telemetry/failure-log.ts';
 import { adapted } from '../telemetry/library-loggers.ts';
@@ -128,7 +128,8 @@ class JobWorker implements RunningWorker {
     const clusters = clusterOptions(options).map((cluster) => ({ cluster, connection: connect(cluster) }));
     this.#connections = clusters.map(({ connection }) => connection);
     this.#clusters = clusters.map(
-      ({ cluster, connection }) => new Cluster(cluster.id, connection.gateway, this.#timing, cluster.weight, cluster.role),
+      ({ cluster, connection }) =>
+        new Cluster(cluster.id, connection.gateway, this.#timing, sessionWaitMsOf(options), cluster.weight, cluster.role),
     );
     this.#status = createStatus(this.#pool, this.#clusters, tasks);
     this.#pauses = createPauses(tasks);
@@ -204,13 +205,14 @@ class JobWorker implements RunningWorker {
     });
   }
 
-  #watch({ id, health, channel, cancelWatch }: Cluster): void {
+  #watch({ id, health, jobStream, session, cancelWatch }: Cluster): void {
     health.onChange(() => {
       this.#pool.recheck();
       this.#status.changed();
       if (health.state === 'down') this.#log.warn('cluster down', { code: 'worker-cluster-down', cluster: id, problem: health.problem });
     });
-    for (const one of [channel, cancelWatch.channel]) one.onRevoked((jobKeys, reason) => this.#runner.revoke(id, jobKeys, reason));
+    for (const one of [jobStream, session, cancelWatch.channel])
+      one.onRevoked((jobKeys, reason) => this.#runner.revoke(id, jobKeys, reason));
   }
 
   #startSources(): RunningSources {
@@ -264,6 +266,7 @@ class JobWorker implements RunningWorker {
       timing: this.#timing,
       runner: this.#runner,
       unconfirmed: this.#unconfirmed,
+      expectsJobs: () => this.#clusters.some(({ jobStream, session }) => jobStream.isUnsubscribing || session.isUnsubscribing),
       stopDemand: () => this.#stopDemand(),
       abortCommands: () => this.#stop.abort(),
       close: () => this.#close(),
@@ -287,8 +290,9 @@ class JobWorker implements RunningWorker {
 
   async #close(): Promise<void> {
     this.#cancelLeakDetection();
-    for (const { channel, cancelWatch } of this.#clusters) {
-      channel.close();
+    for (const { jobStream, session, cancelWatch } of this.#clusters) {
+      jobStream.close();
+      session.close();
       cancelWatch.channel.close();
     }
     await Promise.allSettled(this.#connections.map((connection) => connection.close()));

@@ -4,19 +4,27 @@
  */
 
 import type { GatewayError, JobStreamSubscription, RawJob, StreamCredits } from '../connection/gateway.ts';
-import type { ChannelSubscription, JobStreamListener } from '../connection/job-stream-channel.ts';
+import type { ChannelSubscription, JobStreamChannel, JobStreamListener } from '../connection/job-stream-channel.ts';
 import { type Backoff, createBackoff } from '../time/backoff.ts';
 import { CreditWindow } from './credit-window.ts';
-import { closeOn, type RunSource, type SourceContext, type SourceEnd } from './source.ts';
+import { closeOn, type SourceContext, type SourceEnd, type SourceMode } from './source.ts';
 
 /**
  * Subscribes on the cluster's channel until it is stopped, or until the broker says that it has no
  * such stream.
  */
-export const runJobStream: RunSource = (context) => new JobStreamSource(context).run();
+export function runJobStream(context: SourceContext, mode: SourceMode = 'job-stream'): Promise<SourceEnd> {
+  return new JobStreamSource(context, mode).run();
+}
+
+/** Polls and push carry the job stream in a job session. */
+export function channelOf({ cluster }: SourceContext, mode: SourceMode): JobStreamChannel {
+  return mode === 'job-stream' ? cluster.jobStream : cluster.session;
+}
 
 class JobStreamSource implements JobStreamListener {
   readonly #context: SourceContext;
+  readonly #mode: SourceMode;
   readonly #subscription: ChannelSubscription;
   readonly #backoff: Backoff;
   readonly #ended: Promise<SourceEnd>;
@@ -27,7 +35,8 @@ class JobStreamSource implements JobStreamListener {
   #pool: { readonly broker: StreamCredits; readonly window: CreditWindow } | undefined;
   #isClosed = false;
 
-  constructor(context: SourceContext) {
+  constructor(context: SourceContext, mode: SourceMode) {
+    this.#mode = mode;
     this.#context = context;
     this.#backoff = createBackoff(context.timing);
     this.#ended = new Promise((resolve) => {
@@ -35,7 +44,7 @@ class JobStreamSource implements JobStreamListener {
     });
     this.#own = new CreditWindow(context.openCredits);
     const { subscription, pooling } = context;
-    this.#subscription = context.cluster.channel.subscribe(pooling ? { ...subscription, pool: pooling.membership } : subscription, this);
+    this.#subscription = channelOf(context, mode).subscribe(pooling ? { ...subscription, pool: pooling.membership } : subscription, this);
   }
 
   async run(): Promise<SourceEnd> {
@@ -43,7 +52,7 @@ class JobStreamSource implements JobStreamListener {
     // Jobs may be on their way. Until the broker has confirmed the end they arrive against credits,
     // and are given back like all others.
     const forget = closeOn(stop, () => void this.#close().then(() => this.#end('stopped')));
-    this.#context.onMode('job-stream', 'opening');
+    this.#context.onMode(this.#mode, 'opening');
     try {
       return await this.#ended;
     } finally {
@@ -63,10 +72,11 @@ class JobStreamSource implements JobStreamListener {
     }
     if (this.#usesOwnCredits) this.#own.open(subscription);
     this.#backoff.reset();
-    onMode('job-stream', 'open');
+    onMode(this.#mode, 'open');
   }
 
   onJobs(jobs: readonly RawJob[]): void {
+    if (this.#mode !== 'job-stream') this.#context.onPoll(jobs.length, false);
     const own = this.#own;
     const pool = this.#pool?.window;
     const { weight } = own.credits.jobType;
@@ -81,7 +91,7 @@ class JobStreamSource implements JobStreamListener {
   }
 
   onLost(): void {
-    this.#context.onMode('job-stream', 'lost');
+    this.#context.onMode(this.#mode, 'lost');
     const wasPooled = this.#pool !== undefined;
     this.#loseCredits();
     if (!wasPooled) return;
@@ -99,13 +109,24 @@ class JobStreamSource implements JobStreamListener {
       status: error.status,
       error: error.message,
     });
-    onMode('job-stream', 'refused');
+    onMode(this.#mode, 'refused');
     void this.#backoff.wait(stop).then(() => {
       if (!this.#isClosed) this.#subscription.retry();
     });
   }
 
-  onUnsupported(): void {
+  onUnsupported(cause?: GatewayError): void {
+    const { cluster, log, subscription } = this.#context;
+    if (this.#mode !== 'job-stream' && cause && cause.status !== 'UNIMPLEMENTED') {
+      const fields = {
+        code: 'worker-stream-ended',
+        cluster: cluster.id,
+        type: subscription.type,
+        status: cause.status,
+        error: cause.message,
+      };
+      log.warn("job sessions fail, so the worker uses Zeebe's calls", fields);
+    }
     this.#end('unsupported');
   }
 

@@ -17,7 +17,7 @@ import type { Logger } from '../telemetry/log.ts';
 import type { TypeMetrics } from '../telemetry/metrics.ts';
 import { durationMs } from '../time/duration.ts';
 import { pause, type Timing } from '../time/timing.ts';
-import { runAuto } from './auto.ts';
+import { runAuto, sessionOr } from './auto.ts';
 import { runJobStream } from './job-stream.ts';
 import { runPoll } from './poll.ts';
 import { runPush } from './push.ts';
@@ -51,10 +51,23 @@ export interface RunningSources {
   readonly ended: Promise<unknown>;
 }
 
-const sources: Readonly<Record<SourceChoice, RunSource>> = { auto: runAuto, 'job-stream': runJobStream, push: runPush, poll: runPoll };
+const sources: Readonly<Record<SourceChoice, RunSource>> = {
+  auto: runAuto,
+  'job-stream': runJobStream,
+  push: sessionOr('push', runPush),
+  poll: sessionOr('poll', runPoll),
+};
 
 /** Wait before a source that ended by itself is started again, in milliseconds. */
 const RESTART_MS = 5_000;
+
+/** Shortest poll of a job session, in milliseconds. Its polls follow each other without a pause. */
+const SESSION_POLL_MS_MIN = 500;
+
+/** How long the polls of a job session wait, in milliseconds; 0 for push. */
+export function sessionWaitMsOf({ source, longPoll }: WorkerOptions): number {
+  return source === 'push' ? 0 : Math.max(SESSION_POLL_MS_MIN, durationMs(longPoll ?? workerDefaults.longPoll));
+}
 
 /** Starts them all. */
 export function startSources(context: SourcesContext): RunningSources {
@@ -112,7 +125,7 @@ async function keepRunning(
       await wanted.resumed();
       continue;
     }
-    // A pause ends the source: its poll is cancelled and its stream closed. Jobs that still arrive
+    // A pause ends the source: it unsubscribes, or cancels Zeebe's calls. Jobs that still arrive
     // are given back.
     const untilPaused = wanted.untilPaused();
     try {
@@ -120,7 +133,8 @@ async function keepRunning(
         log.error('source not offered', { code: 'worker-source-unsupported', cluster, type });
         status.setSource(cluster, type, 'none', 'unsupported');
         // It may be offered later, after an upgrade of the broker or a change of rights.
-        source.cluster.channel.retryUnsupported();
+        source.cluster.jobStream.retryUnsupported();
+        source.cluster.session.retryUnsupported();
       }
     } catch (error) {
       log.error('source crashed', { code: 'worker-source-crashed', cluster, type, error });
@@ -151,7 +165,7 @@ function sourceContext(
     tenantIds,
     lostLeasesMax: task.lostLeasesMax,
   };
-  const lacksNotices = options.source === 'poll' || options.source === 'push';
+  const hasNoStream = options.source === 'poll' || options.source === 'push';
   return {
     timing,
     log,
@@ -167,6 +181,7 @@ function sourceContext(
           : { jobType, share: cluster.weight, demandLimits: [...demandLimits, cluster.health] },
       ),
     onJob(raw, credits) {
+      const lacksNotices = hasNoStream && (cluster.session.state === 'idle' || cluster.session.state === 'unsupported');
       // A broker that gives tokens has job streams. Others are not asked for one.
       if (lacksNotices && raw.leaseToken !== undefined) cluster.cancelWatch.add(subscription);
       runner.start(raw, task, credits, cluster);

@@ -18,10 +18,16 @@ export function withCallDefaults(transport: Transport, defaults: CallOptions): T
     hasInterceptors: transport.hasInterceptors,
     deadline: defaults.deadline ?? transport.deadline,
     unary: (method, request, traits, options) => transport.unary(method, request, traits, merged(options)),
-    serverStream(method, request, deadlineMs, options) {
+    serverStream(method, request, deadlineMs, options, pinned) {
       const all = merged(options);
       // A stream without an end would be broken off again and again.
-      return transport.serverStream(method, request, deadlineMs, deadlineMs === undefined ? { ...all, deadline: options?.deadline } : all);
+      return transport.serverStream(
+        method,
+        request,
+        deadlineMs,
+        deadlineMs === undefined ? { ...all, deadline: options?.deadline } : all,
+        pinned,
+      );
     },
     bidiStream: (method, options) => transport.bidiStream(method, merged(options)),
   };

@@ -18,7 +18,7 @@ import { allowManyListeners, anySignal, pauseCall, timerMs, withDeadline } from 
 import type { Call, Interceptor } from './interceptor.ts';
 import { callWithRetries, type RetryPolicy, retryPolicy } from './retry.ts';
 import { RunningCalls } from './running-calls.ts';
-import type { AnsweredBy, CallTraits, Method, OpenStream, Transport } from './transport.ts';
+import type { AnsweredBy, CallTraits, Method, OpenStream, PinnedGateway, Transport } from './transport.ts';
 import { startUnaryCall, type UnaryDone } from './unary-call.ts';
 
 /** What a transport works with. */
@@ -105,17 +105,18 @@ export class GrpcTransport implements Transport {
     request: Q,
     deadlineMs: number | undefined,
     options?: CallOptions,
+    pinned?: PinnedGateway,
   ): Promise<OpenStream<ClientReadableStream<A>>> {
     const { path, requestSerialize, responseDeserialize } = method;
     const limitMs = options?.deadline === undefined ? deadlineMs : parseDuration(options.deadline);
-    return this.#openStream(path, limitMs, options, (client, metadata, deadline) =>
+    return this.#openStream(path, limitMs, options, pinned, (client, metadata, deadline) =>
       client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata, deadline),
     );
   }
 
   bidiStream<Q, A>(method: Method<Q, A>, options?: CallOptions): Promise<OpenStream<ClientDuplexStream<Q, A>>> {
     const { path, requestSerialize, responseDeserialize } = method;
-    return this.#openStream(path, undefined, options, (client, metadata, deadline) =>
+    return this.#openStream(path, undefined, options, undefined, (client, metadata, deadline) =>
       client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata, deadline),
     );
   }
@@ -234,6 +235,7 @@ export class GrpcTransport implements Transport {
     path: string,
     deadlineMs: number | undefined,
     options: CallOptions | undefined,
+    pinned: PinnedGateway | undefined,
     openOn: StreamOpener<S>,
   ): Promise<OpenStream<S>> {
     const name = nameOf(path);
@@ -244,12 +246,14 @@ export class GrpcTransport implements Transport {
     if (signal !== undefined) allowManyListeners(signal);
     const headers = await this.#metadata.headersOf(name, options?.headers);
     const { metadata, authorization } = await withDeadline(this.#metadata.prepare(name, headers), connectUntilMs, signal, 'token');
-    const slot = this.#options.connections.reserve(name === 'Work');
+    const slot = this.#options.connections.reserve(name === 'Work' || name === 'ExchangeWork');
     try {
-      const endpoint = slot.gateways.nextReady() ?? (await this.#connect(slot.gateways, name, connectUntilMs, signal));
+      const { gateways } = pinned?.chosen ?? slot;
+      const endpoint = pinned?.chosen?.endpoint ?? gateways.nextReady() ?? (await this.#connect(gateways, name, connectUntilMs, signal));
+      if (pinned !== undefined) pinned.chosen = { gateways, endpoint };
       this.#checkOpen(name, signal);
       const stream = openOn(endpoint.client, metadata, deadline);
-      const endWatch = slot.gateways.watch(endpoint, (reason) => stream.call?.cancelWithStatus(status.UNAVAILABLE, reason));
+      const endWatch = gateways.watch(endpoint, (reason) => stream.call?.cancelWithStatus(status.UNAVAILABLE, reason));
       stream.on('status', ({ code }) => {
         endWatch();
         endpoint.ended(code);

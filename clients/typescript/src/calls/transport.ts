@@ -3,6 +3,8 @@
  */
 
 import type { ClientDuplexStream, ClientReadableStream } from '@grpc/grpc-js';
+import type { Endpoint } from '../connection/endpoint.ts';
+import type { GatewayList } from '../connection/gateway-list.ts';
 import type { Edition } from '../edition.ts';
 import type { MillraceError } from '../errors/errors.ts';
 import type { CallOptions } from '../options.ts';
@@ -42,6 +44,11 @@ export interface AnsweredBy {
   readonly trailer: Trailer;
 }
 
+/** Streams that are opened with the same object use one connection to one gateway. The first of them chooses it. */
+export interface PinnedGateway {
+  chosen?: { readonly gateways: GatewayList; readonly endpoint: Endpoint };
+}
+
 /** Sends calls to the gateways of one cluster. Every promise rejects with MillraceError only. */
 export interface Transport {
   /** Sends a request and resolves with the answer. Interceptors and retries apply. */
@@ -55,6 +62,7 @@ export interface Transport {
     request: Q,
     deadlineMs: number | undefined,
     options?: CallOptions,
+    pinned?: PinnedGateway,
   ): Promise<OpenStream<ClientReadableStream<A>>>;
   /** Opens a stream in both directions. Interceptors, retries and deadlines do not apply. */
   bidiStream<Q, A>(method: Method<Q, A>, options?: CallOptions): Promise<OpenStream<ClientDuplexStream<Q, A>>>;

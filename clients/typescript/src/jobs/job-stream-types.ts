@@ -121,6 +121,11 @@ export interface JobStreamOptions {
    * Called when the gateway will shut down in `graceMs`. The program should open another stream.
    */
   readonly onDrain?: ((graceMs: number, reason: string) => void) | undefined;
+  /**
+   * Carries the stream by a job session, for networks without bidirectional streams: by long polls of this length, or with 0 by
+   * push. A broker without sessions ends the stream with UNIMPLEMENTED. Default: one bidirectional call.
+   */
+  readonly sessionWait?: Duration | undefined;
   /** Cancels the stream when it is aborted. */
   readonly signal?: AbortSignal | undefined;
   /** Metadata of the stream. */

@@ -2,7 +2,7 @@
  * One open job stream. It matches the answers of the gateway to subscriptions and outcomes, and
  * never reopens.
  */
-import { type ClientDuplexStream, status } from '@grpc/grpc-js';
+import { status } from '@grpc/grpc-js';
 import { decodeMessage } from '@millrace/proto/fast-reader';
 import { encodeMessage } from '@millrace/proto/fast-writer';
 import { TenantFilter } from '@millrace/proto/gateway';
@@ -27,6 +27,7 @@ import { type PositionToken, tokensFromWire } from '../values/position-token.ts'
 import type { Variables } from '../values/variables.ts';
 import { DeliveryAcks } from './delivery-acks.ts';
 import { jobFromWire } from './job.ts';
+import { JobSession, type WorkCall } from './job-session.ts';
 import { attemptRulesOf } from './job-sources.ts';
 import type {
   JobOutcome,
@@ -59,7 +60,7 @@ const WORK = {
   responseDeserialize: (bytes: Buffer) => decodeMessage(WorkResponse, bytes),
 };
 
-const OPTION_NAMES: NamesOf<JobStreamOptions> = { onRevoked: true, onDrain: true, signal: true, headers: true };
+const OPTION_NAMES: NamesOf<JobStreamOptions> = { onRevoked: true, onDrain: true, sessionWait: true, signal: true, headers: true };
 const SUBSCRIBE_FIELDS: NamesOf<SubscribeRequest> = {
   type: true,
   worker: true,
@@ -79,15 +80,19 @@ type Result = OutcomeReceipt | WrittenJournal | undefined;
 /** Opens a job stream at one gateway. Rejects with UNAVAILABLE when no gateway is there. */
 export async function openJobStream(transport: Transport, options: JobStreamOptions): Promise<JobStream> {
   checkNames('options of openJobStream', options, OPTION_NAMES);
-  const open = await transport.bidiStream(WORK, { signal: options.signal, headers: options.headers });
-  return new GrpcJobStream(open, options, transport.tenantId);
+  const { sessionWait, signal, headers } = options;
+  const open = await (sessionWait === undefined
+    ? transport.bidiStream(WORK, { signal, headers })
+    : JobSession.open(transport, parseDuration(sessionWait), { signal, headers }));
+  // Only our worker reads this member, which is no part of the public type.
+  return Object.assign(new GrpcJobStream(open, options, transport.tenantId), { bypassesInterceptors: transport.hasInterceptors });
 }
 
 /** The stream over gRPC. */
 class GrpcJobStream implements JobStream {
   readonly address: string;
   readonly closed: Promise<MillraceError | undefined>;
-  readonly #stream: ClientDuplexStream<WorkRequest, WorkResponse>;
+  readonly #stream: WorkCall;
   readonly #release: () => void;
   readonly #options: JobStreamOptions;
   readonly #tenantId: string;
@@ -109,11 +114,7 @@ class GrpcJobStream implements JobStream {
   #failure: MillraceError | undefined;
   #resolveClosed: (error: MillraceError | undefined) => void = () => {};
 
-  constructor(
-    { stream, address, release }: OpenStream<ClientDuplexStream<WorkRequest, WorkResponse>>,
-    options: JobStreamOptions,
-    tenantId: string,
-  ) {
+  constructor({ stream, address, release }: OpenStream<WorkCall>, options: JobStreamOptions, tenantId: string) {
     this.address = address;
     this.closed = new Promise((resolve) => {
       this.#resolveClosed = resolve;

@@ -2636,6 +2636,11 @@ export declare namespace Api {
     readonly wait?: Duration | undefined;
     /** true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION. */
     readonly acceptsFailed?: boolean | undefined;
+    /**
+     * true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
+     * so set it only for the last call of a wait.
+     */
+    readonly explain?: boolean | undefined;
   }
 
   /** The incident that stops an instance. */
@@ -2667,6 +2672,11 @@ export declare namespace Api {
     readonly incident?: ResultIncident | undefined;
     /** Only in the state FAILED: the message of the last error. */
     readonly failure?: string | undefined;
+    /**
+     * With `explain`: why there is no result yet, as text for people that can follow "but". Absent if the
+     * gateway cannot tell in time.
+     */
+    readonly explanation?: string | undefined;
   }
 
   /** How many jobs of a type may run, and how fast they may start. It counts over all tenants. */

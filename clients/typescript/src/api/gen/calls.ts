@@ -732,6 +732,7 @@ const GetResultRequest: MessageShape = {
   processInstanceKey: { value: VALUES.key, isRequired: true },
   wait: { value: VALUES.duration, wireName: 'waitMs' },
   acceptsFailed: { value: VALUES.bool, hasPresence: true },
+  explain: { value: VALUES.bool, hasPresence: true },
 };
 const ResultIncident: MessageShape = {
   incidentKey: { value: VALUES.key },
@@ -746,6 +747,7 @@ const GetResultResponse: MessageShape = {
   result: { value: VALUES.variables },
   incident: { message: ResultIncident, hasPresence: true },
   failure: { value: VALUES.string, hasPresence: true },
+  explanation: { value: VALUES.string, hasPresence: true },
 };
 const JobLimit: MessageShape = {
   type: { value: VALUES.string, isRequired: true },
