@@ -14,4 +14,4 @@ rm -rf src/contract/gateway_protocol src/contract/millrace src/contract/worker
 PATH="$root/bin:$PATH" buf generate ../../proto --exclude-path ../../proto/millrace/fleet
 v1=../../proto/millrace/v1
 PATH="$root/bin:$PATH" buf generate ../../proto --template buf.worker.gen.yaml \
-  --path $v1/job_stream.proto --path $v1/attempts.proto --path $v1/position.proto
+  --path $v1/job_stream.proto --path $v1/job_session.proto --path $v1/attempts.proto --path $v1/position.proto

@@ -747,6 +747,9 @@ type GetResultRequest struct {
 	WaitMs int64 `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
 	AcceptsFailed *bool `protobuf:"varint,3,opt,name=accepts_failed,json=acceptsFailed,proto3,oneof" json:"accepts_failed,omitempty"`
+	// true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more, so
+	// set it only for the last call of a wait.
+	Explain       *bool `protobuf:"varint,4,opt,name=explain,proto3,oneof" json:"explain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -802,6 +805,13 @@ func (x *GetResultRequest) GetAcceptsFailed() bool {
 	return false
 }
 
+func (x *GetResultRequest) GetExplain() bool {
+	if x != nil && x.Explain != nil {
+		return *x.Explain
+	}
+	return false
+}
+
 // What has become of the instance.
 type GetResultResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -815,7 +825,10 @@ type GetResultResponse struct {
 	// Only in the state INCIDENT.
 	Incident *ResultIncident `protobuf:"bytes,4,opt,name=incident,proto3,oneof" json:"incident,omitempty"`
 	// Only in the state FAILED: the message of the last error.
-	Failure       *string `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
+	Failure *string `protobuf:"bytes,5,opt,name=failure,proto3,oneof" json:"failure,omitempty"`
+	// With `explain`: why there is no result yet, as text for people that can follow "but". Absent if the
+	// gateway cannot tell in time.
+	Explanation   *string `protobuf:"bytes,6,opt,name=explanation,proto3,oneof" json:"explanation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -881,6 +894,13 @@ func (x *GetResultResponse) GetIncident() *ResultIncident {
 func (x *GetResultResponse) GetFailure() string {
 	if x != nil && x.Failure != nil {
 		return *x.Failure
+	}
+	return ""
+}
+
+func (x *GetResultResponse) GetExplanation() string {
+	if x != nil && x.Explanation != nil {
+		return *x.Explanation
 	}
 	return ""
 }
@@ -1036,21 +1056,26 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x03run\x18\x03 \x01(\v2\x1f.millrace.v1.EnqueueJobResponseH\x00R\x03run\x88\x01\x01\x12*\n" +
 	"\x0estatus_details\x18\x04 \x01(\fH\x01R\rstatusDetails\x88\x01\x01B\x06\n" +
 	"\x04_runB\x11\n" +
-	"\x0f_status_details\"\x9c\x01\n" +
+	"\x0f_status_details\"\xc7\x01\n" +
 	"\x10GetResultRequest\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x17\n" +
 	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\x12*\n" +
-	"\x0eaccepts_failed\x18\x03 \x01(\bH\x00R\racceptsFailed\x88\x01\x01B\x11\n" +
-	"\x0f_accepts_failed\"\x83\x02\n" +
+	"\x0eaccepts_failed\x18\x03 \x01(\bH\x00R\racceptsFailed\x88\x01\x01\x12\x1d\n" +
+	"\aexplain\x18\x04 \x01(\bH\x01R\aexplain\x88\x01\x01B\x11\n" +
+	"\x0f_accepts_failedB\n" +
+	"\n" +
+	"\b_explain\"\xba\x02\n" +
 	"\x11GetResultResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.millrace.v1.ResultStateR\x05state\x12\x16\n" +
 	"\x06result\x18\x03 \x01(\tR\x06result\x12<\n" +
 	"\bincident\x18\x04 \x01(\v2\x1b.millrace.v1.ResultIncidentH\x00R\bincident\x88\x01\x01\x12\x1d\n" +
-	"\afailure\x18\x05 \x01(\tH\x01R\afailure\x88\x01\x01B\v\n" +
+	"\afailure\x18\x05 \x01(\tH\x01R\afailure\x88\x01\x01\x12%\n" +
+	"\vexplanation\x18\x06 \x01(\tH\x02R\vexplanation\x88\x01\x01B\v\n" +
 	"\t_incidentB\n" +
 	"\n" +
-	"\b_failure\"\xc8\x01\n" +
+	"\b_failureB\x0e\n" +
+	"\f_explanation\"\xc8\x01\n" +
 	"\x0eResultIncident\x12!\n" +
 	"\fincident_key\x18\x01 \x01(\x03R\vincidentKey\x120\n" +
 	"\x14process_instance_key\x18\x02 \x01(\x03R\x12processInstanceKey\x12\x1d\n" +

@@ -134,6 +134,13 @@ pub struct ActivatedJob {
     /// With `runEnqueuedAt`: the attempts that the run was given.
     #[prost(int32, optional, tag="1002")]
     pub run_attempts: ::core::option::Option<i32>,
+    /// With `runEnqueuedAt`: whether the run ends as failed after its last attempt. Older gateways send
+    /// neither this nor `runQueue`.
+    #[prost(bool, optional, tag="1003")]
+    pub run_fails_when_exhausted: ::core::option::Option<bool>,
+    /// With `runEnqueuedAt`: the queue of the run, if it is in one.
+    #[prost(string, optional, tag="1004")]
+    pub run_queue: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `ActivatedJob`.
 pub mod activated_job {

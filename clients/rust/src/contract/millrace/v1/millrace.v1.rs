@@ -4709,6 +4709,27 @@ pub struct DrainNotice {
     #[prost(string, tag="2")]
     pub reason: ::prost::alloc::string::String,
 }
+/// Sends or receives messages of a session.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ExchangeWorkRequest {
+    /// A random id that the client chooses. INVALID_ARGUMENT unless it has 1 to 64 characters.
+    #[prost(string, tag="1")]
+    pub session: ::prost::alloc::string::String,
+    /// How many messages the client has sent before this call, or for a receiving call, received.
+    /// ABORTED when the gateway has another count, because a call was lost or repeated.
+    #[prost(uint64, tag="2")]
+    pub offset: u64,
+    /// The messages to send, in order.
+    #[prost(message, repeated, tag="3")]
+    pub messages: ::prost::alloc::vec::Vec<WorkRequest>,
+    /// Closes the client's side after `messages`.
+    #[prost(bool, tag="4")]
+    pub close: bool,
+    /// Makes a receiving call a long poll, which ends after its first messages or after this time, ms.
+    /// Default (0): the call stays open, and messages are pushed.
+    #[prost(uint32, tag="5")]
+    pub wait_ms: u32,
+}
 /// How a job is tried.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JobOptions {
@@ -4866,6 +4887,10 @@ pub struct GetResultRequest {
     /// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
     #[prost(bool, optional, tag="3")]
     pub accepts_failed: ::core::option::Option<bool>,
+    /// true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more, so
+    /// set it only for the last call of a wait.
+    #[prost(bool, optional, tag="4")]
+    pub explain: ::core::option::Option<bool>,
 }
 /// What has become of the instance.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4886,6 +4911,10 @@ pub struct GetResultResponse {
     /// Only in the state FAILED: the message of the last error.
     #[prost(string, optional, tag="5")]
     pub failure: ::core::option::Option<::prost::alloc::string::String>,
+    /// With `explain`: why there is no result yet, as text for people that can follow "but". Absent if the
+    /// gateway cannot tell in time.
+    #[prost(string, optional, tag="6")]
+    pub explanation: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The incident that stops an instance.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

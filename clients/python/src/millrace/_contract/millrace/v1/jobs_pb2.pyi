@@ -134,28 +134,32 @@ class EnqueueJobsResult(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., run: _Optional[_Union[EnqueueJobResponse, _Mapping]] = ..., status_details: _Optional[bytes] = ...) -> None: ...
 
 class GetResultRequest(_message.Message):
-    __slots__ = ("process_instance_key", "wait_ms", "accepts_failed")
+    __slots__ = ("process_instance_key", "wait_ms", "accepts_failed", "explain")
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
     WAIT_MS_FIELD_NUMBER: _ClassVar[int]
     ACCEPTS_FAILED_FIELD_NUMBER: _ClassVar[int]
+    EXPLAIN_FIELD_NUMBER: _ClassVar[int]
     process_instance_key: int
     wait_ms: int
     accepts_failed: bool
-    def __init__(self, process_instance_key: _Optional[int] = ..., wait_ms: _Optional[int] = ..., accepts_failed: bool = ...) -> None: ...
+    explain: bool
+    def __init__(self, process_instance_key: _Optional[int] = ..., wait_ms: _Optional[int] = ..., accepts_failed: bool = ..., explain: bool = ...) -> None: ...
 
 class GetResultResponse(_message.Message):
-    __slots__ = ("process_instance_key", "state", "result", "incident", "failure")
+    __slots__ = ("process_instance_key", "state", "result", "incident", "failure", "explanation")
     PROCESS_INSTANCE_KEY_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
     INCIDENT_FIELD_NUMBER: _ClassVar[int]
     FAILURE_FIELD_NUMBER: _ClassVar[int]
+    EXPLANATION_FIELD_NUMBER: _ClassVar[int]
     process_instance_key: int
     state: ResultState
     result: str
     incident: ResultIncident
     failure: str
-    def __init__(self, process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ResultState, str]] = ..., result: _Optional[str] = ..., incident: _Optional[_Union[ResultIncident, _Mapping]] = ..., failure: _Optional[str] = ...) -> None: ...
+    explanation: str
+    def __init__(self, process_instance_key: _Optional[int] = ..., state: _Optional[_Union[ResultState, str]] = ..., result: _Optional[str] = ..., incident: _Optional[_Union[ResultIncident, _Mapping]] = ..., failure: _Optional[str] = ..., explanation: _Optional[str] = ...) -> None: ...
 
 class ResultIncident(_message.Message):
     __slots__ = ("incident_key", "process_instance_key", "element_id", "error_type", "error_message")

@@ -896,5 +896,26 @@ pub struct DrainNotice {
     #[prost(string, tag="2")]
     pub reason: ::prost::alloc::string::String,
 }
+/// Sends or receives messages of a session.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ExchangeWorkRequest {
+    /// A random id that the client chooses. INVALID_ARGUMENT unless it has 1 to 64 characters.
+    #[prost(string, tag="1")]
+    pub session: ::prost::alloc::string::String,
+    /// How many messages the client has sent before this call, or for a receiving call, received.
+    /// ABORTED when the gateway has another count, because a call was lost or repeated.
+    #[prost(uint64, tag="2")]
+    pub offset: u64,
+    /// The messages to send, in order.
+    #[prost(message, repeated, tag="3")]
+    pub messages: ::prost::alloc::vec::Vec<WorkRequest>,
+    /// Closes the client's side after `messages`.
+    #[prost(bool, tag="4")]
+    pub close: bool,
+    /// Makes a receiving call a long poll, which ends after its first messages or after this time, ms.
+    /// Default (0): the call stays open, and messages are pushed.
+    #[prost(uint32, tag="5")]
+    pub wait_ms: u32,
+}
 include!("millrace.v1.tonic.rs");
 // @@protoc_insertion_point(module)
