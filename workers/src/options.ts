@@ -62,9 +62,9 @@ export interface WorkerOptions<U extends readonly AnyInterceptor[] = readonly An
   readonly maxLostLeases?: number;
   /** How jobs are fetched; default `auto`: the best the broker offers. */
   readonly source?: SourceChoice;
-  /** Longest a poll is parked at the broker; default '30s'. 0: not at all, and the worker asks with growing waits. */
+  /** Longest a poll is parked at the broker; default '30s'. On Millrace at least 500 ms. On Zeebe, 0 asks with growing waits. */
   readonly longPoll?: Duration;
-  /** How often a push source polls for jobs the stream passed over; default '30s'. */
+  /** How often a push source polls for jobs that Zeebe's stream passed over; default '30s'. */
   readonly backlogPoll?: Duration;
   /** Tenants whose jobs are wanted; default those of `MILLRACE_WORKER_TENANT_IDS`, else the client's. */
   readonly tenants?: readonly string[];
