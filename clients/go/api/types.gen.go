@@ -2389,6 +2389,10 @@ type GetResultRequest struct {
 
 	// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
 	AcceptsFailed *bool
+
+	// true: a response with the state RUNNING has an Explanation. That takes queries and up to 2 s more,
+	// so set it only for the last call of a wait.
+	Explain *bool
 }
 
 // ResultIncident is the incident that stops an instance.
@@ -2430,6 +2434,10 @@ type GetResultResponse struct {
 
 	// Only in the state FAILED: the message of the last error.
 	Failure string
+
+	// With Explain: why there is no result yet, as text for people that can follow "but". Absent if the
+	// gateway cannot tell in time.
+	Explanation string
 }
 
 // JobLimit: how many jobs of a type may run, and how fast they may start. It counts over all tenants.

@@ -1021,6 +1021,9 @@ func (m GetResultRequest) toWire(c converter) *millracepb.GetResultRequest {
 	if m.AcceptsFailed != nil {
 		w.AcceptsFailed = Ptr(*m.AcceptsFailed)
 	}
+	if m.Explain != nil {
+		w.Explain = Ptr(*m.Explain)
+	}
 	return w
 }
 
@@ -2566,6 +2569,7 @@ func getResultResponseFrom(c converter, w *millracepb.GetResultResponse) (m GetR
 		m.Incident = Ptr(resultIncidentFrom(c, w.GetIncident()))
 	}
 	m.Failure = w.GetFailure()
+	m.Explanation = w.GetExplanation()
 	return m
 }
 

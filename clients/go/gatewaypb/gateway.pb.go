@@ -715,7 +715,12 @@ type ActivatedJob struct {
 	// With `runEnqueuedAt`: the id of the run, if it has one.
 	RunId *string `protobuf:"bytes,1001,opt,name=runId,proto3,oneof" json:"runId,omitempty"`
 	// With `runEnqueuedAt`: the attempts that the run was given.
-	RunAttempts   *int32 `protobuf:"varint,1002,opt,name=runAttempts,proto3,oneof" json:"runAttempts,omitempty"`
+	RunAttempts *int32 `protobuf:"varint,1002,opt,name=runAttempts,proto3,oneof" json:"runAttempts,omitempty"`
+	// With `runEnqueuedAt`: whether the run ends as failed after its last attempt. Older gateways send
+	// neither this nor `runQueue`.
+	RunFailsWhenExhausted *bool `protobuf:"varint,1003,opt,name=runFailsWhenExhausted,proto3,oneof" json:"runFailsWhenExhausted,omitempty"`
+	// With `runEnqueuedAt`: the queue of the run, if it is in one.
+	RunQueue      *string `protobuf:"bytes,1004,opt,name=runQueue,proto3,oneof" json:"runQueue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -902,6 +907,20 @@ func (x *ActivatedJob) GetRunAttempts() int32 {
 		return *x.RunAttempts
 	}
 	return 0
+}
+
+func (x *ActivatedJob) GetRunFailsWhenExhausted() bool {
+	if x != nil && x.RunFailsWhenExhausted != nil {
+		return *x.RunFailsWhenExhausted
+	}
+	return false
+}
+
+func (x *ActivatedJob) GetRunQueue() string {
+	if x != nil && x.RunQueue != nil {
+		return *x.RunQueue
+	}
+	return ""
 }
 
 // The user task of a task listener's job. Since 8.7.
@@ -5782,7 +5801,8 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\ftenantFilter\x18\a \x01(\x0e2\x1e.gateway_protocol.TenantFilterR\ftenantFilter\x12!\n" +
 	"\twithLease\x18\b \x01(\bH\x00R\twithLease\x88\x01\x01B\f\n" +
 	"\n" +
-	"_withLease\"\xd4\t\n" +
+	"_withLease\"\xd9\n" +
+	"\n" +
 	"\fActivatedJob\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12.\n" +
@@ -5806,7 +5826,9 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\rjobLeaseToken\x18\x15 \x01(\tH\x01R\rjobLeaseToken\x88\x01\x01\x12*\n" +
 	"\rrunEnqueuedAt\x18\xe8\a \x01(\x03H\x02R\rrunEnqueuedAt\x88\x01\x01\x12\x1a\n" +
 	"\x05runId\x18\xe9\a \x01(\tH\x03R\x05runId\x88\x01\x01\x12&\n" +
-	"\vrunAttempts\x18\xea\a \x01(\x05H\x04R\vrunAttempts\x88\x01\x01\"^\n" +
+	"\vrunAttempts\x18\xea\a \x01(\x05H\x04R\vrunAttempts\x88\x01\x01\x12:\n" +
+	"\x15runFailsWhenExhausted\x18\xeb\a \x01(\bH\x05R\x15runFailsWhenExhausted\x88\x01\x01\x12 \n" +
+	"\brunQueue\x18\xec\a \x01(\tH\x06R\brunQueue\x88\x01\x01\"^\n" +
 	"\aJobKind\x12\x10\n" +
 	"\fBPMN_ELEMENT\x10\x00\x12\x16\n" +
 	"\x12EXECUTION_LISTENER\x10\x01\x12\x11\n" +
@@ -5830,7 +5852,9 @@ const file_gateway_gateway_proto_rawDesc = "" +
 	"\x0e_jobLeaseTokenB\x10\n" +
 	"\x0e_runEnqueuedAtB\b\n" +
 	"\x06_runIdB\x0e\n" +
-	"\f_runAttempts\"\xdf\x03\n" +
+	"\f_runAttemptsB\x18\n" +
+	"\x16_runFailsWhenExhaustedB\v\n" +
+	"\t_runQueue\"\xdf\x03\n" +
 	"\x12UserTaskProperties\x12\x1b\n" +
 	"\x06action\x18\x01 \x01(\tH\x00R\x06action\x88\x01\x01\x12\x1f\n" +
 	"\bassignee\x18\x02 \x01(\tH\x01R\bassignee\x88\x01\x01\x12(\n" +

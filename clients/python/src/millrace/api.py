@@ -1641,6 +1641,10 @@ class GetResultResponse:
     """Only in the state INCIDENT."""
     failure: str | None = None
     """Only in the state FAILED: the message of the last error."""
+    explanation: str | None = None
+    """With `explain`: why there is no result yet, as text for people that can follow "but". Absent if the
+    gateway cannot tell in time.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -4681,6 +4685,7 @@ class Api:
         *,
         wait: Duration | None = None,
         accepts_failed: bool | None = None,
+        explain: bool | None = None,
     ) -> GetResultResponse:
         """Waits until an instance has ended or has an incident, at most for `wait`. It works for any instance
         that the history has, and follows moves. The result of a job needs the permission to read or to
@@ -4694,8 +4699,10 @@ class Api:
             process_instance_key: Key of the instance.
             wait: How long to wait while it runs. More than 50 s count as 50 s. Default: 0.
             accepts_failed: True: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
+            explain: True: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
+                so set it only for the last call of a wait.
         """
-        return await self._caller.call(_CALL_GET_RESULT, process_instance_key, wait, accepts_failed)
+        return await self._caller.call(_CALL_GET_RESULT, process_instance_key, wait, accepts_failed, explain)
 
     async def set_job_limit(
         self,
@@ -6691,6 +6698,7 @@ _GET_RESULT_RESPONSE = Shape(
     Field("result", "result", "variables", "plain"),
     Field("incident", "incident", _RESULT_INCIDENT, "optional"),
     Field("failure", "failure", "scalar", "optional"),
+    Field("explanation", "explanation", "scalar", "optional"),
 )
 _JOB_LIMIT = Shape(
     JobLimit,
@@ -8202,6 +8210,7 @@ _CALL_GET_RESULT: Call[GetResultResponse] = Call(
         Field("process_instance_key", "process_instance_key", "scalar", "required"),
         Field("wait", "wait_ms", "duration", "plain"),
         Field("accepts_failed", "accepts_failed", "scalar", "optional"),
+        Field("explain", "explain", "scalar", "optional"),
     ),
     _GET_RESULT_RESPONSE,
     is_idempotent=True,

@@ -2632,6 +2632,7 @@ impl IntoWire<contract::millrace::v1::latest::GetResultRequest> for GetResultReq
             process_instance_key: self.process_instance_key,
             wait_ms: self.wait.into_wire()?,
             accepts_failed: self.accepts_failed,
+            explain: self.explain,
             ..Default::default()
         })
     }
@@ -2661,6 +2662,7 @@ impl FromWire<contract::millrace::v1::latest::GetResultResponse> for GetResultRe
             result: FromWire::from_wire(wire.result),
             incident: FromWire::from_wire(wire.incident),
             failure: wire.failure,
+            explanation: wire.explanation,
         }
     }
 }

@@ -4055,6 +4055,9 @@ pub struct GetResultRequest {
     pub wait: Duration,
     /// true: the caller knows the state FAILED. Default: such a run is refused with FAILED_PRECONDITION.
     pub accepts_failed: Option<bool>,
+    /// true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
+    /// so set it only for the last call of a wait.
+    pub explain: Option<bool>,
 }
 
 impl GetResultRequest {
@@ -4064,6 +4067,7 @@ impl GetResultRequest {
             process_instance_key: process_instance_key,
             wait: Default::default(),
             accepts_failed: Default::default(),
+            explain: Default::default(),
         }
     }
 
@@ -4078,6 +4082,14 @@ impl GetResultRequest {
     #[must_use]
     pub fn accepts_failed(mut self, accepts_failed: bool) -> Self {
         self.accepts_failed = Some(accepts_failed);
+        self
+    }
+
+    /// true: a response with the state RUNNING has an `explanation`. That takes queries and up to 2 s more,
+    /// so set it only for the last call of a wait.
+    #[must_use]
+    pub fn explain(mut self, explain: bool) -> Self {
+        self.explain = Some(explain);
         self
     }
 }
@@ -4113,6 +4125,9 @@ pub struct GetResultResponse {
     pub incident: Option<ResultIncident>,
     /// Only in the state FAILED: the message of the last error.
     pub failure: Option<String>,
+    /// With `explain`: why there is no result yet, as text for people that can follow "but". Absent if the
+    /// gateway cannot tell in time.
+    pub explanation: Option<String>,
 }
 
 /// How many jobs of a type may run, and how fast they may start. It counts over all tenants.

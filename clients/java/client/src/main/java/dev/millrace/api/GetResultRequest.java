@@ -10,6 +10,7 @@ public final class GetResultRequest {
   private Long processInstanceKey;
   private Duration waitTime;
   private Boolean acceptsFailed;
+  private Boolean explain;
 
   /** Makes one in which nothing is set. */
   public GetResultRequest() {}
@@ -35,6 +36,15 @@ public final class GetResultRequest {
     return this;
   }
 
+  /**
+   * true: a response with the state RUNNING has an {@code explanation}. That takes queries and up to 2 s more,
+   * so set it only for the last call of a wait.
+   */
+  public GetResultRequest explain(boolean value) {
+    this.explain = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.GetResultRequest.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.GetResultRequest.newBuilder();
     ApiCalls.require(this.processInstanceKey, "processInstanceKey of GetResultRequest");
@@ -45,11 +55,14 @@ public final class GetResultRequest {
     if (this.acceptsFailed != null) {
       wire.setAcceptsFailed(this.acceptsFailed);
     }
+    if (this.explain != null) {
+      wire.setExplain(this.explain);
+    }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {processInstanceKey, waitTime, acceptsFailed};
+    return new Object[] {processInstanceKey, waitTime, acceptsFailed, explain};
   }
 
   @Override
@@ -64,6 +77,6 @@ public final class GetResultRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("GetResultRequest", "processInstanceKey waitTime acceptsFailed", fieldValues());
+    return ApiCalls.describe("GetResultRequest", "processInstanceKey waitTime acceptsFailed explain", fieldValues());
   }
 }

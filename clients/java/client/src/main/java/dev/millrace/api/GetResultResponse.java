@@ -13,6 +13,7 @@ public final class GetResultResponse {
   private final Payload result;
   private final ResultIncident incident;
   private final String failure;
+  private final String explanation;
 
   GetResultResponse(dev.millrace.contract.v1.GetResultResponse wire, ApiCalls calls) {
     this.processInstanceKey = wire.getProcessInstanceKey();
@@ -20,6 +21,7 @@ public final class GetResultResponse {
     this.result = calls.readVariables(wire.getResult());
     this.incident = wire.hasIncident() ? new ResultIncident(wire.getIncident(), calls) : null;
     this.failure = wire.hasFailure() ? wire.getFailure() : null;
+    this.explanation = wire.hasExplanation() ? wire.getExplanation() : null;
   }
 
   /** Key of the instance; after a move, its present one. */
@@ -50,8 +52,16 @@ public final class GetResultResponse {
     return Optional.ofNullable(this.failure);
   }
 
+  /**
+   * With {@code explain}: why there is no result yet, as text for people that can follow "but". Absent if the
+   * gateway cannot tell in time.
+   */
+  public Optional<String> explanation() {
+    return Optional.ofNullable(this.explanation);
+  }
+
   private Object[] fieldValues() {
-    return new Object[] {processInstanceKey, state, result, incident, failure};
+    return new Object[] {processInstanceKey, state, result, incident, failure, explanation};
   }
 
   @Override
@@ -66,6 +76,6 @@ public final class GetResultResponse {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("GetResultResponse", "processInstanceKey state result incident failure", fieldValues());
+    return ApiCalls.describe("GetResultResponse", "processInstanceKey state result incident failure explanation", fieldValues());
   }
 }
