@@ -5,6 +5,7 @@ import type { WorkerOptions } from '../options.ts';
 import { runHandler } from '../testing/run-handler.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
 import { circuitBreaker } from './circuit-breaker.ts';
+import { rateLimit } from './rate-limit.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -52,6 +53,14 @@ describe.each(['job-stream', 'poll', 'push'] as const)('with the source %s', (so
     await timing.advance(2 * MINUTE_MS);
     expect([seen.good, exhausted()]).toEqual([jobs, 0]);
   });
+});
+
+test('a worker that takes few jobs a second gets past bad jobs', async () => {
+  const { timing, seen, add } = setUp({ use: [rateLimit('5/s')] });
+  add(60, 'bad');
+  add(20, 'good');
+  await timing.advance(7 * MINUTE_MS);
+  expect(seen.good).toBe(20);
 });
 
 test('several workers get past bad jobs', async () => {

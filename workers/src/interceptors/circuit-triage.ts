@@ -10,6 +10,9 @@ const SKIPPED_JOBS_MAX = 500;
 /** One trial in so many is the newest job, because bad ones may fill the head of the queue. */
 const DEEP_TRIAL_INTERVAL = 3;
 const PASS_MS_MIN = 1_000;
+/** A deep pass takes so many times the reach, up to so many short passes. */
+const REACH_FACTOR = 4;
+const STRETCH_MAX = 10;
 /** Failures in a row after which retries yield to other jobs. */
 const STREAK_MIN = 3;
 
@@ -23,6 +26,7 @@ export interface JobAttempt {
 /** Its first pass postpones the waiting jobs to compare them. The second takes the best when it comes back. */
 interface Search {
   readonly beganAtMs: number;
+  readonly passMs: number;
   /** The fewest failures of a job in the first pass. */
   fewest: number;
   /** How many such jobs it has found, and their highest serial number. */
@@ -42,6 +46,9 @@ export class CircuitTriage {
   /** The jobs that a successful trial has overtaken may be bad. They are excused during so many first attempts. */
   #excuses = 0;
   #excusedBelow = 0;
+  /** The longest time that a first pass has needed for retries and known jobs. New arrivals do not prolong it. */
+  #reachMs = 0;
+  #newestKnown = 0;
   #streak = 0;
   /** Undefined after a counted failure, until the next retry begins to yield. */
   #yieldsUntilMs: number | undefined = 0;
@@ -69,12 +76,14 @@ export class CircuitTriage {
     const failures = this.#failuresOf(job);
     const isDeep = (this.#failedTrials + 1) % DEEP_TRIAL_INTERVAL === 0;
     if (failures === 0 && (!isDeep || this.#wasTrialRetry)) return 0;
-    // Short passes that found only retries may have been too short to get past them.
+    // A slow worker needs more time to get past the jobs that it knows.
     const shortMs = Math.min(this.#openMs, Math.max(PASS_MS_MIN, Math.floor(this.#openMs / 10)));
-    const passMs = isDeep && this.#wasTrialRetry ? this.#openMs : shortMs;
-    const search = (this.#search ??= { beganAtMs: nowMs, fewest: failures, found: 0, newest: 0 });
+    const deepMs = Math.min(STRETCH_MAX * shortMs, Math.max(shortMs, Math.ceil(REACH_FACTOR * this.#reachMs)));
+    const search = (this.#search ??= { beganAtMs: nowMs, passMs: isDeep ? deepMs : shortMs, fewest: failures, found: 0, newest: 0 });
+    const { passMs } = search;
     const elapsedMs = nowMs - search.beganAtMs;
     if (elapsedMs < passMs) {
+      if (failures > 0 || serialOf(job) <= this.#newestKnown) this.#reachMs = Math.max(this.#reachMs, elapsedMs);
       if (failures < search.fewest) Object.assign(search, { fewest: failures, found: 0, newest: 0 });
       if (failures === search.fewest) {
         search.found += 1;
@@ -102,6 +111,8 @@ export class CircuitTriage {
     this.#failedTrials = hasFailed ? this.#failedTrials + 1 : 0;
     this.#excuses = !hasFailed && this.#search?.fewest === 0 ? SKIPPED_JOBS_MAX : 0;
     this.#excusedBelow = serialOf(job);
+    this.#newestKnown = Math.max(this.#newestKnown, this.#search?.newest ?? 0);
+    if (!hasFailed) this.#reachMs = 0;
     this.#search = undefined;
   }
 
