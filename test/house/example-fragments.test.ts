@@ -45,7 +45,7 @@ async function evaluate(code: string, globals: object, replaced: object): Promis
   const modules = new Map<string, object>();
   for (const [, name = ''] of script.matchAll(/require\("(.+?)"\)/g)) {
     const shown = name === './order.process.ts' && examples.find((one) => one.code.includes('export const order ='));
-    modules.set(name, shown ? await evaluate(shown.code, {}, {}) : { ...(await import(name)), ...replaced });
+    modules.set(name, shown ? await evaluate(shown.code, {}, {}) : { ...(await import(name)), ...replaced, __esModule: true });
   }
   const scope = { ...globals, exports: {}, require: (name: string) => modules.get(name) };
   await runInThisContext(`async ({ ${Object.keys(scope).join()} }) => {{\n${script}\n}}`)(scope);
@@ -103,7 +103,7 @@ test.each(runnable)('%s runs', { timeout: 120_000 }, async (_, { code, story }) 
   else await expect(ran).rejects.toThrow(story.throws);
   for (const [type, input, result] of story.jobs ?? []) {
     const run = await broker.client.enqueue(type, input);
-    if (/ctx\.(sleep|receive)/.test(code)) await broker.advance('365d', { timeout: '1m' });
+    if (story.isRetried || /ctx\.(sleep|receive)/.test(code)) await broker.advance('365d', { timeout: '1m' });
     expect(await broker.client.result(run.key)).toEqual(result);
   }
   if (story.prints !== undefined) expect(printed.join('\n')).toContain(story.prints);

@@ -11,6 +11,8 @@ export interface Story {
   readonly served?: readonly string[];
   /** Enqueued after the example has run: type, input and expected result. */
   readonly jobs?: readonly (readonly [string, object, object])[];
+  /** Its jobs fail at first, so the clock must pass their backoff. */
+  readonly isRetried?: boolean;
   readonly prints?: string;
   readonly throws?: string;
   /** Why the example is only compiled. */
@@ -33,6 +35,7 @@ const withReminder = defineProcess('order', {}, (flow) =>
 /** By a text that only their example contains. An example without a story must run to its end. */
 export const stories: Readonly<Record<string, Story>> = {
   "RetiredJobTypes<'fax'>": { jobs: [['fax', {}, { faxed: true }]] },
+  'this booking is rolled back': { jobs: [['book', { seat: '7A' }, { bookings: 1 }]], isRetried: true },
   "'refunding'": { jobs: [['refund', { charged: 12 }, {}]], prints: 'refunding 12' },
   "'gave up'": { jobs: [['sync', {}, {}]], prints: 'attempt 1 of 20' },
   "'measure'": { diagram: () => claim.toXml(), jobs: [['measure', { scan: 'abc' }, { bytes: 3 }]] },

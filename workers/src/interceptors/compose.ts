@@ -50,7 +50,7 @@ function layerOf(interceptor: AnyInterceptor, outside: readonly AnyInterceptor[]
     let calls = 0;
     let copy: Job | undefined;
     let last: Outcome | undefined;
-    const callNext = async (inner: JobContext): Promise<Outcome> => {
+    const callNext = async (inner: JobContext = ctx): Promise<Outcome> => {
       if (calls++ === 0) {
         if (keepsCopy && !isUnread(job)) copy = copyOfJob(job);
         return (last = await next(job, inner, scope));

@@ -38,6 +38,13 @@ const numberSchema = (name: string) => ({
   },
 });
 
+test('next without an argument passes the context on, for JavaScript', async () => {
+  const adding: Interceptor<object, { user: string }> = (_job, ctx, next) => next({ ...ctx, user: 'ada' });
+  const bare: Interceptor = (_job, _ctx, next) => (next as () => ReturnType<typeof next>)();
+  const end = await runHandler((_job, ctx) => ({ hasUser: 'user' in ctx }), {}, { use: [adding, bare] });
+  expect(end).toMatchObject({ kind: 'complete', variables: { hasUser: true } });
+});
+
 test('they wrap in the order of the list, see outcomes and may change them', async () => {
   const order: string[] = [];
   const note =
