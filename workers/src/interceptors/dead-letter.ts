@@ -39,7 +39,8 @@ export interface DeadLetterOptions {
 const optionNames: NamesOf<DeadLetterOptions> = { sink: true, then: true, sinkBackoff: true };
 
 /**
- * Hands each job that is about to run out of retries to a sink.
+ * Hands each job that is about to run out of retries to a sink. A job that keeps crashing its workers never gets there: the broker
+ * ends it after `maxLostLeases`.
  *
  * @example
  * const sink = ({ job, message }: DeadLetter) => table.insert({ key: job.key, message });

@@ -30,17 +30,20 @@ export interface Completion {
 export interface IdempotencyOptions {
   /** Default the memory of this process, for 10,000 completions. */
   readonly store?: CompletionStore;
-  /** What makes two jobs the same; default the job's cluster and id. */
+  /** What makes two jobs of one type and tenant the same; default the job's cluster and id. */
   readonly keyOf?: (job: Job) => string;
 }
 
 /** Completions the default store keeps. */
 const COMPLETIONS_MAX = 10_000;
 
+/** No earlier SDK reads these, and copies for it would use up their room. */
+const memoryStores = new WeakSet<CompletionStore>();
+
 /** Keeps the last completions in the memory of this process. */
 export function memoryStore(max = COMPLETIONS_MAX): CompletionStore {
   const completions = new Map<string, Completion>();
-  return {
+  const store: CompletionStore = {
     get: (key) => completions.get(key),
     set(key, completion) {
       completions.delete(key);
@@ -49,13 +52,17 @@ export function memoryStore(max = COMPLETIONS_MAX): CompletionStore {
       if (oldest !== undefined) completions.delete(oldest);
     },
   };
+  memoryStores.add(store);
+  return store;
 }
+
+const UNSCOPED = 'used a result that an earlier SDK stored without its job type and tenant. If these share keys, see the upgrade notes';
 
 const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
 
 /**
  * Completes a job that was done before with the same variables and decision, without running its handler again.
- * Equal jobs that run at the same time share one run.
+ * Equal jobs that run at the same time share one run. Jobs of different types or tenants are never equal.
  *
  * @example
  * worker({ use: [idempotency({ keyOf: (job) => String(job.variables.orderId) })] });
@@ -65,8 +72,11 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
   const store = options.store ?? memoryStore();
   const keyOf = options.keyOf ?? ((job: Job) => `${job.cluster}/${job.id ?? job.key}`);
   const running = new Map<string, Promise<Outcome>>();
+  let hasWarned = false;
   return builtIn('idempotency', async (job, ctx, next, scope) => {
-    const key = keyOf(job);
+    const plainKey = keyOf(job);
+    // The default key names one job, and so its type and tenant.
+    const key = options.keyOf ? `millrace:${encodeURIComponent(job.tenantId)}:${encodeURIComponent(job.type)}:${plainKey}` : plainKey;
     const codec = options.store && scope?.codec;
     for (let shared = running.get(key); shared; shared = running.get(key)) {
       const end = await shared;
@@ -74,13 +84,18 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
       if (end.kind !== 'giveBack') return end;
     }
     const once = async (): Promise<Outcome> => {
-      const earlier = await store.get(key);
+      const entry = await (options.keyOf ? readSharedEntry(store, plainKey, key) : readEntry(store, key));
+      if (entry.isUnscoped && !hasWarned) {
+        hasWarned = true;
+        ctx.log.warn(UNSCOPED, { code: 'worker-completion-unscoped', type: job.type, jobKey: job.key });
+      }
+      const { earlier } = entry;
       if (earlier) return converted(outcome.complete(earlier.variables, earlier.result), codec, opened);
       const end = await next(ctx);
       if (end.kind !== 'complete') return end;
       const kept = await converted(end, codec, sealed);
       if (kept.kind !== 'complete') return kept;
-      await store.set(key, { variables: kept.variables, result: kept.result });
+      await entry.write({ variables: kept.variables, result: kept.result });
       return end;
     };
     // It begins with the question to the store: the answer may be older than the end of an equal job.
@@ -92,6 +107,41 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
     await shared;
     return run;
   });
+}
+
+/** What a store knows of one job. */
+interface CompletionEntry {
+  readonly earlier: Completion | undefined;
+  /** An earlier SDK has stored `earlier`, without its job type and tenant. */
+  readonly isUnscoped?: boolean;
+  write(completion: Completion): Promise<void> | void;
+}
+
+async function readEntry(store: CompletionStore, key: string): Promise<CompletionEntry> {
+  return { earlier: await store.get(key), write: (completion) => store.set(key, completion) };
+}
+
+/**
+ * For a store that earlier SDKs may have filled, or still use during a rollout. They know only the plain key, so that gets a copy.
+ * A mark tells such a copy from their own entries. It has a key of its own, because a store need not keep unknown members.
+ */
+async function readSharedEntry(store: CompletionStore, plainKey: string, scopedKey: string): Promise<CompletionEntry> {
+  const markKey = `millrace-scoped:${plainKey}`;
+  const plain = await store.get(plainKey);
+  const scoped = await store.get(scopedKey);
+  const isUnscoped = Boolean(plain && !scoped && !(await store.get(markKey)));
+  if (memoryStores.has(store)) return { earlier: scoped ?? plain, isUnscoped, write: (completion) => store.set(scopedKey, completion) };
+  return {
+    // Deleting the plain key lets a job run again.
+    earlier: isUnscoped ? plain : plain && scoped,
+    isUnscoped,
+    async write(completion) {
+      await store.set(scopedKey, completion);
+      await store.set(markKey, { variables: {} });
+      // Last, so that nobody finds it without its mark. Writing it again renews its expiry.
+      await store.set(plainKey, plain ?? completion);
+    },
+  };
 }
 
 type Convert = (codec: JobCodec, variables: object) => Promise<object>;
