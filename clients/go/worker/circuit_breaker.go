@@ -4,6 +4,7 @@ package worker
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -35,12 +36,15 @@ type CircuitBreaker struct {
 
 // WithCircuitBreaker pauses the job type when too many of its attempts fail, so that its jobs keep their retries. After a while
 // one job runs as a trial, whose success closes the circuit. A [BPMNError] is a success. Each job type has a circuit of its own.
+// Only a job's first failure counts, and no [Permanent] one, so bad jobs do not keep the circuit open.
 func WithCircuitBreaker(settings CircuitBreaker) TaskOption {
 	settings.FailureRatio = cmp.Or(settings.FailureRatio, 0.5)
 	settings.Window = cmp.Or(settings.Window, max(20, settings.Volume))
 	settings.Volume = min(cmp.Or(settings.Volume, 10), settings.Window)
 	settings.OpenFor = cmp.Or(settings.OpenFor, 30*time.Second)
-	return func(t *task) { t.circuit = &circuit{CircuitBreaker: settings, task: t, state: CircuitClosed} }
+	return func(t *task) {
+		t.circuit = &circuit{CircuitBreaker: settings, task: t, state: CircuitClosed, triage: circuitTriage{openFor: settings.OpenFor}}
+	}
 }
 
 // A circuit is nil for a job type without a breaker.
@@ -54,6 +58,7 @@ type circuit struct {
 	recent   []bool
 	failures int
 	trial    *heldJob
+	triage   circuitTriage
 }
 
 func (c *circuit) check() error {
@@ -64,18 +69,30 @@ func (c *circuit) check() error {
 		c.task.jobType, c.CircuitBreaker)
 }
 
-// admits reports whether the handler of a job may begin.
-func (c *circuit) admits(held *heldJob) bool {
+// admit returns how a job goes back, or nil if its handler may begin.
+func (c *circuit) admit(held *heldJob, attempt int) *outcome {
 	if c == nil {
-		return true
+		return nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.state == CircuitHalfOpen && c.trial == nil {
+	if c.state == CircuitOpen || c.trial != nil {
+		return givenBack(held.wire.Key)
+	}
+	delayOf := c.triage.yieldDelay
+	if c.state == CircuitHalfOpen {
+		delayOf = c.triage.searchDelay
+	}
+	if delay := delayOf(held.wire.Key, attempt, time.Now()); delay >= time.Millisecond {
+		held.isPostponed.Store(true)
+		return postponed(held.delivery(), delay)
+	}
+	held.admittedAttempt = attempt
+	if c.state == CircuitHalfOpen {
 		c.trial = held
 		c.task.gate.set(byBreaker, true)
 	}
-	return c.state == CircuitClosed || c.trial == held
+	return nil
 }
 
 // record takes what is sent for a job, or nil.
@@ -83,21 +100,36 @@ func (c *circuit) record(held *heldJob, end *outcome) {
 	if c == nil {
 		return
 	}
+	hasFailed := end.GetFail() != nil
+	isPermanent := hasFailed && end.GetFail().Retries <= 0 && held.isBlamed.Load()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	counts, hasFailed := end != nil && end.GetGiveBack() == nil, end.GetFail() != nil
+	key, attempt := held.wire.Key, held.admittedAttempt
+	counts := attempt > 0 && end != nil && end.GetGiveBack() == nil && !isPermanent
 	switch {
 	case c.trial != held:
-		if counts && c.state == CircuitClosed && c.isTrippedBy(hasFailed) {
+		if counts && c.triage.record(key, attempt, hasFailed) && c.state == CircuitClosed && c.isTrippedBy(hasFailed) {
 			c.open(held.session)
 		}
 	case !counts:
 		c.enter(held.session, CircuitHalfOpen)
 	case hasFailed:
+		c.triage.recordTrial(key, attempt, true)
 		c.open(held.session)
 	default:
+		c.triage.recordTrial(key, attempt, false)
 		c.enter(held.session, CircuitClosed)
 	}
+}
+
+// blamesJob reports whether the error of a failed job is permanent, and so says nothing about the service. Without an error,
+// the result was unfit.
+func blamesJob(err error) bool {
+	// The journal also makes an ordinary error of a step permanent.
+	if step := (*StepError)(nil); errors.As(err, &step) {
+		return step.Type == permanentType
+	}
+	return err == nil || typeOf(err) == permanentType
 }
 
 func (c *circuit) isTrippedBy(hasFailed bool) bool {

@@ -41,6 +41,10 @@ type heldJob struct {
 	isReporting bool
 	// isConcluded: the interceptors have returned, or were abandoned. isSettled: the report is over.
 	isConcluded, isSettled bool
+	// admittedAttempt is the number of the attempt if a circuit has let it begin. The circuit locks it.
+	admittedAttempt int
+	// isPostponed: its failure only names a wait. isBlamed: a circuit does not count its failure.
+	isPostponed, isBlamed atomic.Bool
 	// duplicate is the latest delivery that the running attempt has taken over. It needs no lock.
 	duplicate atomic.Pointer[gatewaypb.ActivatedJob]
 	// redelivery is the same job, if it has arrived again after its attempt had ended.

@@ -45,6 +45,13 @@ func givenBack(key int64) *outcome {
 	return &outcome{JobKey: key, Kind: &millracepb.Outcome_GiveBack{GiveBack: &millracepb.GiveBackOutcome{}}}
 }
 
+const givenBackMessage = "given back by the worker"
+
+// postponed gives a job back for a while. Only a failure can name a wait; it leaves the retries as they are.
+func postponed(job *gatewaypb.ActivatedJob, delay time.Duration) *outcome {
+	return failed(job.Key, &millracepb.FailOutcome{Retries: job.Retries, BackoffMs: delay.Milliseconds(), Message: givenBackMessage})
+}
+
 func extended(key int64, lease time.Duration) *outcome {
 	return &outcome{JobKey: key, Kind: &millracepb.Outcome_ExtendLease{ExtendLease: &millracepb.ExtendLeaseOutcome{LeaseMs: lease.Milliseconds()}}}
 }
@@ -172,7 +179,7 @@ func call(ctx context.Context, gateway gatewaypb.GatewayClient, end *outcome, re
 		}, once)
 	case *millracepb.Outcome_GiveBack:
 		_, err = gateway.FailJob(ctx, &gatewaypb.FailJobRequest{
-			JobKey: end.JobKey, JobLeaseToken: end.LeaseToken, Retries: retries, ErrorMessage: "given back by the worker",
+			JobKey: end.JobKey, JobLeaseToken: end.LeaseToken, Retries: retries, ErrorMessage: givenBackMessage,
 		}, once)
 	case *millracepb.Outcome_ExtendLease:
 		_, err = gateway.UpdateJobTimeout(ctx, &gatewaypb.UpdateJobTimeoutRequest{JobKey: end.JobKey, JobLeaseToken: end.LeaseToken, Timeout: kind.ExtendLease.LeaseMs}, once)

@@ -31,6 +31,7 @@ func TestProduction(t *testing.T) {
 			})
 		}
 	}
+	t.Run("breaker-bad-jobs", func(t *testing.T) { testBreakerWithBadJobs(newRig(t, broker)) })
 	t.Run("results", func(t *testing.T) { testPlainResults(newRig(t, broker)) })
 	t.Run("panic", func(t *testing.T) { testOnFailureAfterPanic(newRig(t, broker)) })
 	t.Run("options", func(t *testing.T) { testRunOptions(newRig(t, broker)) })
@@ -137,6 +138,36 @@ func testBreaker(r *rig) {
 	for _, change := range []string{"<open after 2>", "<half-open after 2>", "<open after 3>", "<half-open after 3>", "<closed after 4>"} {
 		r.equal(r.count(change), 1)
 	}
+}
+
+func testBreakerWithBadJobs(r *rig) {
+	breaker := worker.CircuitBreaker{Volume: 2, OpenFor: 200 * time.Millisecond, OnChange: func(_ string, state worker.CircuitState) {
+		fmt.Fprintf(r, "<%s>", state)
+	}}
+	r.worker.Handle(r.Name(), func(_ context.Context, job *worker.Job) (any, error) {
+		var input struct{ Kind string }
+		r.must(job.Decode(&input))
+		fmt.Fprintf(r, "<%s>", input.Kind)
+		return nil, map[string]error{"permanent": worker.Permanent(errDeclined), "bad": errDeclined}[input.Kind]
+	}, worker.WithCircuitBreaker(breaker))
+	run(r.T, r.worker)
+	enqueueTwo := func(kind string, attempts int32) {
+		options := millrace.JobOptions{Attempts: attempts, Backoff: millrace.Backoff{From: time.Millisecond, To: time.Millisecond}}
+		for range 2 {
+			_, err := r.client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: r.Name(), Variables: map[string]string{"Kind": kind}, Options: options})
+			r.must(err)
+		}
+	}
+	failures := func() int { return int(r.worker.Metrics().Types[r.Name()].Settled["failed"]) }
+	enqueueTwo("permanent", 1)
+	until(r.T, "the permanent failures", func() bool { return failures() == 2 })
+	r.equal(r.count("<open>"), 0)
+	enqueueTwo("bad", 50)
+	until(r.T, "a failed trial", func() bool { return r.count("<open>") >= 2 })
+	enqueueTwo("good", 1)
+	until(r.T, "the end of the bad jobs", func() bool { return failures() == 102 })
+	r.equal([]int{r.count("<bad>"), r.count("<good>"), r.count("<closed>")}, []int{100, 2, 1})
+	r.equal(r.count("<open>") < 50, true)
 }
 
 func testOnFailure(r *rig) {

@@ -276,7 +276,7 @@ func (s *session) report(held *heldJob, end *outcome, cause error) {
 		return
 	}
 	end = withToken(end, held.delivery())
-	if fail := end.GetFail(); fail != nil {
+	if fail := end.GetFail(); fail != nil && !held.isPostponed.Load() {
 		held.noteFailure(fail, cause)
 	}
 	deadline := latest(endsAt, now.Add(lastReport))
@@ -321,7 +321,7 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 	switch {
 	case lost != nil:
 		return nil, lost
-	case s.demand.Err() != nil, !hasSlot, held.task.gate.isClosed(), !held.task.circuit.admits(held):
+	case s.demand.Err() != nil, !hasSlot, held.task.gate.isClosed():
 		return givenBack(held.wire.Key), nil
 	}
 	t := held.task
@@ -330,9 +330,16 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 		t.metrics.unreadable.Add(1)
 		return t.failureOf(held.delivery(), Permanent(err)), err
 	}
+	if refusal := t.circuit.admit(held, job.Attempt()); refusal != nil {
+		return refusal, nil
+	}
 	result, err := withLater(t.handler(ctx, job))
 	t.metrics.handlerTime.Add(int64(time.Since(beganAt)))
-	return t.outcomeOf(held.delivery(), result, err), err
+	end = t.outcomeOf(held.delivery(), result, err)
+	if t.circuit != nil && end.GetFail() != nil {
+		held.isBlamed.Store(blamesJob(err))
+	}
+	return end, err
 }
 
 // repeat sends an outcome again until the broker confirms it or the lease has ended. err is that of
@@ -419,6 +426,9 @@ func (s *session) streamFor(end *outcome) *openStream {
 // finish frees the credit of a job that is settled.
 func (s *session) finish(held *heldJob, how ending, err error) {
 	t, key := held.task, held.wire.Key
+	if how == endFailed && held.isPostponed.Load() {
+		how = endGivenBack
+	}
 	t.metrics.settled[how].Add(1)
 	s.mu.Lock()
 	delete(s.held, key)

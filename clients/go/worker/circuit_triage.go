@@ -1,0 +1,145 @@
+// Tells bad jobs from a broken service, by the rule of docs/reference/circuit-breaker.md.
+
+package worker
+
+import "time"
+
+const (
+	// rememberedJobsMax failed jobs are known, for brokers that count no attempts. One more, and all are forgotten.
+	rememberedJobsMax = 10_000
+	// skippedJobsMax jobs without a failure are postponed by a search. The next one is the trial.
+	skippedJobsMax = 500
+	// One trial in deepTrialInterval is the newest job, because bad ones may fill the head of the queue.
+	deepTrialInterval = 3
+	passMin           = time.Second
+	// A deep pass takes so many times the reach, up to so many short passes.
+	reachFactor, stretchMax = 4, 10
+	// After streakMin failures in a row, retries yield to other jobs.
+	streakMin = 3
+	// A key without its partition rises with each new job of that partition.
+	serialMask = 1<<51 - 1
+)
+
+// A trialSearch postpones jobs in its first pass to compare them. The second takes the best when it returns.
+type trialSearch struct {
+	beganAt time.Time
+	pass    time.Duration
+	// found is the number of jobs with the fewest failures, and newest their highest serial number.
+	fewest, found int
+	newest        int64
+}
+
+// A circuitTriage decides which failures a circuit counts, and which job is its trial.
+type circuitTriage struct {
+	openFor              time.Duration
+	failures             map[int64]int
+	failedTrials, streak int
+	wasTrialRetry        bool
+	search               *trialSearch
+	// Jobs that a successful trial has overtaken are excused during so many first attempts.
+	excuses      int
+	excusedBelow int64
+	// The longest time that a first pass has needed for retries and known jobs.
+	reach       time.Duration
+	newestKnown int64
+	// isYieldDue: a failure was counted, and no retry has yielded since.
+	isYieldDue  bool
+	yieldsUntil time.Time
+}
+
+// yieldDelay returns how long a closed circuit postpones a job, so that others can show an outage.
+func (t *circuitTriage) yieldDelay(key int64, attempt int, now time.Time) time.Duration {
+	if t.streak < streakMin || t.failuresOf(key, attempt) == 0 {
+		return 0
+	}
+	if t.isYieldDue {
+		t.isYieldDue, t.yieldsUntil = false, now.Add(min(t.openFor, passMin))
+	}
+	return max(0, t.yieldsUntil.Sub(now))
+}
+
+// searchDelay returns how long a half-open circuit postpones a job, or 0 for the trial.
+func (t *circuitTriage) searchDelay(key int64, attempt int, now time.Time) time.Duration {
+	failures, isDeep := t.failuresOf(key, attempt), (t.failedTrials+1)%deepTrialInterval == 0
+	if failures == 0 && (!isDeep || t.wasTrialRetry) {
+		return 0
+	}
+	if t.search == nil {
+		pass := min(t.openFor, max(passMin, t.openFor/10))
+		if isDeep {
+			// A slow worker needs more time to get past the jobs that it knows.
+			pass = min(stretchMax*pass, max(pass, reachFactor*t.reach))
+		}
+		t.search = &trialSearch{beganAt: now, pass: pass, fewest: failures}
+	}
+	s, pass, elapsed := t.search, t.search.pass, now.Sub(t.search.beganAt)
+	if elapsed < pass {
+		if failures > 0 || key&serialMask <= t.newestKnown {
+			t.reach = max(t.reach, elapsed)
+		}
+		if failures < s.fewest {
+			*s = trialSearch{beganAt: s.beganAt, pass: pass, fewest: failures}
+		}
+		if failures == s.fewest {
+			s.found, s.newest = s.found+1, max(s.newest, key&serialMask)
+		}
+		if failures == 0 && s.found > skippedJobsMax {
+			return 0
+		}
+		return pass
+	}
+	isBest := failures < s.fewest || (failures == s.fewest && (!isDeep || key&serialMask >= s.newest))
+	// After the second pass, another worker must have taken the best.
+	if isBest || elapsed >= 2*pass {
+		return 0
+	}
+	return pass
+}
+
+// record notes the end of a job that is no trial, and reports whether it belongs into the window.
+func (t *circuitTriage) record(key int64, attempt int, hasFailed bool) bool {
+	isFirst := t.remember(key, attempt, hasFailed) == 0
+	isExcused := t.excuses > 0 && key&serialMask < t.excusedBelow
+	if isFirst && t.excuses > 0 {
+		t.excuses--
+	}
+	counts := !hasFailed || (isFirst && !isExcused)
+	if counts {
+		t.isYieldDue, t.yieldsUntil = hasFailed, time.Time{}
+	}
+	return counts
+}
+
+func (t *circuitTriage) recordTrial(key int64, attempt int, hasFailed bool) {
+	t.wasTrialRetry = t.remember(key, attempt, hasFailed) > 0
+	t.failedTrials++
+	t.excuses, t.excusedBelow = 0, key&serialMask
+	if !hasFailed {
+		t.failedTrials, t.reach = 0, 0
+		if t.search != nil && t.search.fewest == 0 {
+			t.excuses = skippedJobsMax
+		}
+	}
+	if t.search != nil {
+		t.newestKnown, t.search = max(t.newestKnown, t.search.newest), nil
+	}
+}
+
+func (t *circuitTriage) failuresOf(key int64, attempt int) int {
+	return max(attempt-1, t.failures[key])
+}
+
+// remember returns the failures of the job before this attempt.
+func (t *circuitTriage) remember(key int64, attempt int, hasFailed bool) int {
+	failures := t.failuresOf(key, attempt)
+	delete(t.failures, key)
+	if !hasFailed {
+		t.streak = 0
+		return failures
+	}
+	if t.failures == nil || len(t.failures) >= rememberedJobsMax {
+		t.failures = map[int64]int{}
+	}
+	t.failures[key], t.streak = failures+1, min(t.streak+1, streakMin)
+	return failures
+}
