@@ -25,6 +25,7 @@ from millrace import (
     JobRun,
     MillraceError,
     NewJob,
+    NonRetryableError,
     Worker,
 )
 from millrace._worker.open_calls import OpenCall
@@ -107,6 +108,30 @@ async def test_an_open_circuit_lets_one_trial_through(broker: TestBroker) -> Non
         await client.enqueue_all([NewJob("bank", attempts=1)] * 5)
         await until(lambda: worker.metrics().types["bank"].completed == 4)
     assert " ".join(events) == "job job open half-open job open half-open job closed job job job"
+
+
+async def test_bad_jobs_do_not_keep_the_circuit_open(broker: TestBroker) -> None:
+    client, states, calls = broker.client, list[str](), list[str]()
+    breaker = CircuitBreaker(volume=2, open_for=0.2, on_change=lambda to, _: states.append(to))
+    worker = Worker(client, circuit_breaker=breaker)
+
+    @worker.task("mixed")
+    async def mixed(job: Job[Any]) -> None:
+        calls.append(kind := job.variables["kind"])
+        if kind != "good":
+            raise NonRetryableError(kind) if kind == "permanent" else KeyError(kind)
+
+    async with worker:
+        await client.enqueue_all([NewJob("mixed", {"kind": "permanent"}, attempts=1)] * 2)
+        await until(lambda: worker.metrics().types["mixed"].failed == 2)
+        assert states == []
+        bad = NewJob("mixed", {"kind": "bad"}, attempts=50, backoff=(0.001, 0.001))
+        await client.enqueue_all([bad] * 2)
+        await until(lambda: states.count("open") >= 2)
+        await client.enqueue("mixed", {"kind": "good"})
+        await until(lambda: worker.metrics().types["mixed"].failed == 102)
+    assert (calls.count("bad"), calls.count("good"), calls[-1]) == (100, 1, "bad")
+    assert states[-1] == "closed"
 
 
 async def test_on_failure_sees_each_attempt(

@@ -153,6 +153,9 @@ class RetryableError(Exception):
         raise RetryableError("the carrier does not answer", backoff=10)
     """
 
+    _is_of_step = False
+    """It stands for an ordinary error of a step, which only the journal makes permanent."""
+
     def __init__(
         self,
         message: str,

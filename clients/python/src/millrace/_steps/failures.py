@@ -53,10 +53,12 @@ class Failures:
                 if is_rerun
                 else "so each attempt gets it again. Catch it, or retry the run from that step"
             )
-            return NonRetryableError(
+            final = NonRetryableError(
                 f"The step or call {one.step!r} failed: {one}. "
                 f"The failure is in the journal, {cure}"
             )
+            final._is_of_step = one.type != "NonRetryable"
+            return final
 
         if not any(isinstance(one, StepFailedError) for one in members(error)):
             return error

@@ -8,9 +8,13 @@ from collections import deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 
-from millrace._time import Duration, seconds
+from millrace._json import ATTEMPT_HEADER, broker_header
+from millrace._time import Duration, milliseconds, seconds
+from millrace._worker.circuit_triage import CircuitTriage
+from millrace._worker.failures import deciding
 from millrace._worker.log import event, logger
-from millrace._worker.outcome import Failed, GivenBack
+from millrace._worker.outcome import Failed, GivenBack, Postponed
+from millrace.errors import MillraceError, RetryableError
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -26,8 +30,9 @@ CircuitState = Literal["closed", "open", "half-open"]
 class CircuitBreaker:
     """When a worker stops taking the jobs of a type because too many fail.
 
-    Each job type has its own circuit. A `BpmnError` is no failure. Raises ValueError for a number
-    out of range.
+    Each job type has its own circuit. Only a job's first failure counts, and no permanent one, so
+    bad jobs do not keep it open. A `BpmnError` is a success. Raises ValueError for a number out of
+    range.
     """
 
     failure_ratio: float = 0.5
@@ -52,6 +57,22 @@ class CircuitBreaker:
             raise ValueError(f"Expected open_for as seconds above 0 or a timedelta, not {time!r}")
 
 
+def _attempt_of(held: HeldJob) -> int:
+    """Return the broker's count. The worker's own also rises when a job is postponed."""
+    try:
+        return int(broker_header(held.wire.customHeaders, ATTEMPT_HEADER) or 1)
+    except (MillraceError, ValueError):
+        return 1
+
+
+def _blames_job(failure: Failed) -> bool:
+    """Return whether it is permanent, and so says nothing about the service."""
+    if failure.retries > 0 or failure.cause is None:
+        return failure.retries <= 0
+    error = deciding(failure.cause)
+    return isinstance(error, RetryableError) and error.retries is not None and not error._is_of_step
+
+
 class Circuit:
     """The circuit of one job type."""
 
@@ -59,26 +80,40 @@ class Circuit:
         self._options, self._type, self._gate = options, job_type, gate
         self._state: CircuitState = "closed"
         self._failures: deque[bool] = deque(maxlen=options.window)
+        self._triage = CircuitTriage(milliseconds(options.open_for))
         self._trial: HeldJob | None = None
         self._timer: asyncio.TimerHandle | None = None
 
-    def began(self, held: HeldJob) -> None:
-        """Note that a job has passed the gate. Those behind a trial are given back."""
-        if self._state == "half-open":
+    def admit(self, held: HeldJob) -> GivenBack | None:
+        """Postpone a job that has passed the gate, or let it begin. A trial closes the gate."""
+        is_trial = self._state == "half-open"
+        delay = self._triage.search_ms if is_trial else self._triage.yield_ms
+        now_ms = int(asyncio.get_running_loop().time() * 1_000)
+        if delay_ms := delay(held.wire.key, _attempt_of(held), now_ms):
+            return Postponed(held.wire.retries, delay_ms)
+        if is_trial:
             self._trial = held
             self._gate.set("circuit", holds=True)
+        return None
 
     def ended(self, held: HeldJob) -> None:
         """Count a settled job."""
-        has_failed = isinstance(held.outcome, Failed)
-        counts = held.outcome is not None and not isinstance(held.outcome, GivenBack)
+        key, attempt, outcome = held.wire.key, _attempt_of(held), held.outcome
+        has_failed = isinstance(outcome, Failed)
+        if isinstance(outcome, Failed):
+            counts = not _blames_job(outcome)
+        else:
+            counts = outcome is not None and not isinstance(outcome, GivenBack)
         if held is self._trial:
             self._trial = None
             if counts:
+                self._triage.record_trial(key, attempt, has_failed=has_failed)
                 self._change("open" if has_failed else "closed")
             else:
                 self._gate.set("circuit", holds=False)
-        elif counts and self._state == "closed":
+            return
+        counts = counts and self._triage.record(key, attempt, has_failed=has_failed)
+        if counts and self._state == "closed":
             self._failures.append(has_failed)
             jobs, options = len(self._failures), self._options
             if jobs >= options.volume and sum(self._failures) / jobs >= options.failure_ratio:

@@ -12,7 +12,7 @@ from millrace._json import ATTEMPT_HEADER, BACKOFF_HEADER, broker_header
 from millrace._loops import in_loop
 from millrace._steps.rules import StepRules
 from millrace._worker.gate import Gate
-from millrace._worker.outcome import default_backoff
+from millrace._worker.outcome import GivenBack, default_backoff
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -61,12 +61,11 @@ class JobType:
     circuit: Circuit | None = None
     on_failure: OnFailure | None = None
 
-    def admits(self, held: HeldJob) -> bool:
-        """Return whether a job may begin now, perhaps as the trial of the circuit."""
-        is_open = not self.gate.is_closed
-        if is_open and self.circuit is not None:
-            self.circuit.began(held)
-        return is_open
+    def admit(self, held: HeldJob) -> GivenBack | None:
+        """Return how a job goes back, or None if it may begin, perhaps as the circuit's trial."""
+        if self.gate.is_closed:
+            return GivenBack()
+        return None if self.circuit is None else self.circuit.admit(held)
 
     @property
     def attempt_rules(self) -> tuple[tuple[str, str], ...]:

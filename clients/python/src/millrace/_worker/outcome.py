@@ -54,6 +54,8 @@ _REFUSED = frozenset(
     }
 )
 
+_GIVEN_BACK = "given back by the worker"
+
 _CAUSES_MAX = 5
 """Causes that a failure names, at most."""
 
@@ -186,8 +188,21 @@ class GivenBack:
     def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
         # Zeebe has no such command. A failure that leaves the retries as they are does the same.
         return _FAIL_JOB, gateway.FailJobRequest(
-            jobKey=job.key, retries=job.retries, errorMessage="given back by the worker"
+            jobKey=job.key, retries=job.retries, errorMessage=_GIVEN_BACK
         )
+
+
+class Postponed(GivenBack):
+    """Given back for a while. Only a failure can name a wait; it leaves the retries as they are."""
+
+    def __init__(self, retries: int, delay_ms: int) -> None:
+        self._failure = Failed(_GIVEN_BACK, retries=retries, backoff=delay_ms / 1_000)
+
+    def write(self, message: pb.Outcome) -> None:
+        self._failure.write(message)
+
+    def call(self, job: ActivatedJob) -> tuple[Method[Any, Any], Any]:
+        return self._failure.call(job)
 
 
 class Extended:

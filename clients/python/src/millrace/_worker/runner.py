@@ -329,8 +329,9 @@ class Runner:
             self.lose(held, "ended")
         if held.lost is not None:
             return None
-        if self.is_draining or not has_slot or not job_type.admits(held):
-            return GivenBack()
+        refusal = GivenBack() if self.is_draining or not has_slot else job_type.admit(held)
+        if refusal is not None:
+            return refusal
         try:
             variables = load_variables(held.wire.variables, job_type.read_number)
             headers = load_headers(held.wire.customHeaders)
