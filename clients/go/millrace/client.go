@@ -34,6 +34,8 @@ type Options struct {
 	DialOptions []grpc.DialOption
 	// Codec seals variables and stores large ones, also for the workers of this client. Default: none.
 	Codec Codec
+	// Edition 2027 makes [ExhaustedFail] the default, and applies to the workers of this client. Default: MILLRACE_EDITION, else none.
+	Edition int
 }
 
 // A Client sends commands. It connects with the first call, and is safe for many goroutines.
@@ -71,6 +73,9 @@ func (c *Client) Addresses() []string {
 
 // TenantID returns the tenant of calls that name none; empty for the default tenant.
 func (c *Client) TenantID() string { return c.connection.options.TenantID }
+
+// Edition returns that of the options or the environment; 0 for none.
+func (c *Client) Edition() int { return c.connection.options.Edition }
 
 // WorkerTenantIDs returns the tenants of a worker that names none: those of MILLRACE_WORKER_TENANT_IDS,
 // else the tenant of the client. It is empty for the default tenant.

@@ -55,7 +55,7 @@ type JobOptions struct {
 	Backoff Backoff
 	// Priority: jobs of a type with a higher number are activated first. Default: 0.
 	Priority int32
-	// OnExhausted has the default ExhaustedIncident, except in worker.CallAll.
+	// OnExhausted has the default ExhaustedFail under the caller's edition and in worker.CallAll, else ExhaustedIncident.
 	OnExhausted Exhausted
 	// KeepCompleted and KeepFailed are how long the history keeps the run. They need feature level 4. Default, and at most: as
 	// the broker does. Negative: not at all.
@@ -138,7 +138,7 @@ type EnqueueResult struct {
 // Enqueue starts a job. Its own retries never start a second one. It needs Millrace at feature level
 // 3, and fails with InvalidArgument for a type, variables or options that are not valid.
 func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, error) {
-	job, err := request.typed()
+	job, err := request.typed(c.Edition())
 	if err != nil {
 		return Run{}, err
 	}
@@ -187,13 +187,13 @@ func firstGroup(items []api.EnqueueJobRequest) []api.EnqueueJobRequest {
 func (c *Client) encodedJob(ctx context.Context, request EnqueueRequest) (api.EnqueueJobRequest, error) {
 	text, err := c.encodeFor(ctx, request.TenantID, request.Variables, append(request.Tags.Values(), request.ID, request.Sequence, request.Queue)...)
 	request.Variables = hooks.Encoded(text)
-	job, refusal := request.typed()
+	job, refusal := request.typed(c.Edition())
 	return valueOf(job), cmp.Or(err, refusal)
 }
 
-func (r EnqueueRequest) typed() (*api.EnqueueJobRequest, error) {
+func (r EnqueueRequest) typed(edition int) (*api.EnqueueJobRequest, error) {
 	job := &api.EnqueueJobRequest{
-		Type: r.Type, Variables: r.Variables, TenantID: r.TenantID, ID: r.ID, KeepID: kept(r.KeepID), Options: r.Options.typed(),
+		Type: r.Type, Variables: r.Variables, TenantID: r.TenantID, ID: r.ID, KeepID: kept(r.KeepID), Options: r.Options.typed(edition),
 		Delay: r.Delay, At: r.At, Debounce: r.Debounce, DebounceMax: unlessZero(r.DebounceMax),
 		Sequence: unlessZero(r.Sequence), Queue: unlessZero(r.Queue),
 	}
@@ -230,7 +230,10 @@ func kept(duration time.Duration) *time.Duration {
 }
 
 // typed returns nil if all options have their defaults.
-func (o JobOptions) typed() *api.JobOptions {
+func (o JobOptions) typed(edition int) *api.JobOptions {
+	if edition != 0 {
+		o.OnExhausted = cmp.Or(o.OnExhausted, ExhaustedFail)
+	}
 	if o == (JobOptions{}) {
 		return nil
 	}

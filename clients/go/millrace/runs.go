@@ -42,7 +42,7 @@ func (c *Client) SendToRun(ctx context.Context, request SendRequest) (key int64,
 	if request.OrEnqueue != nil {
 		job := *request.OrEnqueue
 		job.Type, job.ID, job.TenantID = to.Type, to.ID, to.TenantID
-		if message.OrEnqueue, err = job.typed(); err != nil {
+		if message.OrEnqueue, err = job.typed(c.Edition()); err != nil {
 			return 0, false, err
 		}
 	}

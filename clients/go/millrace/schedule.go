@@ -92,11 +92,14 @@ type StartTimer struct {
 	NextRunAt time.Time
 }
 
-func (s ScheduleSettings) typed() api.ScheduleSettings {
+func (s ScheduleSettings) typed(edition int) api.ScheduleSettings {
+	if s.JobType == "" {
+		edition = 0 // A process has no job options to fill in.
+	}
 	return api.ScheduleSettings{
 		JobType: s.JobType, ProcessID: s.ProcessID, Cron: s.Cron, TimeZone: s.TimeZone, Every: s.Every, Variables: s.Variables, Jitter: s.Jitter,
 		Overlap: api.ScheduleOverlap(strings.ToLower(string(s.Overlap))), Missed: api.ScheduleMissed(strings.ToLower(string(s.Missed))),
-		JobOptions: s.JobOptions.typed(),
+		JobOptions: s.JobOptions.typed(edition),
 	}
 }
 

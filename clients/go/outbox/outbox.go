@@ -20,6 +20,7 @@ import (
 	"regexp"
 	"strings"
 
+	"millrace.dev/clients/go/internal/edition"
 	"millrace.dev/clients/go/internal/millis"
 	"millrace.dev/clients/go/internal/variables"
 	"millrace.dev/clients/go/millrace"
@@ -31,8 +32,9 @@ var tableForm = regexp.MustCompile(`^([a-z_][a-z\d_]{0,62}\.)?[a-z_][a-z\d_]{0,5
 // An Outbox belongs to one transaction. Each command inserts a row, and returns its id. It fails with millrace.InvalidArgument
 // before any statement, or with the error of the database.
 type Outbox struct {
-	exec  func(ctx context.Context, statement string, values ...any) error
-	table string
+	exec    func(ctx context.Context, statement string, values ...any) error
+	table   string
+	edition int
 }
 
 // A SQLTx is a transaction of database/sql, or of a library on top of it. Commit is never called: it keeps a pool from compiling.
@@ -66,9 +68,23 @@ func (o Outbox) WithTable(table string) Outbox {
 	return o
 }
 
+// WithEdition returns a copy with the defaults of [millrace.Options.Edition]. That of the relay has no effect on a row. Default:
+// MILLRACE_EDITION, else none.
+func (o Outbox) WithEdition(year int) Outbox {
+	o.edition = year
+	return o
+}
+
 // Enqueue writes a job. Its ID is by default that of the row, its Delay counts from this call, and KeepID is at least 10 minutes.
 // It can have no Debounce.
 func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (id string, err error) {
+	year, err := edition.Resolve(o.edition)
+	if err != nil {
+		return "", invalid("%v", err)
+	}
+	if year != 0 {
+		request.Options.OnExhausted = cmp.Or(request.Options.OnExhausted, millrace.ExhaustedFail)
+	}
 	if err := checkJob(&request); err != nil {
 		return "", err
 	}

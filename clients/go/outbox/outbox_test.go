@@ -43,3 +43,30 @@ func TestBadRowsAreRefusedBeforeTheStatement(t *testing.T) {
 		t.Errorf("expected the error of the database, but got %v", err)
 	}
 }
+
+type recordingTx struct {
+	outbox.SQLTx
+	options []any
+}
+
+func (tx *recordingTx) ExecContext(_ context.Context, _ string, values ...any) (sql.Result, error) {
+	tx.options = append(tx.options, values[len(values)-1])
+	return nil, nil
+}
+
+func TestTheEditionOfTheWriterDecides(t *testing.T) {
+	tx := &recordingTx{}
+	write := func(box outbox.Outbox, end millrace.Exhausted) {
+		if _, err := box.Enqueue(t.Context(), millrace.EnqueueRequest{Type: "mail", Options: millrace.JobOptions{OnExhausted: end}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write(outbox.SQL(tx), 0)
+	write(outbox.SQL(tx).WithEdition(2027), 0)
+	t.Setenv("MILLRACE_EDITION", "2027")
+	write(outbox.SQL(tx), 0)
+	write(outbox.SQL(tx), millrace.ExhaustedIncident)
+	if want := []any{`{}`, `{"onExhausted":"fail"}`, `{"onExhausted":"fail"}`, `{}`}; !slices.Equal(tx.options, want) {
+		t.Errorf("expected %v, but got %v", want, tx.options)
+	}
+}

@@ -72,7 +72,15 @@ func Call[In, Out any](ctx context.Context, name string, job millrace.JobDefinit
 func CallWith[In, Out any](
 	ctx context.Context, name string, job millrace.JobDefinition[In, Out], input In, options CallOptions,
 ) (Out, error) {
-	return callEntry[Out](ctx, name, input, options.entry(job.Type, job.Options))
+	return callEntry[Out](ctx, name, input, options.entry(job.Type, underEdition(ctx, job.Options)))
+}
+
+// underEdition fills in the defaults of the worker that runs the handler.
+func underEdition(ctx context.Context, job millrace.JobOptions) millrace.JobOptions {
+	if r, err := runOf(ctx); err == nil && r.journal.held.session.worker.options.Edition != 0 {
+		job.OnExhausted = cmp.Or(job.OnExhausted, millrace.ExhaustedFail)
+	}
+	return job
 }
 
 // CallProcess is [Call] for the latest version of a process. Its result is the variables at its end.
@@ -104,6 +112,7 @@ func Enqueue(ctx context.Context, name string, request millrace.EnqueueRequest) 
 		Key int64 `json:"key,string"`
 	}
 	h := r.journal.held
+	request.Options = underEdition(ctx, request.Options)
 	result, err := Step(ctx, name, func(ctx context.Context, id string) (enqueued, error) {
 		text, err := h.encode(ctx, request.Variables)
 		if err == nil && h.codec != nil {

@@ -16,6 +16,7 @@ import (
 
 	"google.golang.org/grpc"
 	"millrace.dev/clients/go/gatewaypb"
+	"millrace.dev/clients/go/internal/edition"
 	"millrace.dev/clients/go/internal/hooks"
 	"millrace.dev/clients/go/millrace"
 	"millrace.dev/clients/go/millracepb"
@@ -70,6 +71,9 @@ type Options struct {
 	// are none. A drain waits for it, and then ends its context. A panic is logged. Beyond Max calls at a time, each takes
 	// the place of a job.
 	OnFailure func(ctx context.Context, job *Job, failure FailedAttempt)
+	// Edition 2027 turns on StrictSteps, and makes [millrace.ExhaustedFail] the default of the jobs that handlers call or enqueue.
+	// Default: that of the client.
+	Edition int
 }
 
 // A TaskOption is a setting of one job type.
@@ -177,6 +181,10 @@ func New(client *millrace.Client, options Options) *Worker {
 	options.BacklogPoll = cmp.Or(options.BacklogPoll, 30*time.Second)
 	options.MaxLostLeases = cmp.Or(options.MaxLostLeases, 5)
 	options.Source = cmp.Or(options.Source, Auto)
+	if client != nil {
+		options.Edition = cmp.Or(options.Edition, client.Edition())
+	}
+	options.StrictSteps = options.StrictSteps || options.Edition != 0
 	if options.Name == "" {
 		host, _ := os.Hostname()
 		options.Name = fmt.Sprintf("%s-%d", host, os.Getpid())
@@ -297,6 +305,9 @@ func (w *Worker) open(ctx context.Context, conn grpc.ClientConnInterface, log *s
 func (w *Worker) check() error {
 	if len(w.tasks) == 0 {
 		return errors.New("expected a worker with at least one handler, but it has none")
+	}
+	if _, err := edition.Resolve(w.options.Edition); err != nil {
+		return err
 	}
 	if !slices.Contains([]Source{Auto, JobStream, Push, Poll}, w.options.Source) {
 		return fmt.Errorf("expected the source to be auto, job-stream, push or poll, but got %q", w.options.Source)

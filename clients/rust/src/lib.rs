@@ -38,6 +38,7 @@ mod client;
 pub mod codec;
 pub mod contract;
 mod duration;
+mod edition;
 mod environment;
 mod error;
 mod json;
@@ -63,6 +64,7 @@ pub use client::{
     Client, ClientBuilder, Failure, IfExists, Instance, JobDefinition, JobLimit, JobLimitUse, JobLimits, JobRun, Message, Missed,
     NewInstance, NewJob, NewSchedule, OnExhausted, Overlap, ResultError, RunRef, RunState, Schedule, ScheduleList, ScheduleRun, Schedules,
 };
+pub use edition::Edition;
 pub use error::Error;
 pub use token_options::{ClientAuth, TokenOptions};
 pub use worker::{

@@ -24,12 +24,7 @@ export function enqueueStep(
     if (!enqueue)
       throw new NonRetryable('Expected a worker with an address or a client for ctx.enqueue. In a test, use runHandler or a test broker');
     const definition = typeof job === 'string' ? undefined : job;
-    const defaults = definition?.defaults ?? {};
-    // The step may run twice. A hash has a fixed length, and does not show the step's key.
-    const once = { id: `step:${createHash('sha256').update(step.id).digest('base64url')}`, ifExists: 'keep', keepId: '24h' } as const;
-    const isNamed = (given.id ?? given.sequence ?? given.ifExists ?? given.debounce ?? defaults.debounce) !== undefined;
-    const end = stepRules.onExhausted && { onExhausted: given.onExhausted ?? defaults.onExhausted ?? stepRules.onExhausted };
-    const options = { ...given, ...end, ...(!isNamed && once), tenantId: given.tenantId ?? defaults.tenantId ?? tenantId };
+    const options = optionsOf(step.id, given, definition?.defaults ?? {}, { tenantId, onExhausted: stepRules.onExhausted });
     const input = codec ? await codec.encode(variables) : passedOn(variables);
     codec?.checkKeys?.([given.id ?? [], given.sequence ?? [], given.tags ?? []].flat(), input);
     try {
@@ -40,4 +35,12 @@ export function enqueueStep(
       throw MillraceError.is(error) && error.code === 'INVALID_ARGUMENT' ? new NonRetryable(error.message, { cause: error }) : error;
     }
   };
+}
+
+function optionsOf(stepId: string, given: EnqueueOptions, defaults: EnqueueOptions, ofCaller: EnqueueOptions): EnqueueOptions {
+  // The step may run twice. A hash has a fixed length, and does not show the step's key.
+  const once = { id: `step:${createHash('sha256').update(stepId).digest('base64url')}`, ifExists: 'keep', keepId: '24h' } as const;
+  const isNamed = (given.id ?? given.sequence ?? given.ifExists ?? given.debounce ?? defaults.debounce) !== undefined;
+  const end = ofCaller.onExhausted && { onExhausted: given.onExhausted ?? defaults.onExhausted ?? ofCaller.onExhausted };
+  return { ...given, ...end, ...(!isNamed && once), tenantId: given.tenantId ?? defaults.tenantId ?? ofCaller.tenantId };
 }

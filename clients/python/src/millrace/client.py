@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
     import grpc
 
+    from millrace._edition import Edition
     from millrace._oauth import OAuth
     from millrace._values import Record
     from millrace.api import Api
@@ -126,6 +127,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         interceptors: Sequence[grpc.aio.ClientInterceptor] = (),
         exact_numbers: bool | None = None,
         codec: Codec | None = None,
+        edition: Edition | None = None,
     ) -> None:
         """Create a client. What is not given comes from the environment, then from the defaults.
 
@@ -143,6 +145,8 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
                 `Decimal` or `Fraction`. That guess is deprecated, and logs one warning when it
                 decides. Either kind is sent with all its digits if it is unchanged.
             codec: seals variables and stores large ones; see `millrace.codec`.
+            edition: with 2027, `on_exhausted` is `fail` by default, and the workers of this client
+                have the edition. Default: `MILLRACE_EDITION`, else none.
 
         """
         settings = read_settings(
@@ -152,6 +156,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
             authorization=authorization,
             tenant_id=tenant_id,
             deadline=None if deadline is None else seconds(deadline),
+            edition=edition,
         )
         self._connection = Connection(settings, interceptors)
         self._codec = codec

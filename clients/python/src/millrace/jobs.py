@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
     from typing_extensions import Unpack
 
+    from millrace._edition import Edition
     from millrace._values import Record
 
 In = TypeVar("In")
@@ -61,7 +62,8 @@ class JobOptions:
     tenant_id: str | None = None
     """Default: the tenant of the client."""
     on_exhausted: OnExhausted | None = None
-    """Default: `incident`. This and the following options need feature level 4."""
+    """Default: `fail` under the caller's edition, else `incident`. This and the following options
+    need feature level 4."""
     if_exists: IfExists | None = None
     """Needs an `id`; that of a definition is for its jobs that have one. Default: `keep`."""
     max_debounce: Duration | None = None
@@ -230,7 +232,8 @@ class JobCommands:
                 raise MillraceError("DEADLINE_EXCEEDED", reason, retryable=True)
 
     async def _message_of(self, new: NewJob) -> Any:
-        return await self._caller.request(api._CALL_ENQUEUE_JOB, **vars(request_of(new)))
+        request = request_of(new, self._caller.edition)
+        return await self._caller.request(api._CALL_ENQUEUE_JOB, **vars(request))
 
     async def _enqueue_one(
         self, request: pb.EnqueueJobRequest, *, is_unwritten: bool = True
@@ -283,12 +286,16 @@ class JobCommands:
         return runs
 
 
-def definition_of(job: str | JobDefinition[Any, Any], own: JobOptions) -> JobDefinition[Any, Any]:
+def definition_of(
+    job: str | JobDefinition[Any, Any], own: JobOptions, edition: Edition | None = None
+) -> JobDefinition[Any, Any]:
     """Return the definition of a job, with the options that `own` sets in place of its defaults."""
     if not isinstance(job, str | JobDefinition):
         raise invalid_argument(f"Expected a job type or a JobDefinition, but got {job!r}")
     given = {one.name: getattr(own, one.name) for one in fields(JobOptions)}
     chosen = {name: value for name, value in given.items() if value is not None}
+    if edition and (isinstance(job, str) or job.on_exhausted is None):
+        chosen.setdefault("on_exhausted", "fail")
     return JobDefinition(job, **chosen) if isinstance(job, str) else replace(job, **chosen)
 
 
@@ -333,11 +340,11 @@ def keys_of(new: NewJob) -> tuple[object, ...]:
     return new.id, new.sequence, *([new.tags] if isinstance(new.tags, str) else new.tags or ())
 
 
-def request_of(new: NewJob) -> api.EnqueueJobRequest:
+def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobRequest:
     """Return a job with the options of its definition. Raise INVALID_ARGUMENT."""
     if not isinstance(new, NewJob):
         raise invalid_argument(f"Expected a NewJob, but got {type(new).__name__}")
-    job = definition_of(new.job, new)
+    job = definition_of(new.job, new, edition)
     if new.id is not None and (not isinstance(new.id, str) or not new.id):
         raise invalid_argument(f"Expected an id that is a text and not empty: {new.id!r}")
     rule = new.if_exists if new.id is None else job.if_exists

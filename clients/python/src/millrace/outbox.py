@@ -17,6 +17,7 @@ import time
 import uuid
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 
+from millrace._edition import Edition, resolve_edition
 from millrace._json import dump_variables
 from millrace._names import names
 from millrace._outbox.deliver import deliver
@@ -64,8 +65,9 @@ class Outbox(Generic[R]):
     Without a `tenant_id`, the tenant is that of the relay's client.
     """
 
-    def __init__(self, insert: Callable[[list[str]], R]) -> None:
+    def __init__(self, insert: Callable[[list[str]], R], edition: Edition | None = None) -> None:
         self._insert = insert
+        self._edition = resolve_edition(edition)
 
     def enqueue(
         self,
@@ -106,7 +108,7 @@ class Outbox(Generic[R]):
             queue=queue,
             tenant_id=tenant_id,
         )
-        one = definition_of(job, own)
+        one = definition_of(job, own, self._edition)
         if one.debounce is not None:
             raise invalid_argument("Expected a job without a debounce, because its id is not kept")
         options_of(one)  # Refuses wrong numbers while the caller can still roll back.
@@ -176,13 +178,18 @@ class Outbox(Generic[R]):
 
 
 def outbox(
-    connection: Any, *, table: str = TABLE, require_transaction: bool | None = None
+    connection: Any,
+    *,
+    table: str = TABLE,
+    require_transaction: bool | None = None,
+    edition: Edition | None = None,
 ) -> Outbox[str]:
     """Return the outbox of a connection of DB-API, Django or SQLAlchemy, or of a `Session`.
 
     Raises INVALID_ARGUMENT for a pool or an asynchronous connection. With `require_transaction`,
     so does a command outside of a transaction; `False` checks nothing. By default such a command
     is refused if a transaction of Django or SQLAlchemy may be meant; else it causes a warning.
+    `edition` is as for `Client`; that of the relay has no effect on a row.
     """
     if is_async(connection) or not _is_connection(connection):
         _refuse(connection, "a DB-API connection", "async_outbox")
@@ -196,16 +203,20 @@ def outbox(
         run(connection, sql, values)
         return values[0]
 
-    return Outbox(insert)
+    return Outbox(insert, edition)
 
 
 def async_outbox(
-    connection: Any, *, table: str = TABLE, require_transaction: bool | None = None
+    connection: Any,
+    *,
+    table: str = TABLE,
+    require_transaction: bool | None = None,
+    edition: Edition | None = None,
 ) -> Outbox[Awaitable[str]]:
     """Return the outbox of an asyncpg connection, an `AsyncConnection` or an `AsyncSession`.
 
     Await its commands. Raises INVALID_ARGUMENT for a pool or a synchronous connection.
-    `require_transaction` is as for `outbox`.
+    `require_transaction` and `edition` are as for `outbox`.
     """
     if not is_async(connection) or not _is_connection(connection):
         _refuse(connection, "an asynchronous connection", "outbox")
@@ -219,7 +230,7 @@ def async_outbox(
         await run_async(connection, sql, values)
         return values[0]
 
-    return Outbox(insert)
+    return Outbox(insert, edition)
 
 
 async def relay_outbox(

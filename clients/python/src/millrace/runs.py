@@ -93,7 +93,8 @@ class Runs:
         if or_enqueue is not None:
             if not isinstance(run, RunId):
                 raise invalid_argument("Expected a RunId with or_enqueue, but got a run or a key")
-            new = request_of(NewJob(run.job, or_enqueue, run.id, tenant_id=ref.tenant_id))
+            job = NewJob(run.job, or_enqueue, run.id, tenant_id=ref.tenant_id)
+            new = request_of(job, self._client._caller.edition)
         answer = await self._client._caller.api.send_to_run(
             ref, name, data=data, request_id=request_id, or_enqueue=new
         )

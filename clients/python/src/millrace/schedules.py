@@ -157,7 +157,7 @@ class Schedules:
 
         """
         own = JobOptions(attempts=attempts, backoff=backoff, priority=priority, tenant_id=tenant_id)
-        definition = definition_of(job or "", own)
+        definition = definition_of(job or "", own, self._caller.edition if job else None)
         check_word("overlap", Overlap, overlap)
         check_word("missed", Missed, missed)
         settings = api.ScheduleSettings(

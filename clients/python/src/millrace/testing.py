@@ -16,6 +16,7 @@ import grpc
 from millrace._connection import Method
 from millrace._contract.gateway.gateway_pb2 import ActivatedJob
 from millrace._contract.millrace.v1 import records_pb2
+from millrace._edition import Edition, resolve_edition
 from millrace._json import dump_variables
 from millrace._lazy import api
 from millrace._names import names
@@ -185,10 +186,17 @@ class TestBroker:
     address: str
     """host:port, for programs that the test starts."""
 
-    def __init__(self, command: str | None = None, *, now: datetime | None = None) -> None:
-        """Prepare a broker. `now`: the time at which its clock stands at first."""
+    def __init__(
+        self,
+        command: str | None = None,
+        *,
+        now: datetime | None = None,
+        edition: Edition | None = None,
+    ) -> None:
+        """Prepare a broker. `now`: where its clock stands at first. `edition`: of its client."""
         self._command = shlex.split(command or os.environ.get("MILLRACE_BROKER") or "millrace")
         self._now = now
+        self._edition = resolve_edition(edition)
         self._folder = ""
         self._process: asyncio.subprocess.Process | None = None
         self._reading: asyncio.Task[None] | None = None
@@ -214,7 +222,7 @@ class TestBroker:
             await self._stop()
             raise
         self._reading = asyncio.create_task(self._read_rest())
-        self.client = Client(self.address, tls=False)
+        self.client = Client(self.address, tls=False, edition=self._edition)
         if self._now is not None:
             await self.pin(self._now)
         return self

@@ -16,6 +16,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
+from millrace._edition import Edition, resolve_edition
 from millrace._loops import process, running_loop
 from millrace._names import names
 from millrace._program import reader_for
@@ -135,6 +136,7 @@ class Worker:
         steps: Literal["strict"] | None = None,
         on_failure: OnFailure | None = None,
         circuit_breaker: CircuitBreaker | None = None,
+        edition: Edition | None = None,
     ) -> None:
         """Declare a worker. It connects when it starts.
 
@@ -157,12 +159,14 @@ class Worker:
             send_logs: whether the lines of `job.log` go to the broker.
             codec: as in `Client`. Default: that of the client.
             steps: `strict` stops a run, before the effect, whose durable steps cannot be known to
-                follow its journal. Default: the worker warns once, and goes on.
+                follow its journal. Default without an edition: the worker warns once, and goes on.
             on_failure: `on_failure(job, error, final)` is called when the broker has the failure of
                 an attempt; `final`: none is left. Like a handler, it counts towards `max_jobs`, and
                 runs in a thread unless it is `async`. Its errors are logged. A lost lease and a
                 `BpmnError` do not call it.
             circuit_breaker: leaves the jobs of a type at the broker while too many of them fail.
+            edition: with 2027, steps are strict, and `on_exhausted` is `fail` by default for the
+                jobs that handlers call or enqueue. Default: that of the client.
 
         """
         if max_jobs < 1:
@@ -174,6 +178,7 @@ class Worker:
         if steps not in {"strict", None}:
             raise ValueError(f"Expected steps to be 'strict' or None, not {steps!r}")
         self._has_strict_steps = steps == "strict"
+        self._edition = resolve_edition(edition, {})
         self._client = client
         self._max_jobs = max_jobs
         self._lease = lease
@@ -418,7 +423,7 @@ class _RunningWorker:
 
     def __init__(self, worker: Worker) -> None:
         given = worker._client
-        client = given if isinstance(given, Client) else Client(given)
+        client = given if isinstance(given, Client) else Client(given, edition=worker._edition)
         self._own_client = None if client is given else client
         connection = client._connection
         self.pid = os.getpid()
@@ -567,6 +572,7 @@ def _job_type(
     backoff = task.backoff
     of_client = (settings.tenant_id,) if settings.tenant_id else ()
     tenant_ids = worker._tenant_ids or settings.worker_tenant_ids or of_client
+    edition = worker._edition or settings.edition
     return JobType(
         name=name,
         handler=handler,
@@ -594,7 +600,8 @@ def _job_type(
         on_failure=worker._failure_hook,
         steps=StepRules(
             task.handler,
-            is_strict=worker._has_strict_steps,
+            is_strict=worker._has_strict_steps or edition is not None,
+            edition=edition,
             timeout=math.inf if task.timeout is None else seconds(task.timeout),
             has_interceptors=bool(worker._interceptors or task.interceptors),
         ),

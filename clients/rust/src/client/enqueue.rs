@@ -43,7 +43,7 @@ impl Client {
     /// The client's own retries start one run. After an error that [is maybe written](Error::is_maybe_written), only a job
     /// with an id is safe to enqueue again.
     pub async fn enqueue<Out>(&self, job: NewJob<Out>) -> Result<JobRun<Out>, Error> {
-        let job = job.wire(&self.tenant_id);
+        let job = job.under(self.edition).wire(&self.tenant_id);
         self.enqueue_one(self.encode_job(job).await?).await.map(JobRun::of)
     }
 
@@ -55,7 +55,7 @@ impl Client {
 
     /// Enqueues any number of jobs, up to 100 with one call. Each has its own result, in the same order.
     pub async fn enqueue_all<Out>(&self, jobs: impl IntoIterator<Item = NewJob<Out>>) -> Vec<Result<JobRun<Out>, Error>> {
-        let jobs: Vec<_> = jobs.into_iter().map(|job| job.wire(&self.tenant_id)).collect();
+        let jobs: Vec<_> = jobs.into_iter().map(|job| job.under(self.edition).wire(&self.tenant_id)).collect();
         let mut groups: Vec<Vec<wire::EnqueueJobRequest>> = Vec::new();
         let (mut places, mut bytes) = (Vec::new(), 0);
         for job in jobs {

@@ -27,7 +27,7 @@ use crate::coding::Coding;
 use crate::contract::gateway_protocol::gateway_client::GatewayClient;
 use crate::contract::worker::millrace::v1::job_stream_client::JobStreamClient;
 use crate::random::random_part;
-use crate::{Auth, Error, environment};
+use crate::{Auth, Edition, Error, environment};
 pub use commands::{Failure, Message};
 pub use enqueue::JobRun;
 pub use instances::{Instance, NewInstance};
@@ -72,11 +72,18 @@ pub struct ClientBuilder {
     auth: Option<Auth>,
     tls: Option<ClientTlsConfig>,
     tenant_id: Option<String>,
+    edition: Option<Edition>,
     coding: Coding,
     timeout: Option<Duration>,
 }
 
 impl ClientBuilder {
+    /// Chooses the recommended defaults, also for the workers of this client. Default: `MILLRACE_EDITION`, else none.
+    pub fn edition(mut self, edition: Edition) -> Self {
+        self.edition = Some(edition);
+        self
+    }
+
     /// Adds a gateway: `host`, `host:port`, or one of these with `grpc://` (plain text) or `grpcs://`
     /// (TLS). Calls go to all gateways in turn. Default: `127.0.0.1:26500`.
     pub fn address(mut self, address: impl Into<String>) -> Self {
@@ -141,6 +148,7 @@ impl ClientBuilder {
             auth,
             coding: self.coding.unmarked(),
             tenant_id: self.tenant_id.or_else(environment::tenant_id).unwrap_or_default(),
+            edition: self.edition.map_or_else(environment::edition, |edition| Ok(Some(edition)))?,
             worker_tenant_ids: environment::worker_tenant_ids(),
             addresses: addresses.iter().map(|address| address.target.as_str()).collect::<Vec<_>>().join(","),
             timeout: self.timeout.map_or_else(|| environment::duration(&["MILLRACE_DEADLINE"]), |timeout| Ok(Some(timeout)))?,
@@ -164,6 +172,7 @@ pub struct Client {
     auth: Auth,
     coding: Coding,
     tenant_id: String,
+    pub(crate) edition: Option<Edition>,
     worker_tenant_ids: Vec<String>,
     addresses: String,
     timeout: Option<Duration>,

@@ -8,8 +8,8 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{Variables, epoch_millis, millis};
-use crate::Error;
 use crate::contract::millrace::v1::latest as wire;
+use crate::{Edition, Error};
 
 /// Added to the part of a request with an option of feature level 4, so that a gateway that would ignore the option refuses it.
 const NEWER_PARTS: i32 = 1_000;
@@ -262,7 +262,7 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Default: [`OnExhausted::Incident`]. This and the following options need feature level 4.
+    /// Default: `Fail` under the caller's [`Edition`], else `Incident`. This and the following options need feature level 4.
     pub fn on_exhausted(mut self, end: OnExhausted) -> Self {
         self.options.on_exhausted = Some(end);
         self
@@ -318,6 +318,12 @@ impl<Out> NewJob<Out> {
     /// Needs a debounce. Further calls delay the job until at most so long after the first. Default: no limit.
     pub fn max_debounce(mut self, time: Duration) -> Self {
         self.newer.debounce_max_ms = Some(millis(time));
+        self
+    }
+
+    /// Fills in the defaults of the caller's edition.
+    pub(crate) fn under(mut self, edition: Option<Edition>) -> Self {
+        self.options.on_exhausted = self.options.on_exhausted.or(edition.map(|_| OnExhausted::Fail));
         self
     }
 

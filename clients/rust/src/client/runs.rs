@@ -42,7 +42,7 @@ impl Client {
     /// Like [`send_to_run`](Self::send_to_run), to the open run with the id of `job`. If there is none, the same command enqueues
     /// the job. It needs an id, and may have no debounce.
     pub async fn send_or_enqueue<Out>(&self, job: NewJob<Out>, name: &str, data: &impl Serialize) -> Result<JobRun<Out>, Error> {
-        let job = self.encode_job(job.wire(&self.tenant_id)).await?;
+        let job = self.encode_job(job.under(self.edition).wire(&self.tenant_id)).await?;
         if job.id.is_empty() || job.debounce_ms > 0 {
             return Err(Error::invalid(format!("expected a job with an id and without a debounce, but '{}' is none", job.r#type)));
         }

@@ -105,10 +105,10 @@ impl<Out> NewSchedule<Out> {
         self
     }
 
-    pub(super) fn wire(self, tenant_id: &str) -> Result<wire::SetScheduleRequest, Error> {
+    pub(super) fn wire(self, tenant_id: &str, edition: Option<crate::Edition>) -> Result<wire::SetScheduleRequest, Error> {
         let mut settings = wire::ScheduleSettings { variables: self.variables.text()?, ..self.settings };
         if let Some(job) = self.job {
-            let job = job.wire_within(tenant_id, "Only enqueue takes these")?;
+            let job = job.under(edition).wire_within(tenant_id, "Only enqueue takes these")?;
             if job.tags.is_some() {
                 return Err(Error::invalid(format!("expected a job without tags, but '{}' has some. A schedule takes none", job.r#type)));
             }

@@ -47,7 +47,7 @@ impl Schedules<'_> {
 
     /// Creates a schedule, or replaces its settings. The same settings change nothing, so a service may set them at each start.
     pub async fn set<Out>(&self, schedule: NewSchedule<Out>) -> Result<Schedule, Error> {
-        let mut request = schedule.wire(&self.tenant_id)?;
+        let mut request = schedule.wire(&self.tenant_id, self.client.edition)?;
         if let Some(settings) = &mut request.settings {
             settings.variables = self.client.encode_for(&self.tenant_id, std::mem::take(&mut settings.variables), &[&request.id]).await?;
         }

@@ -114,7 +114,14 @@ impl Worker {
             name: format!("{}-{}", host_name(), std::process::id()),
             tenants: Vec::new(),
         };
-        Self { client, settings, tasks: Vec::new(), interceptors: Vec::new(), monitor: Monitor::default() }
+        let worker = Self { client, settings, tasks: Vec::new(), interceptors: Vec::new(), monitor: Monitor::default() };
+        if worker.client.edition.is_some() { worker.strict_steps() } else { worker }
+    }
+
+    /// Chooses the recommended defaults for steps, and for the jobs that handlers call or enqueue. Default: that of the client.
+    pub fn edition(mut self, edition: crate::Edition) -> Self {
+        self.client.edition = Some(edition);
+        self.strict_steps()
     }
 
     /// The number of jobs that the worker holds or has asked for at a time, of all job types together, at
@@ -158,7 +165,7 @@ impl Worker {
 
     /// Stops a run with an incident before an effect that cannot be known to be right: when a name repeats without a [key](keyed),
     /// or when a replay departs from its journal without [`Job::patched`]. The run goes on after a retry with fitting code.
-    /// Default: the worker warns once, and goes on.
+    /// Default without an edition: the worker warns once, and goes on.
     pub fn strict_steps(mut self) -> Self {
         self.settings.steps.is_strict = true;
         self

@@ -22,6 +22,7 @@ from millrace.steps import CallOptions
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
+    from millrace._edition import Edition
     from millrace._worker.held import HeldJob
     from millrace.jobs import JobDefinition, NewJob
 
@@ -38,6 +39,7 @@ def call_of(
     process: str | None,
     tenant_id: str,
     options: Mapping[str, Any],
+    edition: Edition | None = None,
 ) -> pb.CallEntry:
     """Make a call, without its variables, by a job of the tenant `tenant_id`."""
     given = {name: value for name, value in options.items() if value is not None}
@@ -50,7 +52,9 @@ def call_of(
         if given:
             raise TypeError(f"Expected options only for a job, but {process!r} is a process")
         return pb.CallEntry(process_id=process)
-    called = definition_of(job, JobOptions(**{name: given.get(name) for name in _OF_LEVEL_3}))
+    called = definition_of(
+        job, JobOptions(**{name: given.get(name) for name in _OF_LEVEL_3}), edition
+    )
     if (called.delay is not None and "delay" not in given) or called.debounce is not None:
         raise ValueError(
             f"Expected a job that begins at once, but {called.type!r} has a delay or a debounce. "
@@ -117,10 +121,10 @@ def _digest_of(texts: list[str]) -> int:
     return digest
 
 
-def once(job: NewJob, step_id: str, tenant_id: str) -> NewJob:
+def once(job: NewJob, step_id: str, tenant_id: str, edition: Edition | None) -> NewJob:
     """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
-    chosen = definition_of(job.job, job)
-    job = replace(job, tenant_id=chosen.tenant_id or tenant_id)
+    chosen = definition_of(job.job, job, edition)
+    job = replace(job, tenant_id=chosen.tenant_id or tenant_id, on_exhausted=chosen.on_exhausted)
     if any(one is not None for one in (job.id, job.sequence, job.if_exists, chosen.debounce)):
         return job
     # A hash has a fixed length, and does not show the step's key.

@@ -13,6 +13,7 @@ from millrace._worker.outcome import Failed
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from millrace._edition import Edition
     from millrace.job import Job
 
 
@@ -23,6 +24,8 @@ class StepRules:
     handler: Callable[..., Any] | None = None
     is_strict: bool = False
     """What cannot be known to be right is refused, and not only logged."""
+    edition: Edition | None = None
+    """Decides the defaults of the jobs that the handler starts."""
     timeout: float = math.inf
     """Of the task, in seconds."""
     has_interceptors: bool = False

@@ -221,7 +221,7 @@ class Uses:
         self, named: _Named, job: Any, variables: object, process: str, options: Mapping[str, Any]
     ) -> Any:
         with checked():
-            call = calls.call_of(job, process, self._tenant_id, options)
+            call = calls.call_of(job, process, self._tenant_id, options, self._driver.rules.edition)
             call.variables = dump_variables(self._pack(variables))
         entry = await self._open(named, pb.NewEntry(call=call))
         if entry.HasField("fan_out"):
@@ -272,7 +272,7 @@ class Uses:
             new = NewJob(job, variables, **options)
 
         async def enqueue(step: RunningStep) -> dict[str, str]:
-            with_id = calls.once(new, step.id, self._tenant_id)
+            with_id = calls.once(new, step.id, self._tenant_id, self._driver.rules.edition)
             return {"key": str(await self._driver.enqueue(with_id))}
 
         return int((await self._step(named, enqueue))["key"])

@@ -15,7 +15,7 @@ use crate::contract::millrace::v1::latest::new_entry::Kind;
 use crate::contract::millrace::v1::latest::{CallEntry, EntryKind, call_entry};
 use crate::json::read_run_result;
 use crate::worker::coded::failure_of;
-use crate::{Job, JobError, JobRun, NewJob};
+use crate::{Edition, Job, JobError, JobRun, NewJob};
 
 /// The result of the step that enqueues, as all languages write it.
 #[derive(Serialize, Deserialize)]
@@ -24,6 +24,10 @@ struct Enqueued {
 }
 
 impl<T> Job<T> {
+    fn edition(&self) -> Option<Edition> {
+        self.claim.as_ref()?.session.upgrade()?.client.edition
+    }
+
     /// Starts a job, and waits for its result. It is canceled when this job ends first. It may have no id, delay, debounce or
     /// other tenant. The call fails when that job is canceled or throws a BPMN error; its incidents keep this one waiting.
     pub fn call<Out: DeserializeOwned>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<Out, JobError>> {
@@ -39,7 +43,7 @@ impl<T> Job<T> {
     ) -> impl Future<Output = Result<Out, JobError>> {
         Use::new(self, name.into()).call(match options.concurrency {
             Some(_) => Err("expected no concurrency for one call. Use call_all".to_owned()),
-            None => options.entry_for(job, &self.tenant_id),
+            None => options.entry_for(job.under(self.edition()), &self.tenant_id),
         })
     }
 
@@ -58,7 +62,7 @@ impl<T> Job<T> {
     /// by default in the tenant of this job. A job without an id gets one that is made of the step's, so a repeat within 24 hours
     /// starts no second run. The journal keeps only the key, so `repeated` is false.
     pub fn enqueue<Out>(&self, name: impl Into<String>, job: NewJob<Out>) -> impl Future<Output = Result<JobRun<Out>, JobError>> {
-        let (job, coding) = (job.wire(&self.tenant_id), self.coding());
+        let (job, coding) = (job.under(self.edition()).wire(&self.tenant_id), self.coding());
         let client = self.claim.as_ref().and_then(|claim| claim.session.upgrade()).map(|session| session.client.clone());
         #[cfg(feature = "testing")]
         let effects = super::Effects::of(&self.signal);

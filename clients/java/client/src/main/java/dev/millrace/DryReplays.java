@@ -47,7 +47,7 @@ final class DryReplays {
   static ReplayReport check(MillraceClient client, String type, JobHandler handler)
       throws InterruptedException {
     var options = new WorkerOptions();
-    options.hasStrictSteps = true;
+    options.strictSteps = true;
     options.isDry = true;
     var task =
         new Task(

@@ -71,7 +71,7 @@ final class Enqueuer {
   }
 
   EnqueueJobRequest.Builder requestOf(NewJob<?> job) {
-    return requestOf(job, client.json, client.tenant(null));
+    return requestOf(client.edition.fill(job), client.json, client.tenant(null));
   }
 
   private static EnqueueJobRequest.Builder requestOf(NewJob<?> job, Json json, String usualTenant) {

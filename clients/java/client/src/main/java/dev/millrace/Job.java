@@ -491,13 +491,13 @@ public final class Job {
    * @param timeout null for none; any other needs feature level 4
    */
   public <O> O call(String name, NewJob<O> job, Duration timeout) throws InterruptedException {
-    return steps()
-        .await(
-            EntryKind.ENTRY_KIND_CALL,
-            name,
-            itemKey,
-            job.resultType,
-            () -> Entries.call(json, job, timeout));
+    var steps = steps();
+    return steps.await(
+        EntryKind.ENTRY_KIND_CALL,
+        name,
+        itemKey,
+        job.resultType,
+        () -> Entries.call(json, steps.edition().fill(job), timeout));
   }
 
   /** Calls the latest version of a process, whose result is its variables. */

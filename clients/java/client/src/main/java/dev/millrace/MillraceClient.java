@@ -38,6 +38,7 @@ public final class MillraceClient implements AutoCloseable {
   final Connection streams;
 
   final Json json;
+  final Edition edition;
   private final String tenantId;
 
   /** The tenants of a worker that names none. */
@@ -55,6 +56,7 @@ public final class MillraceClient implements AutoCloseable {
     addresses = String.join(",", parsed.stream().map(Address::toString).toList());
     timeout = builder.timeout == null ? environment.timeout() : builder.timeout;
     tenantId = builder.tenantId == null ? environment.tenantId() : builder.tenantId;
+    edition = builder.edition == null ? environment.edition() : builder.edition;
     workerTenantIds = environment.workerTenantIds(tenantId);
     commands =
         Connection.to(parsed, authentication, builder.tls, environment, builder.interceptors);
@@ -84,6 +86,7 @@ public final class MillraceClient implements AutoCloseable {
     private Authentication authentication;
     private SslContext tls;
     private String tenantId;
+    private Edition edition;
     private Duration timeout;
     private JsonMapping mapping;
     private VariableCodec codec;
@@ -109,6 +112,17 @@ public final class MillraceClient implements AutoCloseable {
     /** Encrypts the connections with these settings; {@code GrpcSslContexts} makes them. */
     public Builder tls(SslContext tls) {
       this.tls = tls;
+      return this;
+    }
+
+    /**
+     * With 2027, {@link NewJob#failWhenExhausted} is true by default, and the workers and outboxes
+     * of this client have the edition. Default: {@code MILLRACE_EDITION}, else none.
+     *
+     * @throws IllegalArgumentException for another year
+     */
+    public Builder edition(int year) {
+      edition = Edition.of("the edition", year);
       return this;
     }
 

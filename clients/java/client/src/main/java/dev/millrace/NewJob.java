@@ -94,8 +94,8 @@ public final class NewJob<O> {
 
   /**
    * Whether the run ends as failed after its last attempt: its steps are undone, and its caller
-   * gets a {@link StepFailed}. Default: false, an incident. It needs feature level 4, as do the
-   * following options.
+   * gets a {@link StepFailed}. Default: true under the caller's edition, else false, an incident.
+   * It needs feature level 4, as do the following options.
    */
   public NewJob<O> failWhenExhausted(boolean fails) {
     request.getOptionsBuilder().setFailWhenExhausted(fails);

@@ -76,7 +76,7 @@ public final class Outbox {
         "job",
         job.request.getType(),
         job.input,
-        OutboxOptions.of(job, job.tenantOr(client.tenant(null))));
+        OutboxOptions.of(client.edition.fill(job), job.tenantOr(client.tenant(null))));
   }
 
   /**

@@ -46,7 +46,7 @@ final class ReplayChecks {
   ReplayChecks(Replay replay) {
     this.replay = replay;
     journal = replay.journal;
-    isStrict = journal.session.options.hasStrictSteps;
+    isStrict = journal.session.options.hasStrictSteps();
     watch = new CheckpointWatch(replay.handler.variables());
   }
 

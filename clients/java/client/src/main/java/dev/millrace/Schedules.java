@@ -31,6 +31,10 @@ public final class Schedules {
         SetScheduleRequest.newBuilder().setId(schedule.id).setTenantId(client.tenant(null));
     request.setSettings(
         schedule.settings.clone().setVariables(client.write(schedule.variables, schedule.id)));
+    if (!schedule.settings.getJobType().isEmpty()) {
+      var options = client.edition.fill(schedule.settings.getJobOptions());
+      request.getSettingsBuilder().setJobOptions(options);
+    }
     return client.wire().setSchedule(request).getChanged();
   }
 

@@ -36,14 +36,19 @@ final class Steps {
     return new StepTries<>(this, call).result();
   }
 
+  Edition edition() {
+    return journal.session.options.edition;
+  }
+
   <O> JobRun<O> enqueue(String name, String key, NewJob<O> job) throws InterruptedException {
+    var filled = edition().fill(job);
     var enqueuer = new Enqueuer(journal.session.client);
     Step.Code<Object> code =
         step ->
             Map.of(
                 "key",
                 Long.toString(
-                    enqueuer.enqueueOnce(job, step, json, journal.job.wire.getTenantId())));
+                    enqueuer.enqueueOnce(filled, step, json, journal.job.wire.getTenantId())));
     var run = (Map<?, ?>) step(StepCall.of(name, key, Map.class, StepOptions.ONCE, code, null));
     return new JobRun<>(Long.parseLong(run.get("key").toString()), false, job.resultType);
   }

@@ -97,6 +97,18 @@ public final class Worker implements AutoCloseable {
 
     private Builder(MillraceClient client) {
       this.client = client;
+      options.edition = client.edition;
+    }
+
+    /**
+     * With 2027, steps are strict, and {@link NewJob#failWhenExhausted} is true by default for the
+     * jobs that handlers call or enqueue. Default: that of the client.
+     *
+     * @throws IllegalArgumentException for another year
+     */
+    public Builder edition(int year) {
+      options.edition = Edition.of("the edition", year);
+      return this;
     }
 
     /**
@@ -177,10 +189,10 @@ public final class Worker implements AutoCloseable {
     /**
      * Whether a run stops with an incident, before the effect, where its replay cannot be known to
      * be right: at a name that repeats without {@link Job#withKey}, or new code without {@link
-     * Job#patched}. Default: false, which warns once.
+     * Job#patched}. Default: true under the edition, else false, which warns once.
      */
     public Builder strictSteps(boolean isStrict) {
-      options.hasStrictSteps = isStrict;
+      options.strictSteps = isStrict;
       return this;
     }
 

@@ -16,7 +16,11 @@ final class WorkerOptions {
   Duration backlogPoll = Duration.ofSeconds(30);
   Duration drainTimeout = Duration.ofSeconds(10);
   boolean sendsLogs = true;
-  boolean hasStrictSteps;
+  Edition edition = Edition.NONE;
+
+  /** Null leaves it to the edition. */
+  Boolean strictSteps;
+
   boolean replaysEachStep;
 
   /** Handlers are only compared with their journals: nothing runs or is written. */
@@ -29,6 +33,10 @@ final class WorkerOptions {
   Source source = Source.AUTO;
   String name = hostName() + "-" + ProcessHandle.current().pid();
   List<String> tenants = List.of();
+
+  boolean hasStrictSteps() {
+    return strictSteps == null ? edition != Edition.NONE : strictSteps;
+  }
 
   private static String hostName() {
     try {

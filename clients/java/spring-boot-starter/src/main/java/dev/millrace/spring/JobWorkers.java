@@ -31,6 +31,7 @@ import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -84,9 +85,13 @@ public final class JobWorkers
             .lease(settings.lease())
             .maxLostLeases(settings.maxLostLeases())
             .drainTimeout(settings.drainTimeout())
-            .strictSteps(settings.strictSteps())
             .replayEachStep(settings.replayEachStep())
             .source(settings.source());
+    // Only a false that is written overrides the edition.
+    if (settings.strictSteps()
+        || beans.getBean(Environment.class).containsProperty("millrace.worker.strict-steps")) {
+      builder.strictSteps(settings.strictSteps());
+    }
     if (ClassUtils.isPresent(
         "org.springframework.transaction.support.TransactionSynchronization",
         beans.getBeanClassLoader())) {

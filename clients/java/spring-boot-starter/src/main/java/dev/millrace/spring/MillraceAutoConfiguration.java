@@ -58,6 +58,9 @@ public class MillraceAutoConfiguration {
     if (properties.tenantId() != null) {
       builder.tenantId(properties.tenantId());
     }
+    if (properties.edition() != null) {
+      builder.edition(properties.edition());
+    }
     if (properties.timeout() != null) {
       builder.timeout(properties.timeout());
     }

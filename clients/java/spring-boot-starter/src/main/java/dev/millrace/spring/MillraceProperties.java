@@ -16,6 +16,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param timeout longest time for one attempt of a command
  * @param deploy files to deploy when the application starts, such as classpath*:*.bpmn
  * @param worker settings of the worker
+ * @param edition 2027 for the recommended defaults of the client and the worker
  */
 @ConfigurationProperties("millrace")
 public record MillraceProperties(
@@ -23,7 +24,18 @@ public record MillraceProperties(
     String tenantId,
     Duration timeout,
     @DefaultValue List<String> deploy,
-    @DefaultValue Worker worker) {
+    @DefaultValue Worker worker,
+    Integer edition) {
+  /** Makes the settings. */
+  @ConstructorBinding
+  public MillraceProperties {}
+
+  /** Settings without an edition. */
+  public MillraceProperties(
+      List<String> address, String tenantId, Duration timeout, List<String> deploy, Worker worker) {
+    this(address, tenantId, timeout, deploy, worker, null);
+  }
+
   /**
    * Settings of the worker.
    *

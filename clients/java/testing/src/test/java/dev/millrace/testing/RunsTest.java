@@ -10,6 +10,8 @@ import dev.millrace.JobFailure;
 import dev.millrace.JobHandler;
 import dev.millrace.MillraceClient;
 import dev.millrace.NewJob;
+import dev.millrace.NewSchedule;
+import dev.millrace.NoResult;
 import dev.millrace.ReplayReport;
 import dev.millrace.RunAddress;
 import dev.millrace.StepFailed;
@@ -72,6 +74,56 @@ class RunsTest {
     one.strict(patched);
     BROKER.client().runs().retry(one.address());
     one.assertEffects("ship");
+  }
+
+  @Test
+  void theEditionOfTheCallerDecides() {
+    var bad = NewJob.of("bad-" + one.type, null);
+    JobHandler decline =
+        job -> {
+          throw JobFailure.permanent("declined");
+        };
+    one.deploy(
+        Worker.builder(BROKER.client()).edition(2027).handle("bad-" + one.type, decline),
+        job -> {
+          try {
+            return job.call("child", bad);
+          } catch (StepFailed e) {
+            return note(job, e.getType());
+          }
+        });
+    one.assertEffects("Failed");
+    try (var client = MillraceClient.builder().address(BROKER.address()).edition(2027).build()) {
+      client.schedules().set(NewSchedule.ofJob(one.type, bad).every(OneRun.DAY));
+      var settings = client.schedules().get(one.type).getSettings();
+      assertTrue(settings.getJobOptions().getFailWhenExhausted());
+      client.schedules().remove(one.type);
+      var runs =
+          List.of(
+              client.enqueue(bad),
+              BROKER.client().enqueue(bad),
+              client.enqueue(bad.failWhenExhausted(false)));
+      var incidents =
+          runs.stream()
+              .map(run -> assertThrows(NoResult.class, () -> client.result(run, OneRun.DAY)))
+              .map(end -> end.getIncidentKey() != 0);
+      assertEquals(List.of(false, true, true), incidents.toList());
+    }
+    assertThrows(IllegalArgumentException.class, () -> MillraceClient.builder().edition(2030));
+  }
+
+  @Test
+  void theEditionMakesStepsStrictUnlessTheyAreTurnedOff() {
+    JobHandler twice =
+        job -> {
+          note(job, "same");
+          return note(job, "same");
+        };
+    one.deploy(Worker.builder(BROKER.client()).edition(2027), twice);
+    one.assertNoResult("same");
+    one.deploy(Worker.builder(BROKER.client()).strictSteps(false).edition(2027), twice);
+    BROKER.client().runs().retry(one.address());
+    one.assertEffects("same", "same");
   }
 
   @Test

@@ -1,0 +1,61 @@
+package worker_test
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"millrace.dev/clients/go/millrace"
+	"millrace.dev/clients/go/worker"
+)
+
+func testEdition(r *rig) {
+	_, err := millrace.New(millrace.Options{Edition: 2030})
+	r.equal(errors.Is(err, millrace.InvalidArgument), true)
+	client, err := millrace.New(millrace.Options{Addresses: []string{"grpc://" + r.broker.Address}, Auth: millrace.NoAuth(), Edition: 2027})
+	r.must(err)
+	r.Cleanup(func() { _ = client.Close() })
+	hasIncident := func(key int64, err error) bool {
+		r.must(err)
+		var stopped *millrace.ResultError
+		if err = r.await(key, nil); errors.As(err, &stopped) {
+			return stopped.Incident != nil
+		}
+		r.equal(errors.Is(err, millrace.FailedPrecondition), true)
+		return false
+	}
+	keyOf := func(run millrace.Run, err error) (int64, error) { return run.Key, err }
+
+	bad := millrace.JobDefinition[order, order]{Type: "edition-bad"}
+	r.options.Edition = 2027
+	r.worker = worker.New(r.client, r.options)
+	r.worker.Handle(bad.Type, func(context.Context, *worker.Job) (any, error) { return nil, worker.Permanent(errDeclined) })
+	var result struct{ Key int64 }
+	r.must(r.await(r.start(func(ctx context.Context, _ *worker.Job) (any, error) {
+		if _, err := worker.Call(ctx, "child", bad, order{}); !errors.As(err, new(*worker.StepError)) {
+			return nil, err
+		}
+		key, err := worker.Enqueue(ctx, "apart", bad.Request(order{}))
+		return map[string]int64{"Key": key}, err
+	}), &result))
+	r.equal(hasIncident(result.Key, nil), false)
+
+	request := bad.Request(order{})
+	r.equal(hasIncident(keyOf(client.Enqueue(r.ctx, request))), false)
+	r.equal(hasIncident(keyOf(r.client.Enqueue(r.ctx, request))), true)
+	request.Options.OnExhausted = millrace.ExhaustedIncident
+	r.equal(hasIncident(keyOf(client.Enqueue(r.ctx, request))), true)
+
+	schedule, _, err := client.Schedules().Set(r.ctx, bad.Type, millrace.ScheduleSettings{JobType: bad.Type, Every: 24 * time.Hour})
+	r.must(err)
+	r.equal(schedule.Settings.JobOptions.OnExhausted, millrace.ExhaustedFail)
+	_, err = client.Schedules().Remove(r.ctx, bad.Type)
+	r.must(err)
+
+	inheriting := worker.New(client, worker.Options{Logger: r.options.Logger})
+	inheriting.Handle("edition-loop", func(ctx context.Context, _ *worker.Job) (any, error) {
+		return nil, errors.Join(r.step(ctx, "same", nil), r.step(ctx, "same", nil))
+	})
+	run(r.T, inheriting)
+	r.equal(hasIncident(keyOf(client.Enqueue(r.ctx, millrace.EnqueueRequest{Type: "edition-loop"}))), true)
+}

@@ -1,0 +1,36 @@
+package dev.millrace;
+
+import dev.millrace.contract.v1.JobOptions;
+
+/** The recommended defaults of a year, which one option chooses. */
+enum Edition {
+  NONE,
+  E2027;
+
+  /** {@code name} says where the year was set. */
+  static Edition of(String name, Object year) {
+    if (!"2027".equals(year.toString())) {
+      throw new IllegalArgumentException(
+          "expected %s to be 2027, but got '%s'. A later edition needs a newer SDK"
+              .formatted(name, year));
+    }
+    return E2027;
+  }
+
+  JobOptions fill(JobOptions options) {
+    return this == NONE || options.hasFailWhenExhausted()
+        ? options
+        : options.toBuilder().setFailWhenExhausted(true).build();
+  }
+
+  /** Leaves the given job as it is, because a program may pass it to several clients. */
+  <O> NewJob<O> fill(NewJob<O> job) {
+    if (this == NONE) {
+      return job;
+    }
+    var given = job.request.build();
+    var copy = new NewJob<>(given.getType(), job.input, job.resultType, fill(given.getOptions()));
+    copy.request.mergeFrom(given);
+    return copy;
+  }
+}

@@ -1,0 +1,63 @@
+"""The edition sets the defaults at every entrance, and an explicit option wins."""
+
+import json
+
+import pytest
+
+from millrace import Client, JobDefinition, MillraceError, NewJob, RunId, StepFailedError, Worker
+from millrace.outbox import Outbox
+
+BAD = JobDefinition("bad", attempts=1)
+WATCHED = JobDefinition("bad", attempts=1, on_exhausted="incident")
+
+
+async def end_of(client, key):
+    with pytest.raises(MillraceError, match="division by zero") as caught:
+        await client.result(key)
+    return "incident" if caught.value.incident else "failed"
+
+
+async def parent(job):
+    keys = [await job.enqueue("a", BAD, {}), await job.enqueue("b", WATCHED, {})]
+    with pytest.raises(StepFailedError):
+        await job.call("child", BAD, {})
+    return {"keys": keys}
+
+
+async def loop(job):
+    for _ in range(2):
+        await job.step("same", lambda _: 1)
+
+
+async def test_the_callers_edition_decides(broker):
+    worker = Worker(broker.client, edition=2027)
+    worker.task("bad")(lambda job: 1 / 0)
+    worker.task("parent")(parent)
+    async with worker, Client(broker.address, edition=2027) as client:
+        await client.schedules.set("nightly", job=BAD, every=86_400)
+        runs = [
+            await client.enqueue(BAD, {}),
+            *await client.enqueue_all([NewJob("bad", attempts=1)]),
+            await client.runs.send(RunId(BAD, "a"), "hello", or_enqueue={}),
+            await client.schedules.run("nightly"),
+            await client.enqueue(WATCHED, {}),
+            await broker.client.enqueue(BAD, {}),
+        ]
+        assert [await end_of(client, run.key) for run in runs] == ["failed"] * 4 + ["incident"] * 2
+        result = await client.result(await broker.client.enqueue("parent"))
+        assert [await end_of(client, key) for key in result["keys"]] == ["failed", "incident"]
+
+        inheriting = Worker(client)
+        inheriting.task("loop")(loop)
+        async with inheriting:
+            with pytest.raises(MillraceError, match="same"):
+                await client.result(await client.enqueue("loop"))
+
+
+def test_the_environment_sets_it_too(monkeypatch):
+    monkeypatch.setenv("MILLRACE_EDITION", "2027")
+    box = Outbox(lambda values: json.loads(values[-1]).get("onExhausted"))
+    assert [box.enqueue(BAD), box.enqueue(WATCHED)] == ["fail", None]
+    monkeypatch.setenv("MILLRACE_EDITION", "2030")
+    with pytest.raises(MillraceError, match="MILLRACE_EDITION to be 2027, but got '2030'"):
+        Client()

@@ -1,0 +1,47 @@
+//! The edition sets the defaults at every entrance, and an explicit option wins.
+
+use std::time::Duration;
+
+use millrace::{Auth, Client, Edition, Job, JobError, NewJob, NewSchedule, OnExhausted, ResultError, Worker};
+use serde_json::{Value, json};
+
+use crate::common::{WAIT_MAX, start, start_broker};
+
+async fn parent(job: Job<()>) -> Result<Value, JobError> {
+    assert!(job.call("child", NewJob::of("bad")).await.is_err());
+    Ok(json!({ "key": job.enqueue("apart", NewJob::of("bad")).await?.key }))
+}
+
+async fn repeat_a_name(job: Job<()>) -> Result<(), JobError> {
+    for _ in 0..2 {
+        job.step("same", |_| async { Ok(1) }).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_edition_of_the_caller_decides() -> Result<(), Box<dyn std::error::Error>> {
+    let (broker, plain) = start_broker().await;
+    let client = Client::builder().address(broker.address()).auth(Auth::none()).edition(Edition::E2027).build()?;
+    let bad = |_: Job<()>| async { Err::<(), _>(JobError::permanent("declined")) };
+    start(Worker::new(plain.clone()).edition(Edition::E2027).handle("bad", bad).handle("parent", parent));
+    start(Worker::new(client.clone()).handle("loop", repeat_a_name));
+    client.schedules().set(NewSchedule::job("nightly", NewJob::of("bad")).every(Duration::from_secs(86_400))).await?;
+    for key in [
+        client.enqueue(NewJob::of("bad")).await?.key,
+        client.enqueue_all([NewJob::of("bad")]).await.remove(0)?.key,
+        client.send_or_enqueue(NewJob::of("bad").id("a"), "hello", &json!({})).await?.key,
+        client.schedules().run("nightly").await?.key.ok_or("no run")?,
+        plain.result_of(&plain.enqueue(NewJob::of("parent")).await?, WAIT_MAX).await?["key"].as_i64().ok_or("no key")?,
+    ] {
+        assert!(matches!(client.result::<Value>(key, WAIT_MAX).await, Err(ResultError::Failed { .. })));
+    }
+    for run in [
+        plain.enqueue(NewJob::of("bad")).await?,
+        client.enqueue(NewJob::of("bad").on_exhausted(OnExhausted::Incident)).await?,
+        client.enqueue(NewJob::of("loop")).await?,
+    ] {
+        assert!(matches!(client.result_of(&run, WAIT_MAX).await, Err(ResultError::Incident { .. })));
+    }
+    Ok(())
+}
