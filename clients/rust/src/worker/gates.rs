@@ -1,22 +1,28 @@
 //! Whether the worker takes jobs of a type: not while that is paused, or its circuit is open.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 use super::circuit_breaker::Circuit;
+use super::circuit_triage::CircuitTriage;
+use super::held::{Claim, Held};
 use super::metrics::Monitor;
+use super::report::GIVEN_BACK;
 use super::session::{Session, State};
 use crate::Error;
+use crate::contract::worker::millrace::v1::FailOutcome;
 use crate::contract::worker::millrace::v1::outcome::Kind;
 
 #[derive(Default)]
 pub(super) struct Gate {
     is_paused: bool,
     circuit: Circuit,
+    triage: CircuitTriage,
     shut: watch::Sender<bool>,
 }
 
@@ -87,17 +93,39 @@ impl Session {
         }
     }
 
-    /// The handler of this job begins.
-    pub(super) fn note_admitted(self: &Arc<Self>, state: &mut State, task: usize, key: i64) {
-        if matches!(state.gates[task].circuit, Circuit::HalfOpen) {
-            self.set_circuit(state, task, Circuit::Trying(key));
+    /// Returns whether the handler of a job that has passed the gate may begin. Otherwise the job is postponed.
+    pub(super) fn admit(self: &Arc<Self>, state: &mut State, claim: &Claim, now: Instant) -> bool {
+        let Some(rules) = self.settings.circuit_breaker else { return true };
+        let gate = &mut state.gates[claim.task];
+        let is_trial = gate.circuit == Circuit::HalfOpen;
+        let delay_of = if is_trial { CircuitTriage::search_delay } else { CircuitTriage::yield_delay };
+        let backoff_ms = delay_of(&mut gate.triage, rules.open_for, claim.key, claim.attempt, now).as_millis() as i64;
+        if backoff_ms > 0 {
+            claim.is_postponed.store(true, Relaxed);
+            // Only a failure can name a wait. It leaves the retries as they are.
+            let fail = FailOutcome { retries: claim.retries, backoff_ms, message: GIVEN_BACK.to_owned(), ..Default::default() };
+            self.report(state, claim.key, Ok(Kind::Fail(fail)));
+        } else if is_trial {
+            self.set_circuit(state, claim.task, Circuit::Trying(claim.key));
         }
+        backoff_ms == 0
     }
 
     pub(super) fn note_outcome(self: &Arc<Self>, state: &mut State, task: usize, key: i64, outcome: Option<&Kind>) {
         let Some(rules) = self.settings.circuit_breaker else { return };
-        let has_failed = outcome.filter(|kind| !matches!(kind, Kind::GiveBack(_))).map(|kind| matches!(kind, Kind::Fail(_)));
-        let Some(next) = state.gates[task].circuit.record(&rules, key, has_failed) else { return };
+        let Some(Held { claim, .. }) = state.held.get(&key) else { return };
+        let has_failed = match outcome {
+            None | Some(Kind::GiveBack(_)) => None,
+            Some(Kind::Fail(_)) if claim.is_postponed.load(Relaxed) || claim.is_blamed.load(Relaxed) => None,
+            Some(kind) => Some(matches!(kind, Kind::Fail(_))),
+        };
+        let gate = &mut state.gates[task];
+        match has_failed {
+            Some(has_failed) if gate.circuit == Circuit::Trying(key) => gate.triage.record_trial(key, claim.attempt, has_failed),
+            Some(has_failed) if !gate.triage.record(key, claim.attempt, has_failed) => return,
+            _ => {}
+        }
+        let Some(next) = gate.circuit.record(&rules, key, has_failed) else { return };
         let job_type = &self.tasks[task].job_type;
         match next {
             Circuit::Open => {

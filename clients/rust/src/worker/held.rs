@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use tonic::Code;
 use tracing::error;
 
-use super::job::{BACKOFF_HEADER, Job, has_header};
+use super::job::{BACKOFF_HEADER, Job, attempt_in, has_header};
 use super::job_log::JobLog;
 use super::progress::Checkpoints;
 use super::report::late;
@@ -54,6 +55,12 @@ pub(super) struct Claim {
     pub(super) task: usize,
     pub(super) key: i64,
     pub(super) retries: i32,
+    /// The number of the attempt. It is read only for a circuit breaker.
+    pub(super) attempt: u32,
+    /// Its failure only names a wait.
+    pub(super) is_postponed: AtomicBool,
+    /// Its failure is permanent, so a circuit does not count it.
+    pub(super) is_blamed: AtomicBool,
     pub(super) element_instance_key: i64,
     pub(super) checkpoints: Checkpoints,
     pub(super) coding: crate::coding::Coding,
@@ -115,6 +122,9 @@ impl Held {
             task,
             key: job.key,
             retries: job.retries,
+            attempt: session.settings.circuit_breaker.and_then(|_| attempt_in(&job.custom_headers)).unwrap_or(1),
+            is_postponed: AtomicBool::new(false),
+            is_blamed: AtomicBool::new(false),
             element_instance_key: job.element_instance_key,
             checkpoints: Checkpoints::default(),
             coding: session.client.coding_for(&job.tenant_id),

@@ -92,6 +92,10 @@ pub(super) fn has_header(headers: &str, name: &str) -> bool {
     headers.contains(name) && serde_json::from_str::<HashMap<String, IgnoredAny>>(headers).is_ok_and(|headers| headers.contains_key(name))
 }
 
+pub(super) fn attempt_in(headers: &str) -> Option<u32> {
+    serde_json::from_str::<serde_json::Value>(headers).ok()?.get(ATTEMPT_HEADER)?.as_str()?.parse().ok()
+}
+
 impl<T> Job<T> {
     /// A job with these variables and nothing else, for the test of a handler.
     pub fn with_variables(variables: T) -> Self {
@@ -222,6 +226,8 @@ enum Origin {
     /// The name of an error's type, with its path.
     Type(&'static str),
     Step(Box<StepFailed>),
+    /// An ordinary error of a step, which only the journal makes permanent.
+    Journal,
 }
 
 impl JobError {
@@ -299,6 +305,18 @@ impl JobError {
         matches!(self.0, Reason::Failure { retries: None, origin: Origin::Type(_), .. })
     }
 
+    /// The failure of this step is in the journal.
+    pub(super) fn of_journal(step: &StepFailed, message: String) -> Self {
+        let origin = if step.error_type == NON_RETRYABLE { Origin::Type(NON_RETRYABLE) } else { Origin::Journal };
+        Self(Reason::Failure { message, retries: Some(0), backoff: None, trace: backtrace(), origin })
+    }
+
+    /// Whether it was made permanent on purpose, and so says nothing about the service.
+    pub(super) fn blames_job(&self) -> bool {
+        matches!(self.0, Reason::Failure { retries: Some(..=0), origin: Origin::Type(_), .. })
+            || self.step_failure().is_some_and(|step| step.error_type == NON_RETRYABLE)
+    }
+
     /// Whether it is the error of `tokio::time::timeout`.
     pub(super) fn is_elapsed(&self) -> bool {
         matches!(self.0, Reason::Failure { origin: Origin::Type(path), .. } if path == type_name::<tokio::time::error::Elapsed>())
@@ -335,7 +353,11 @@ impl JobError {
         let (error_type, message, code, value) = match &self.0 {
             Reason::Bpmn { code, message, variables } => (BPMN_ERROR, message, code.clone(), variables.clone()),
             Reason::Failure { message, origin, .. } => {
-                let path = if let Origin::Type(path) = origin { path } else { "StepFailed" };
+                let path = match origin {
+                    Origin::Type(path) => path,
+                    Origin::Step(_) => "StepFailed",
+                    Origin::Journal => NON_RETRYABLE,
+                };
                 let name = path.split('<').next().and_then(|path| path.rsplit("::").next()).unwrap_or(path);
                 (name, message, String::new(), String::new())
             }

@@ -4,6 +4,7 @@
 mod activity;
 mod attempt;
 mod circuit_breaker;
+mod circuit_triage;
 mod coded;
 mod credits;
 mod failure_hook;
@@ -179,6 +180,8 @@ impl Worker {
     }
 
     /// Takes no jobs of a type for a while when too many have failed, and then tries one. Each type has its own circuit. Default: none.
+    ///
+    /// Only a job's first failure counts, and no permanent one, so bad jobs do not keep it open.
     pub fn circuit_breaker(mut self, breaker: CircuitBreaker) -> Self {
         self.settings.circuit_breaker = Some(breaker);
         self

@@ -1,6 +1,7 @@
 //! The report: an outcome is repeated until the broker confirms it or the lease ends.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -27,6 +28,7 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const LAST_REPORT: Duration = Duration::from_secs(2);
 /// The last attempt begins so long before the end of the lease.
 const LAST_ATTEMPT: Duration = Duration::from_millis(500);
+pub(super) const GIVEN_BACK: &str = "given back by the worker";
 
 pub(super) fn late() -> Error {
     Error::new(Code::DeadlineExceeded, "", "expected a result for the outcome, but none came in time")
@@ -80,7 +82,9 @@ impl Session {
             Ok(Kind::Fail(_) | Kind::GiveBack(_)) if now >= held.ends_at => Err(StopReason::LeaseEnded),
             other => other,
         };
-        if let Ok(Kind::Fail(fail)) = &outcome {
+        if let Ok(Kind::Fail(fail)) = &outcome
+            && !held.claim.is_postponed.load(Relaxed)
+        {
             self.failures.write(&self.tasks[task].job_type, key, &held.about, fail, held.claim.has_backoff);
         }
         self.note_outcome(state, task, key, outcome.as_ref().ok());
@@ -245,7 +249,7 @@ impl Session {
                 client.once(rpcs::THROW_ERROR, request).await.map(drop)
             }
             Kind::GiveBack(_) => {
-                let error_message = "given back by the worker".to_owned();
+                let error_message = GIVEN_BACK.to_owned();
                 let request = gateway::FailJobRequest { job_key, retries, error_message, job_lease_token, ..Default::default() };
                 client.once(rpcs::FAIL_JOB, request).await.map(drop)
             }
@@ -277,6 +281,8 @@ impl Session {
         if let Some((code, problem)) = problem {
             warn!(code, r#type = job_type, job_key = key, problem, "job not settled as intended");
         }
+        let is_postponed = matches!(kind, Kind::Fail(_)) && state.held.get(&key).is_some_and(|held| held.claim.is_postponed.load(Relaxed));
+        let kind = if is_postponed { &Kind::GiveBack(GiveBackOutcome {}) } else { kind };
         let settled = &mut state.counts[task].settled;
         *match (&ending, kind) {
             (Ending::Gone(_) | Ending::TakenAway | Ending::LikelyDone(_), _) => &mut settled.gone,

@@ -4,6 +4,7 @@ use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -90,11 +91,7 @@ impl Session {
         } else if self.demand.is_cancelled() || !has_seat || is_shut {
             self.stop(held, StopReason::Closing);
         }
-        let begins = matches!(held.phase, Phase::Working(_));
-        if begins {
-            self.note_admitted(&mut state, claim.task, claim.key);
-        }
-        begins
+        matches!(held.phase, Phase::Working(_)) && self.admit(&mut state, claim, now)
     }
 
     /// Returns `None` when the signal was set first. A panic costs one job and not the worker.
@@ -142,6 +139,7 @@ impl Session {
     pub(super) fn outcome_of(&self, claim: &Claim, error: JobError) -> Kind {
         let own = |left| catch_unwind(AssertUnwindSafe(|| self.tasks[claim.task].backoff.as_ref().map(|backoff| backoff(left)))).ok()?;
         let default = |left| if claim.has_backoff { Duration::ZERO } else { default_backoff(left) };
+        claim.is_blamed.store(error.blames_job(), Relaxed);
         error.outcome(claim.retries, |left| own(left).unwrap_or_else(|| default(left)))
     }
 

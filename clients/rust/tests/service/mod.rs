@@ -45,6 +45,8 @@ async fn a_service_operates_its_jobs() -> Result<()> {
         Box::pin(all_jobs_run_between_rapid_pauses(&client, source)).await?;
     }
     Box::pin(an_open_circuit_spares_jobs(&client)).await?;
+    Box::pin(bad_jobs_do_not_keep_the_circuit_open(&client)).await?;
+    Box::pin(permanent_failures_do_not_open_the_circuit(&client)).await?;
     Box::pin(another_program_completes_a_job(&client)).await
 }
 
@@ -153,6 +155,35 @@ async fn an_open_circuit_spares_jobs(client: &Client) -> Result<()> {
     let trying = start(worker(MOMENT));
     client.result_of(&run, WAIT_MAX).await?;
     assert_eq!((failed(), trying.metrics().types["flaky"].surplus), (Some((1, 0)), 0));
+    Ok(())
+}
+
+async fn bad_jobs_do_not_keep_the_circuit_open(client: &Client) -> Result<()> {
+    let (tell, mut told) = unbounded_channel();
+    let breaker = CircuitBreaker::new().volume(1).open_for(200 * MOMENT);
+    let monitor = start(Worker::new(client.clone()).circuit_breaker(breaker).handle("mixed", move |job: Job<()>| {
+        let is_bad = job.attempt() > 1 || job.retries > 1;
+        tell.send(is_bad).unwrap();
+        async move { if is_bad { Err(JobError::from(std::fmt::Error)) } else { Ok(()) } }
+    }));
+    let failed = || monitor.metrics().types.get("mixed").map_or(0, |figures| figures.settled.failed);
+    client.enqueue(NewJob::of("mixed").attempts(50).backoff(MOMENT, MOMENT)).await?;
+    until(|| failed() >= 2).await;
+    client.enqueue(NewJob::of("mixed").attempts(1)).await?;
+    until(|| failed() == 50).await;
+    let calls: Vec<_> = std::iter::from_fn(|| told.try_recv().ok()).collect();
+    assert_eq!((calls.len(), calls.last()), (51, Some(&true)));
+    Ok(())
+}
+
+async fn permanent_failures_do_not_open_the_circuit(client: &Client) -> Result<()> {
+    let invalid = |_: Job<()>| async { Err::<(), _>(JobError::permanent("no such customer")) };
+    let monitor =
+        start(Worker::new(client.clone()).circuit_breaker(CircuitBreaker::new().volume(1).open_for(DAY)).handle("invalid", invalid));
+    for count in 1..=2 {
+        client.enqueue(NewJob::of("invalid").attempts(1)).await?;
+        until(|| monitor.metrics().types.get("invalid").is_some_and(|figures| figures.settled.failed == count)).await;
+    }
     Ok(())
 }
 

@@ -241,7 +241,7 @@ impl Run {
         let Some(position) = journal.position(&failed.entry) else { return error };
         if !failed.is_repeatable {
             let cure = "so each attempt gets it again. Handle it, or retry the run from that step";
-            return JobError::permanent(format!("{error}. The failure is in the journal, {cure}"));
+            return JobError::of_journal(failed, format!("{error}. The failure is in the journal, {cure}"));
         }
         self.mark_for_rerun(position);
         if self.rules.is_strict {
@@ -249,7 +249,7 @@ impl Run {
         }
         // The handler may have taken its earlier steps back, and rely on the incident.
         let cure = "A retry runs the step again; with Worker::strict_steps, the next attempt does";
-        JobError::permanent(format!("{error}. The failure is in the journal, because the handler went on after it. {cure}"))
+        JobError::of_journal(failed, format!("{error}. The failure is in the journal, because the handler went on after it. {cure}"))
     }
 
     /// The same for a time-out around a use. An error that comes with an entry is not that of a later timer.
