@@ -202,7 +202,8 @@ export class ProxyDemand implements JobDemand {
     if (this.#local !== undefined) return this.#local.firstDelivery();
     return new Promise((resolve) => {
       this.#probes.push(resolve);
-      void this.#owner.probe(this).then((found) => this.#endProbes(found));
+      // An answer that comes after the delivery says nothing about credits that were granted since.
+      void this.#owner.probe(this).then((found) => this.#probes.includes(resolve) && this.#endProbes(found));
     });
   }
 

@@ -13,6 +13,7 @@ import type { Timers } from '../../../../platform/timers.ts';
 import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSource, JobSources } from '../job-source.ts';
 import { CreditPool, LINGER_MS, LOW_PRIORITY_WAIT_MS_MAX } from './credit-pool.ts';
+import { KEPT_MS } from './kept-credits.ts';
 import type { Membership } from './member.ts';
 
 /** A partition that only counts its jobs. An activation takes `commitMs`. */
@@ -142,10 +143,21 @@ test.each([
     for (let index = 0; index < 3; index++) for (const type of ['slow', 'fast']) add(type, 50, index);
     await run(150);
     expect(count('slow')).toBe(slots);
-    await run(500);
+    await run(500 + KEPT_MS.all);
     expect([count('slow'), count('fast')]).toEqual([8, 150]);
   },
 );
+
+test('partitions that are late now and then do not hand the slots of a fast type to a slow one', async () => {
+  const { add, run, count, partitions } = openWorker(8, { slow: { handlerMs: 60_000 }, fast: {} }, { partitionCount: 3 });
+  for (let index = 0; index < 3; index++) for (const type of ['slow', 'fast']) add(type, 1_000, index);
+  for (const commitMs of [1, 4 * RESERVATION_MS, 3, 8 * RESERVATION_MS, 1]) {
+    for (const { state } of partitions) state.commitMs = commitMs;
+    await run(300 + commitMs / 2);
+  }
+  await run(1_000);
+  expect(count('slow')).toBe(4);
+});
 
 test('a type whose jobs came while a slow one had all slots gets its share when they come free', async () => {
   const { add, run, count } = openWorker(8, { slow: { handlerMs: 2_000 }, fast: {} });

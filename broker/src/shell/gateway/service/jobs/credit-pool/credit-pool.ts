@@ -9,6 +9,7 @@ import { RESERVATION_MS } from '../job-order.ts';
 import type { JobSource, JobSources, JobTarget, LeasedJob } from '../job-source.ts';
 import type { SharedSubscription } from '../shared-demand.ts';
 import { ComingCredits } from './coming-credits.ts';
+import { KeptCredits } from './kept-credits.ts';
 import type { Lane, LaneHost } from './lane.ts';
 import { Member, type Membership } from './member.ts';
 import { UsedCredits } from './used-credits.ts';
@@ -32,6 +33,8 @@ const SURVEY_MS_PER_MEMBER = 0.1;
 const LONG_FULL_MS = 1_000;
 /** Types that it looks for then. Each may hold up a credit for a round trip; standing offers find the jobs of the others. */
 const LOOKED_FOR_MAX = 4;
+/** A wide offer is at least one of so many parts of the free credits. More would activate too many jobs in a burst of all types. */
+const WIDE_OFFER_PARTS_MAX = 4;
 /** More than the error of a division by a share. */
 const ROUNDING = 1e-9;
 
@@ -86,6 +89,9 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   #credits = 0;
   readonly #coming = new ComingCredits();
   readonly #used = new UsedCredits();
+  readonly #kept = new KeptCredits();
+  /** A type waits for credits that are kept for another. */
+  #isKeeping = false;
   readonly #slots = new WorkerSlots();
   #grantedAtMs = 0;
   #activationMs = 0;
@@ -118,6 +124,8 @@ export class CreditPool<Source extends JobTarget = JobSource> {
       activated: (tookMs) => {
         this.#activationMs += SMOOTHING * (Math.min(tookMs, ACTIVATION_MS_MAX) - this.#activationMs);
       },
+      mayHaveMore: (why) => this.#kept.claim(member, why, this.#parts.nowMs()),
+      hasRivals: () => this.#members.size > 1,
       orderOf: (selection) => this.#parts.sources.orderOf?.(selection),
       spend: (source, jobs) => {
         this.#credits -= jobs.length * membership.weight;
@@ -194,6 +202,7 @@ export class CreditPool<Source extends JobTarget = JobSource> {
   #leave(member: Member<Source>): void {
     this.#busy.delete(member);
     this.#members.delete(member);
+    this.#kept.leave(member);
     const { priority } = member.membership;
     if (![...this.#members].some(({ membership }) => membership.priority === priority)) this.#passes.delete(priority);
     this.#schedulePass();
@@ -218,6 +227,8 @@ export class CreditPool<Source extends JobTarget = JobSource> {
 
   #pass(nowMs: number): void {
     this.#isPassDue = false;
+    this.#isKeeping = false;
+    this.#used.nowMs = nowMs;
     if (nowMs - this.#surveyedAtMs >= SURVEY_MS_PER_MEMBER * this.#members.size) this.#survey(nowMs);
     if (this.#slots.free === 0 && nowMs - this.#sentAtMs >= LONG_FULL_MS && this.#slots.held > 0) this.#lookForOthers();
     this.#reserve(nowMs);
@@ -226,7 +237,7 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     this.#slots.set(this.#used.total, this.#credits + this.#coming.credits);
     this.#offer(nowMs);
     for (const member of this.#busy) if (member.isIdle) this.#busy.delete(member);
-    this.#scheduleSweep(this.#parts.passed?.(nowMs));
+    this.#scheduleSweep(this.#parts.passed?.(nowMs) === true || this.#isKeeping);
   }
 
   /** Includes idle members in this pass, so that their standing offers follow the free credits. */
@@ -273,7 +284,9 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     while (free > 0 && wanting.length > 0) {
       const member = wanting.reduce((best, other) => (comesFirst(other, best, nowMs) ? other : best));
       const lane = member.nextLane();
-      if (lane === undefined) wanting.splice(wanting.indexOf(member), 1);
+      const isKept = lane !== undefined && this.#kept.from(member, nowMs) >= free;
+      this.#isKeeping ||= isKept;
+      if (lane === undefined || isKept) wanting.splice(wanting.indexOf(member), 1);
       else if (member.membership.weight <= free) {
         member.reserve(lane);
         free -= member.membership.weight;
@@ -302,7 +315,10 @@ export class CreditPool<Source extends JobTarget = JobSource> {
     for (const { lanes, allowance, membership, hasOlderJobs } of this.#busy) {
       if (allowance === 0) continue;
       const part = Math.min(allowance, Math.ceil(credits / membership.weight / Math.max(1, this.#recentLanes)));
-      const idlePart = this.#parts.sources.needsWideOffers === true ? Math.ceil(credits / membership.weight / this.#members.size) : 1;
+      const idlePart =
+        this.#parts.sources.needsWideOffers === true
+          ? Math.ceil(credits / membership.weight / Math.min(this.#members.size, WIDE_OFFER_PARTS_MAX))
+          : 1;
       for (const lane of lanes) {
         const standing = this.#isRecent(lane, nowMs) ? part : Math.min(part, idlePart);
         if (lane.lacking > 0) lane.requestReserved();

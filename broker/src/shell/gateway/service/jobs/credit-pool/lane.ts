@@ -23,6 +23,10 @@ export interface LaneHost {
   changed(): void;
   /** Reserved jobs have arrived so long after they were asked for, ms. */
   activated(tookMs: number): void;
+  /** The target had jobs for all reserved credits, or has not said in time that it has none. */
+  mayHaveMore(why: 'all' | 'silent'): void;
+  /** Whether other job types would take the credits that the lane frees. */
+  hasRivals(): boolean;
 }
 
 /** The question whether the target has jobs for all reserved credits. */
@@ -118,11 +122,17 @@ export class Lane<Source extends JobTarget = JobTarget> {
     if (this.backlog === 'certain') this.backlog = 'likely';
     if (this.#probe !== undefined) return;
     const probe = { startedMs: this.#host.nowMs(), missing: this.lacking };
+    const asked = probe.missing;
     this.#probe = probe;
     this.#askedAtMs ??= probe.startedMs;
     const answered = (found: boolean): void => {
       if (this.#askedAtMs === probe.startedMs) this.#askedAtMs = undefined;
-      if (this.#probe === probe) this.#endProbe(probe.missing <= 0 ? 'all' : found ? 'some' : 'empty');
+      if (this.#probe !== probe) return;
+      if (probe.missing <= 0 || probe.missing === asked || !this.#host.hasRivals())
+        return this.#endProbe(probe.missing <= 0 ? 'all' : found ? 'some' : 'empty');
+      // These jobs may be those of an earlier activation, with the rest under way. The next pass asks again.
+      this.#probe = undefined;
+      this.#host.changed();
     };
     demand.firstDelivery().then(answered, () => answered(false));
   }
@@ -193,6 +203,7 @@ export class Lane<Source extends JobTarget = JobTarget> {
   #endProbe(result: ProbeResult): void {
     const isExhausted = result !== 'all';
     this.#probe = undefined;
+    if ((result === 'all' || result === 'silent') && this.#host.hasRivals()) this.#host.mayHaveMore(result);
     const isEmpty = isExhausted && this.#demand?.openCredits !== 0;
     this.#probed(isEmpty ? result : 'all');
     if (isEmpty) {

@@ -32,6 +32,8 @@ export class Member<Source extends JobTarget = JobSource> {
   #isPaused = false;
   /** Credits that its running jobs use. */
   held = 0;
+  /** When the last of its jobs has ended. */
+  endedAtMs = Number.NEGATIVE_INFINITY;
   /** All credits that it has used, divided by its share (stride scheduling). It decides between members that hold about the same. */
   pass = 0;
   /** Since when it has had jobs without being sent one. Undefined while it has none. */

@@ -5,10 +5,13 @@ import { CREDITS_MAX } from '../job-source.ts';
 interface User {
   readonly membership: { readonly weight: number };
   held: number;
+  endedAtMs?: number;
 }
 
 export class UsedCredits {
   total = 0;
+  /** The time of the pool's last pass. Reading the clock for each job would cost too much. */
+  nowMs = 0;
   /** By job key, the oldest first. Each has used a credit that has not returned, which limits their number. */
   readonly #jobs = new Map<bigint, User>();
   /** Credits that the worker has for no running job. */
@@ -27,6 +30,7 @@ export class UsedCredits {
     this.takenBack(user?.membership.weight ?? 1);
     if (user === undefined) return;
     this.#jobs.delete(jobKey);
+    user.endedAtMs = this.nowMs;
     user.held -= user.membership.weight;
     this.total -= user.membership.weight;
   }
