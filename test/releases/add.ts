@@ -12,7 +12,8 @@ import { startBrokerProcess } from '../broker-process.ts';
 import { packFixture, type Waiting } from './fixture.ts';
 import { recordJobs } from './jobs/record.ts';
 import { declarationsIn, schemaOf, schemaProblems } from './record-schema.ts';
-import { fixtureFile, hasJobs, jobsFixtureFile, RELEASES_FILE, releases, SCHEMA_FILE } from './releases.ts';
+import { fixtureFile, hasJobs, hasRuns, jobsFixtureFile, RELEASES_FILE, releases, runsFixtureFile, SCHEMA_FILE } from './releases.ts';
+import { recordRuns } from './runs/record.ts';
 import { Stages } from './stages.ts';
 import { FLAGS, FURTHER_MODELS, PAYLOAD, stories } from './stories.ts';
 
@@ -29,6 +30,7 @@ if (problems.length > 0) refuse(problems.join('\n'));
 
 await recordFixture(programIn(folder));
 if (hasJobs(release)) await recordJobs(folder, jobsFixtureFile(release));
+if (hasRuns(release)) await recordRuns(folder, runsFixtureFile(release));
 writeFileSync(SCHEMA_FILE, `${JSON.stringify(schemaOf(declarations), undefined, 2)}\n`);
 keepSignatures();
 const lines = [...releases, release].map((one) => `  { "commit": "${one.commit}", "level": ${one.level} }`);

@@ -21,6 +21,11 @@ export interface Contents {
 /** Segments of the log are allocated in advance, so the zeros at the end of a file are only counted. */
 type Files = Readonly<Record<string, { readonly size: number; readonly base64: string }>>;
 
+interface Packed {
+  readonly files: Files;
+  readonly folders?: readonly string[];
+}
+
 /** Locks, and the text logs of RocksDB, which name the machine. */
 const LEFT_OUT = /(^|\/)(lock|LOCK|LOG[^/]*)$|-shm$/;
 
@@ -34,11 +39,14 @@ export function packFixture(dataDir: string, contents: object, file: URL): void 
       while (end > 0 && bytes[end - 1] === 0) end--;
       return [path, { size: bytes.length, base64: bytes.toString('base64', 0, end) }];
     });
-  writeFileSync(file, brotliCompressSync(JSON.stringify({ ...contents, files: Object.fromEntries(files) })));
+  // An empty folder can be data, too: the mark of a cluster in a store of the codec.
+  const folders = paths.filter((path) => statSync(join(dataDir, path)).isDirectory());
+  writeFileSync(file, brotliCompressSync(JSON.stringify({ ...contents, folders, files: Object.fromEntries(files) })));
 }
 
 export function unpackFixture<T = Contents>(file: URL, dataDir: string): T {
-  const { files, ...contents } = JSON.parse(brotliDecompressSync(readFileSync(file)).toString()) as { files: Files };
+  const { files, folders = [], ...contents } = JSON.parse(brotliDecompressSync(readFileSync(file)).toString()) as Packed;
+  for (const name of folders) mkdirSync(join(dataDir, name), { recursive: true });
   for (const [name, { size, base64 }] of Object.entries(files)) {
     const path = join(dataDir, name);
     mkdirSync(dirname(path), { recursive: true });

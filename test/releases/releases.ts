@@ -1,6 +1,6 @@
 /** The releases whose data every later build must open, and the files that are kept of them. */
 import { readFileSync } from 'node:fs';
-import { ENQUEUE_LEVEL } from '../../broker/src/core/protocol/job-definition.ts';
+import { ENQUEUE_LEVEL, RUNS_LEVEL } from '../../broker/src/core/protocol/job-definition.ts';
 
 export interface Release {
   /** The full id. */
@@ -29,4 +29,14 @@ export function hasJobs({ level }: Release): boolean {
 /** What the packages of such a release have written; see `jobs/application.ts`. */
 export function jobsFixtureFile({ commit }: Release): URL {
   return new URL(`fixtures/${commit.slice(0, 8)}-jobs.json.br`, import.meta.url);
+}
+
+/** Whether it has the runs API, mailboxes, undo and fan-outs. */
+export function hasRuns({ level }: Release): boolean {
+  return level >= RUNS_LEVEL;
+}
+
+/** What the packages of such a release have written; see `runs/application.ts`. */
+export function runsFixtureFile({ commit }: Release): URL {
+  return new URL(`fixtures/${commit.slice(0, 8)}-runs.json.br`, import.meta.url);
 }

@@ -3,7 +3,9 @@
  * it. Fixtures hold journals of these handlers and these values, so they never change: add new ones instead.
  */
 import { mkdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import type * as BpmnPackage from '@millrace/bpmn';
 import type * as ClientPackage from '@millrace/client';
 import type * as CodecPackage from '@millrace/codec';
 import type * as OutboxPackage from '@millrace/outbox';
@@ -13,18 +15,30 @@ import { FLAGS, PAYLOAD } from '../stories.ts';
 
 /** The packages of one build. */
 export interface Sdk {
+  readonly bpmn: typeof BpmnPackage;
   readonly client: typeof ClientPackage;
   readonly codec: typeof CodecPackage;
   readonly outbox: typeof OutboxPackage;
   readonly worker: typeof WorkerPackage;
 }
 
+/** Loads the packages of a built release. */
+export function sdkIn(folder: string): Sdk {
+  const load = (name: keyof Sdk) => createRequire(join(folder, 'package.json'))(`@millrace/${name}`);
+  return { bpmn: load('bpmn'), client: load('client'), codec: load('codec'), outbox: load('outbox'), worker: load('worker') };
+}
+
 /** What a test must know about a fixture. */
 export interface JobContents {
   /** The keys of the enqueued jobs, by their id: the name in {@link JOBS}, a space, and one of {@link ENDS}. */
   readonly keys: Readonly<Record<string, string>>;
-  /** The SQL that creates the table, and its rows as JSON. */
-  readonly outbox: { readonly schema: string; readonly rows: string };
+  readonly outbox: OutboxRows;
+}
+
+/** The SQL that creates the table, and its rows as JSON. */
+export interface OutboxRows {
+  readonly schema: string;
+  readonly rows: string;
 }
 
 /** The release writes everything twice. What it wrote before a stop is in the store, and before a kill only in the log. */
@@ -70,14 +84,27 @@ export interface Application {
   startWorker(by: Author): WorkerPackage.RunningWorker;
 }
 
-/** Starts a broker and a client on the folders in `home`. `program`: the broker of another build. */
-export async function openApplication(sdk: Sdk, home: string, program?: string): Promise<Application> {
+export interface Sealing {
+  readonly codec: ReturnType<typeof CodecPackage.createCodec>;
+  readonly store: CodecPackage.SweepableStore;
+  readonly keyStore: CodecPackage.KeyStore;
+}
+
+/** A codec with its objects and keys in `home`. */
+export function openSealing(sdk: Sdk, home: string, options: Pick<CodecPackage.EncryptOptions, 'texts'> = {}): Sealing {
   for (const name of ['objects', 'keys']) mkdirSync(join(home, name), { recursive: true });
+  const store = sdk.codec.folderStore(join(home, 'objects'));
   const keyStore = sdk.codec.folderKeys(join(home, 'keys'));
   const codec = sdk.codec.createCodec({
-    offload: { store: sdk.codec.folderStore(join(home, 'objects')), above: OFFLOAD_ABOVE_BYTES },
-    encrypt: { variables: ['iban'], subject: 'customerId', keys: keyStore },
+    offload: { store, above: OFFLOAD_ABOVE_BYTES },
+    encrypt: { variables: ['iban'], subject: 'customerId', keys: keyStore, ...options },
   });
+  return { codec, store, keyStore };
+}
+
+/** Starts a broker and a client on the folders in `home`. `program`: the broker of another build. */
+export async function openApplication(sdk: Sdk, home: string, program?: string): Promise<Application> {
+  const { codec, keyStore } = openSealing(sdk, home);
   const broker = await startBrokerProcess(join(home, 'data'), FLAGS, [], program);
   const connection = { address: broker.gateway, codec };
   const client = sdk.client.createClient({ ...connection, env: {} });

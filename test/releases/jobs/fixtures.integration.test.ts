@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import * as bpmn from '@millrace/bpmn';
 import * as clientPackage from '@millrace/client';
 import * as codec from '@millrace/codec';
 import * as outbox from '@millrace/outbox';
@@ -12,7 +13,7 @@ import { postgresPrograms } from '../../postgres-server.ts';
 import { unpackFixture } from '../fixture.ts';
 import { hasJobs, jobsFixtureFile, releases } from '../releases.ts';
 import { type Application, ENDS, itemsOf, JOBS, type JobContents, openApplication, SCHEDULES, VALUES, WAIT_MS_MAX } from './application.ts';
-import { withDatabase } from './database.ts';
+import { relayRecorded } from './database.ts';
 
 type Name = keyof typeof JOBS;
 
@@ -54,7 +55,7 @@ describe.each(releases.filter(hasJobs))('the jobs of release $commit', (release)
   beforeAll(async () => {
     home = mkdtempSync(join(tmpdir(), 'millrace-release-'));
     contents = unpackFixture<JobContents>(jobsFixtureFile(release), home);
-    application = await openApplication({ client: clientPackage, codec, outbox, worker }, home);
+    application = await openApplication({ bpmn, client: clientPackage, codec, outbox, worker }, home);
     client = application.client;
   });
   afterAll(async () => {
@@ -115,15 +116,7 @@ async function goOn(): Promise<void> {
 
 async function relayRows(): Promise<void> {
   await client.deploy(new URL('../../models/pass-through.bpmn', import.meta.url));
-  await withDatabase(contents.outbox.schema, async (pool) => {
-    await pool.query('INSERT INTO millrace_outbox SELECT * FROM json_populate_recordset(NULL::millrace_outbox, $1)', [
-      contents.outbox.rows,
-    ]);
-    // The clock of this machine may be behind that of the recording.
-    await pool.query('UPDATE millrace_outbox SET due_at = now()');
-    await outbox.relayOutbox({ pool, client, lease: '1m' }).stop();
-    expect((await pool.query('SELECT * FROM millrace_outbox')).rows).toEqual([]);
-  });
+  await relayRecorded(contents.outbox, client);
   const { key, repeated } = await client.enqueue('relayed', {}, { id: 'relayed' });
   expect(repeated).toBe(true);
   expect(await firstOf(() => client.jobs.search({ filter: { processInstanceKey: key } }))).toMatchObject({ priority: 3, retries: 6 });

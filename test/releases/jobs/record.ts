@@ -1,7 +1,6 @@
 /** Lets the broker and the packages of a release write jobs, journals, schedules, sealed values and outbox rows into a fixture. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { programIn } from '../../../tools/scripts/built-commit.mjs';
@@ -17,15 +16,15 @@ import {
   SCHEDULES,
   type Sdk,
   SECRETS,
+  sdkIn,
   VALUES,
   WAIT_MS_MAX,
 } from './application.ts';
-import { withDatabase } from './database.ts';
+import { recordOutbox } from './database.ts';
 
 /** `folder`: the built release. */
 export async function recordJobs(folder: string, file: URL): Promise<void> {
-  const load = (name: keyof Sdk) => createRequire(join(folder, 'package.json'))(`@millrace/${name}`);
-  const sdk: Sdk = { client: load('client'), codec: load('codec'), outbox: load('outbox'), worker: load('worker') };
+  const sdk = sdkIn(folder);
   const home = mkdtempSync(join(tmpdir(), 'millrace-release-'));
   const keys: Record<string, string> = {};
   for (const end of ENDS) {
@@ -74,13 +73,9 @@ function assertEncoded(home: string): void {
 }
 
 function writeOutbox(sdk: Sdk): Promise<JobContents['outbox']> {
-  const schema = sdk.outbox.outboxSchema();
-  return withDatabase(schema, async (connection) => {
-    const outbox = sdk.outbox.outbox(connection);
+  return recordOutbox(sdk, async (outbox) => {
     await outbox.enqueue('relayed', VALUES, { id: 'relayed', attempts: 6, priority: 3 });
     await outbox.createInstance({ processId: 'pass-through', businessId: 'order ä', variables: VALUES });
     await outbox.publishMessage({ name: 'shipped', correlationKey: 'order ä', messageId: 'parcel', timeToLive: '2h', variables: VALUES });
-    const { rows } = await connection.query('SELECT json_agg(millrace_outbox)::text AS json FROM millrace_outbox');
-    return { schema, rows: rows[0].json };
   });
 }

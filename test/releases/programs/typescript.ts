@@ -14,7 +14,7 @@ const FOLDERS = [
   ...PACKAGES,
   'examples',
   'templates',
-  ...['builder', 'codec', 'http-tasks', 'outbox', 'webhook'].map((name) => `test/${name}`),
+  ...['builder', 'codec', 'http-tasks', 'nestjs', 'outbox', 'webhook'].map((name) => `test/${name}`),
 ];
 /** The tests of a release cannot be mended, and some of them fail when the machine is busy. */
 const RETRIES = 2;
