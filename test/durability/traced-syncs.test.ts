@@ -20,10 +20,6 @@ const SHOWN_BYTES = 100_000;
 
 const strace = findStrace();
 
-test.runIf(strace === undefined)('strace is not installed, so no system calls are watched', () => {
-  expect(strace).toBeUndefined();
-});
-
 test.runIf(strace !== undefined)(
   'each answer leaves after two of three brokers have synced its command',
   { timeout: 240_000 },

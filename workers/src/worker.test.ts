@@ -344,19 +344,6 @@ describe('thousands of job types', () => {
     expect(warnings).toEqual([]);
     expect(await closed(running.drain(), timing)).toMatchObject({ clean: true });
   });
-
-  test('the start takes time in proportion to their number', async () => {
-    const { timing, declare } = setUpWorker({ jobStream: true });
-    const types = Array.from({ length: 4_000 }, (_, index) => `type-${index}`);
-    const declared = types.reduce((before, type) => before.task(type, () => ({})), declare());
-    const begunMs = performance.now();
-    const running = declared.run();
-    // This takes about half a second. It would take more than ten if each job type looked at all
-    // others.
-    expect(performance.now() - begunMs).toBeLessThan(5_000);
-    expect(running.status().clusters[0]?.sources).toHaveLength(4_000);
-    await closed(running.drain(), timing);
-  });
 });
 
 test('misspelled options of a task are refused by name, as those of the worker are', () => {

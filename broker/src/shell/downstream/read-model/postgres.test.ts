@@ -34,10 +34,6 @@ async function healthOf({ managementAddress }: Broker): Promise<object | undefin
   return health.components['exporter read-model'];
 }
 
-test.runIf(postgresPrograms === undefined)('PostgreSQL is not installed, so the read model is not tested with it', () => {
-  expect(postgresPrograms).toBeUndefined();
-});
-
 const folder = mkdtempSync(join(tmpdir(), 'millrace-postgres-'));
 const server = postgresPrograms === undefined ? undefined : await startPostgres(folder, { fsync: 'off' });
 afterAll(async () => {
