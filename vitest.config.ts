@@ -6,6 +6,8 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { TIERS, type Tier, testFiles } from './test/tiers.ts';
 import { sharedProcessOptions, simulatorOptions } from './tools/scripts/node-options.mjs';
 
+const FILE_CPU = 'test/file-cpu.ts';
+
 /**
  * Files share a process, because loading the broker takes longer than most tests. They run in any order, so each must leave modules
  * and imported JSON as it found them. Node loads them itself: Vitest would turn each use of an import into the call of a getter.
@@ -15,7 +17,7 @@ export const sharedProcess = {
   execArgv: sharedProcessOptions,
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // With `--import`, each thread of a broker would load the compiler, too.
-  setupFiles: ['tools/scripts/typescript.mjs', 'test/shared-process.ts'],
+  setupFiles: ['tools/scripts/typescript.mjs', FILE_CPU, 'test/shared-process.ts'],
   sequence: { setupFiles: 'list' as const },
 };
 
@@ -24,12 +26,12 @@ const files = testFiles(import.meta.dirname);
 function projectsOf(tier: Tier): TestProjectInlineConfiguration[] {
   const paths = (isIsolated: boolean): string[] =>
     files.filter((file) => file.tier === tier && file.isIsolated === isIsolated).map(({ path }) => path);
-  const options = tier === 'seeds' ? { execArgv: simulatorOptions, setupFiles: [] } : {};
+  const options = tier === 'seeds' ? { execArgv: simulatorOptions, setupFiles: [FILE_CPU] } : {};
   // Node 20 parses extra certificates at each start, which triples its time. Only the long tests install from a registry.
   const env = tier === 'long' ? {} : { NODE_EXTRA_CA_CERTS: '' };
   return [
     { extends: true, test: { name: tier, include: paths(false), env, ...sharedProcess, ...options } },
-    { extends: true, test: { name: `${tier}-isolated`, include: paths(true), env } },
+    { extends: true, test: { name: `${tier}-isolated`, include: paths(true), env, setupFiles: [FILE_CPU] } },
   ];
 }
 

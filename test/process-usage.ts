@@ -8,7 +8,7 @@ const TICKS_PER_SECOND = 100;
 const MICROS_PER_TICK = 1_000_000 / TICKS_PER_SECOND;
 
 /** User and system time so far of a program and of the processes that it has started, also of ended ones. Microseconds. */
-export function cpuMicros(program: ChildProcess): number {
+export function cpuMicros(program: Pick<ChildProcess, 'pid'>): number {
   return sumOf(program, (one) => {
     const fields = readFileSync(`/proc/${one}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
     return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0) * MICROS_PER_TICK;
@@ -60,7 +60,7 @@ export function machineMicros(): number {
   return (user + nice + system + interrupts + softInterrupts + stolen) * MICROS_PER_TICK;
 }
 
-function sumOf({ pid = 0 }: ChildProcess, figureOf: (processId: number) => number): number {
+function sumOf({ pid = 0 }: Pick<ChildProcess, 'pid'>, figureOf: (processId: number) => number): number {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
   let sum = figureOf(pid);
   for (const child of children) {

@@ -9,6 +9,8 @@ const FAKE_NPM = `#!/bin/sh
 case "$*" in
   *"$FAILING"*) echo 'the cause'; exit 1 ;;
   test | *test:long) echo '2 passed, 0 failed' ;;
+  *affected*) printf 'faults\\ntest:integration\\ta.test.ts\\tb.test.ts\\n' ;;
+  *'test:integration -- a.test.ts b.test.ts') printf '   9.0 CPU s  a.test.ts\\n  10.0 CPU s  b.test.ts\\n' ;;
 esac`;
 
 function runCi(failing: string, ...args: string[]) {
@@ -60,7 +62,7 @@ test.runIf(isLinux).each(['build', 'check -- lint format', 'check -- types of', 
 });
 
 test.runIf(isLinux)('the two parts run each gate of a whole run, and share only the set-up', () => {
-  const gatesOf = (...args: string[]) => runCi('nothing', ...args).stdout.match(/^.*(?= \(\d+ s\): ok$)/gm) ?? [];
+  const gatesOf = (...args: string[]) => runCi('nothing', ...args).stdout.match(/^.*(?= \(\d+ s, \d+ CPU s\): ok$)/gm) ?? [];
   expect([...gatesOf('short'), ...gatesOf('long')].sort()).toEqual([...gatesOf(), 'npm run --silent build', '.ci/install'].sort());
 });
 
@@ -69,6 +71,15 @@ test.runIf(isLinux).each([
   ['long', 'check -- --skip'],
 ])('the part %s is red if %s fails', (part, gate) => {
   expect(runCi(gate, part).status).toBe(1);
+});
+
+test.runIf(isLinux)('a run for changes follows its plan, and fails without one', () => {
+  const { status, stdout } = runCi('faults', 'changed');
+  expect(status).toBe(0);
+  expect(stdout.match(/: not affected$/gm)).toHaveLength(2);
+  expect(stdout).toContain('CPU time:\n  10.0 CPU s  b.test.ts\n   9.0 CPU s  a.test.ts\n');
+  expect(runCi('test:integration', 'changed').status).toBe(1);
+  expect(runCi('affected -- no-commit', 'changed', 'no-commit').status).toBe(2);
 });
 
 test.runIf(isLinux)('an unknown part is refused', () => {

@@ -1,8 +1,10 @@
 /**
  * A vitest reporter that writes the number of passed and failed tests to .cache, where
- * tools/scripts/test.mjs reads it.
+ * tools/scripts/test.mjs reads it. It also prints the files that took the most CPU time.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
+
+const DEAREST_FILES = 10;
 
 /**
  * Reporter class that vitest creates; the only method it implements is the one called at the very
@@ -26,7 +28,15 @@ export default class CountTests {
     // In the form of a failed test, which `.ci/run` repeats at its end.
     for (const { VITEST_TEST_PATH = '', VITEST_TEST_NAME = '', stack, message, cause } of unhandledErrors)
       console.log(` FAIL  unhandled error ${VITEST_TEST_PATH} > ${VITEST_TEST_NAME} ${cause?.message ?? ''}\n${stack ?? message}`);
+    printDearest(testModules);
     mkdirSync('.cache', { recursive: true });
     writeFileSync('.cache/test-counts.json', JSON.stringify(counts));
   }
+}
+
+/** The figures are those of test/file-cpu.ts. `.ci/run` repeats such lines at its end. */
+function printDearest(testModules) {
+  const measured = testModules.filter((one) => one.meta().cpuMicros !== undefined);
+  for (const one of measured.sort((a, b) => b.meta().cpuMicros - a.meta().cpuMicros).slice(0, DEAREST_FILES))
+    console.log(`${(one.meta().cpuMicros / 1e6).toFixed(1).padStart(6)} CPU s  ${one.relativeModuleId}`);
 }

@@ -1,0 +1,34 @@
+/** `.ci/run changed` leaves out only what a change cannot reach. */
+import { expect, test } from 'vitest';
+import { narrowedGates } from './affected.ts';
+import { ImportGraph } from './import-graph.ts';
+
+const SOURCES: Readonly<Record<string, string>> = {
+  'workers/package.json': JSON.stringify({ name: '@millrace/worker', exports: { './rx': { source: './src/rx.ts' } } }),
+  'workers/src/rx.ts': "export * from './deleted.ts';",
+  'workers/src/alone.test.ts': '',
+  'packages/agent/src/imports.test.ts': "await import('@millrace/worker/rx');",
+  'test/broker-process.ts': "import { spawn } from 'node:child_process';",
+  'test/cluster/spawns.test.ts': "import '../broker-process.ts';",
+  'test/new/reads.test.ts': "import { readFileSync } from 'node:fs';",
+};
+const paths = Object.keys(SOURCES);
+const graph = new ImportGraph(paths, (path) => SOURCES[path] ?? '');
+const tests = paths.filter((path) => path.endsWith('.test.ts')).map((path) => ({ path, tier: 'unit' as const, isIsolated: false }));
+
+test.each([
+  [['workers/src/deleted.ts'], ['imports', 'spawns', 'reads'], true],
+  [['docs/guide/jobs.md', 'broker/src/main.ts'], ['spawns', 'reads'], true],
+  [['unknown/file.bin'], ['spawns', 'reads'], true],
+  [['workers/src/alone.test.ts'], ['alone', 'reads'], false],
+  [['README.md'], ['reads'], false],
+])('a change of %j runs the tests %j', (changed, names, runsFaults) => {
+  const gates = narrowedGates(changed, graph, tests);
+  expect(gates.get('npm test')).toEqual(names.map((name) => expect.stringContaining(`/${name}.test.ts`)));
+  expect(!gates.has('faults')).toBe(runsFaults);
+});
+
+test.each(['package-lock.json', 'workers/tsconfig.json', 'proto/gateway/gateway.proto', 'tools/scripts/run.mjs', 'test/tiers.ts'])(
+  'a change of %s runs everything',
+  (path) => expect(narrowedGates([path], graph, tests).size).toBe(0),
+);

@@ -1,0 +1,58 @@
+/** Finds the test files and the gates of `.ci/run` that changed files can affect. What no rule here excludes is affected. */
+import type { TestFile, Tier } from '../tiers.ts';
+import type { ImportGraph } from './import-graph.ts';
+
+/** Manifests, configuration, the contract, scripts and the set-up of tests. */
+const AFFECTS_ALL = /^(?!.*\.md$)([^/]+$|test\/[^/]+$|(\.ci|proto|tools\/scripts)\/|.*\/(package|tsconfig)[^/]*\.json$)/;
+
+const DOCS = /^docs\/|^(?!packages\/templates\/).*\.md$/;
+/** Those of examples are also run as parts of their projects. */
+const TESTS = /^(?!examples\/).*\.test\.tsx?$/;
+const OTHER_SDKS = /^clients\/(python|go|java|rust)\//;
+const DEPLOYMENT = /^(deploy|\.github)\//;
+const SIMULATORS = /^test\/simulation\//;
+const SDKS = /^(clients|workers)\//;
+const NO_NODE_PROGRAM = [DOCS, TESTS, OTHER_SDKS, DEPLOYMENT, SIMULATORS];
+
+/** What the readers of the graph use only by importing it. The first row that matches decides; a reader without one uses every file. */
+const UNREAD: readonly (readonly [reader: RegExp, unread: readonly RegExp[]])[] = [
+  [/^broker\/src\/(core|shell)\/|^test\/scenarios\//, [...NO_NODE_PROGRAM, SDKS]],
+  [/^test\/simulation\/(?!world\/world\.test)/, [DOCS, TESTS, SDKS, DEPLOYMENT]],
+  [/^broker\/src\/cli\/project\//, [DOCS, TESTS, DEPLOYMENT, SIMULATORS]],
+  [/^(broker|workers|packages)\/|^test\/[^/]+$/, NO_NODE_PROGRAM],
+  [/^test\/(builder|cluster|codec|conformance|deletions|durability|faults|fuzz|history|hostile|runs)\//, NO_NODE_PROGRAM],
+];
+
+/** What cannot affect a gate, by a part of its command. Gates without a row always run. */
+const UNUSED: Readonly<Record<string, readonly RegExp[]>> = {
+  'lint:clients': [DOCS, TESTS, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
+  'check -- public API of clients': [DOCS, TESTS, DEPLOYMENT, SIMULATORS, /^(broker|workers)\//],
+  // The SDKs run the examples of the manual.
+  'test:clients': [TESTS, DEPLOYMENT, SIMULATORS],
+  'test:steps': [DOCS, TESTS, DEPLOYMENT],
+  'test:recipes': [DOCS, TESTS, DEPLOYMENT, SIMULATORS],
+  'try-init': [DOCS, TESTS, DEPLOYMENT, SIMULATORS],
+  'test:releases': [TESTS, DEPLOYMENT, SIMULATORS, /^docs\//],
+  'test:page': [DOCS, TESTS, DEPLOYMENT, OTHER_SDKS],
+  faults: [DOCS, TESTS, DEPLOYMENT, OTHER_SDKS],
+};
+
+const TIER_GATES: Readonly<Record<Tier, string>> = {
+  unit: 'npm test',
+  integration: 'test:integration',
+  seeds: 'test:seeds',
+  long: 'test:long',
+};
+
+/** Returns the gates that need not run in full, each with the test files that it must run. One without files is left out. */
+export function narrowedGates(changed: readonly string[], graph: ImportGraph, tests: readonly TestFile[]): ReadonlyMap<string, string[]> {
+  if (changed.some((path) => AFFECTS_ALL.test(path))) return new Map();
+  const isAllIn = (areas: readonly RegExp[] = []): boolean => changed.every((path) => areas.some((area) => area.test(path)));
+  const readers = graph.readers.filter((path) => !isAllIn(UNREAD.find(([reader]) => reader.test(path))?.[1]));
+  const affected = graph.withImporters([...changed, ...readers]);
+  const gates = new Map<string, string[]>();
+  for (const [gate, unused] of Object.entries(UNUSED)) if (isAllIn(unused)) gates.set(gate, []);
+  for (const gate of Object.values(TIER_GATES)) gates.set(gate, []);
+  for (const { path, tier } of tests) if (affected.has(path)) gates.get(TIER_GATES[tier])?.push(path);
+  return gates;
+}
