@@ -6,6 +6,7 @@ import { callsReference } from '../../tools/reference/calls.ts';
 import { commandsReference } from '../../tools/reference/commands.ts';
 import { publicPackages } from '../../tools/scripts/shipped-files.mjs';
 import { findDeadAnchors, sidebarOf, withGenerated, withLanguageTabs } from '../../tools/site/pages.ts';
+import typedoc from '../../typedoc.config.mjs';
 import { top } from './source-file.ts';
 
 const read = (path: string): string => readFileSync(join(top, path), 'utf8');
@@ -45,7 +46,7 @@ test.each(Object.entries(copies))('each tab in %s is part of a test of that SDK'
 });
 
 test('TypeDoc covers every public package', () => {
-  expect(JSON.parse(read('typedoc.json')).entryPoints).toEqual(publicPackages);
+  expect(typedoc.entryPoints).toEqual(publicPackages);
 });
 
 test('the page of commands has subcommands, aliases and flags', { timeout: 120_000 }, async () => {

@@ -1,0 +1,39 @@
+/** Configures the TypeScript API reference. */
+const sourceUrl = process.env.DOCS_SOURCE_URL?.replace(/\/$/, '');
+
+export default {
+  name: 'Millrace',
+  entryPointStrategy: 'packages',
+  entryPoints: [
+    'proto',
+    'packages/bpmn',
+    'clients/typescript',
+    'workers',
+    'packages/agent',
+    'packages/codec',
+    'packages/outbox',
+    'packages/webhook',
+    'packages/nestjs',
+    'broker',
+    'packages/conformance',
+    'packages/http-tasks',
+    'packages/mcp',
+  ],
+  packageOptions: {
+    // By default, TypeDoc needs a git remote for its links to the sources.
+    ...(sourceUrl ? { sourceLinkTemplate: `${sourceUrl}/{path}#L{line}` } : { disableSources: true }),
+    entryPoints: ['src/index.ts'],
+    readme: 'none',
+    excludeInternal: true,
+    skipErrorChecking: true,
+    requiredToBeDocumented: ['Class', 'Variable', 'Enum'],
+    validation: {
+      notExported: false,
+      invalidLink: true,
+      notDocumented: true,
+    },
+  },
+  treatWarningsAsErrors: true,
+  out: 'dist/docs/api',
+  readme: 'none',
+};
