@@ -66,8 +66,8 @@ function configOf({ folder, name, file }) {
         reportFileName: name.replace('@millrace/', '').replaceAll('/', '-'),
         reportFolder: scratch,
         reportTempFolder: scratch,
-        // The types behind the broker's few exports lead through the whole engine.
-        includeForgottenExports: folder !== 'broker',
+        // The types behind the broker's other exports lead through the whole engine.
+        includeForgottenExports: folder !== 'broker' || name === '@millrace/broker/model',
       },
       messages: { extractorMessageReporting: quiet, tsdocMessageReporting: quiet },
     },

@@ -14,7 +14,7 @@ import { child, children, placeInTable, textOf } from './dmn-element.ts';
  * The result for an expression that is refused. It is never evaluated, because the file is not
  * deployed.
  */
-const REFUSED_EXPRESSION: Expression = { text: '', names: new Set(), calls: [], evaluate: () => ({ value: null, warnings: [] }) };
+const REFUSED_EXPRESSION: Expression = { text: '', names: new Set(), calls: [], evaluate: () => ({ ok: true, value: null, warnings: [] }) };
 
 /** Compiles the expressions of one file and collects its problems. */
 export class LogicReader {

@@ -16,14 +16,14 @@ import { parseExpression, parseSum } from './parser.ts';
 import { parseOperand } from './parser-operand.ts';
 import { parseUnaryTests } from './parser-test.ts';
 import { pathsOf } from './paths.ts';
-import { type Budget, type Code, EvaluationError, type FailureKind, type FeelClock, Run, type Scope, ScopeEnv } from './run.ts';
+import { Budget, type Code, EvaluationError, type FailureKind, type FeelClock, Run, type Scope, ScopeEnv } from './run.ts';
 import type { NamedTypes } from './type.ts';
 import type { FeelValue } from './value.ts';
 
 export type { FunctionCall } from './calls.ts';
 export type { FeelClock, Scope } from './run.ts';
 
-/** A compiled expression. It can be evaluated any number of times. */
+/** A compiled expression. It can be evaluated any number of times. Users get it in the models of `@millrace/broker/model`. */
 export interface Expression {
   /** The text it was compiled from. */
   readonly text: string;
@@ -34,18 +34,21 @@ export interface Expression {
   /**
    * Computes the value; never throws. Without a budget it may take `EVALUATION_STEPS_MAX` steps.
    */
-  evaluate(scope: Scope, clock: FeelClock, budget?: Budget): Evaluation;
+  evaluate(scope: Scope, clock: FeelClock, budget?: Pick<Budget, 'stepsLeft'>): Evaluation;
 }
 
 /**
  * The value, with a warning for each null that an error has caused; or the failure: an error, a
  * failed assertion, or an exceeded limit of limits.ts.
  */
-export type Evaluation = { readonly value: FeelValue; readonly warnings: readonly string[] } | EvaluationFailure;
+export type Evaluation = { readonly ok: true; readonly value: FeelValue; readonly warnings: readonly string[] } | EvaluationFailure;
 
 /** Why an evaluation has no value. */
 export interface EvaluationFailure extends Problem {
+  readonly ok: false;
   readonly kind: FailureKind;
+  /** @deprecated Use `problem`. */
+  readonly failure: string;
 }
 
 const grammar: Grammar = { expression: parseExpression, sum: parseSum, operand: parseOperand };
@@ -121,7 +124,14 @@ function expressionOf(text: string, node: Node, { functions, types }: Declaratio
     text,
     names: namesOf(node),
     calls: callsOf(node, functions),
-    evaluate: (scope, clock, budget) => evaluate(code, levels, new Run(scope, clock, budget)),
+    evaluate(scope, clock, given) {
+      if (given === undefined || given instanceof Budget) return evaluate(code, levels, new Run(scope, clock, given));
+      // Users pass a plain object, because the class is not public.
+      const budget = new Budget(given.stepsLeft);
+      const evaluation = evaluate(code, levels, new Run(scope, clock, budget));
+      given.stepsLeft = budget.stepsLeft;
+      return evaluation;
+    },
   };
 }
 
@@ -130,11 +140,15 @@ function evaluate(code: Code, levels: number, run: Run): Evaluation {
     const value = run.budget.nested(levels, () => code(new ScopeEnv(run)));
     if ((typeof value === 'object' || typeof value === 'string') && jsonLength(value, JSON_LENGTH_MAX) > JSON_LENGTH_MAX) {
       const problem = `Expected a result of at most ${JSON_LENGTH_MAX} characters as JSON, but it has more`;
-      return { problem, kind: 'limit' };
+      return failed('limit', problem);
     }
-    return { value, warnings: run.warnings };
+    return { ok: true, value, warnings: run.warnings };
   } catch (error) {
-    if (error instanceof EvaluationError) return { problem: error.message, kind: error.kind };
+    if (error instanceof EvaluationError) return failed(error.kind, error.message);
     throw error;
   }
+}
+
+function failed(kind: FailureKind, problem: string): EvaluationFailure {
+  return { ok: false, kind, problem, failure: problem };
 }

@@ -79,7 +79,7 @@ export function preferring(name: string | undefined, expression: Expression): Ex
     calls: expression.calls,
     evaluate(scope, clock, budget) {
       const value = scope.lookup(name);
-      return value === undefined ? expression.evaluate(scope, clock, budget) : { value, warnings: [] };
+      return value === undefined ? expression.evaluate(scope, clock, budget) : { ok: true, value, warnings: [] };
     },
   };
 }
