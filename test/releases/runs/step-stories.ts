@@ -1,6 +1,6 @@
 /** Journals with each form of entry, and what the codec stores of them. */
 import assert from 'node:assert/strict';
-import type { StepFailed } from '@millrace/worker';
+import type { Mail, StepFailed } from '@millrace/worker';
 import { itemsOf, SECRETS, VALUES } from '../jobs/application.ts';
 import { BACKS_OFF, ENDS_AT_ONCE, MINUTE_MS, type Story } from './story.ts';
 
@@ -44,7 +44,7 @@ const retried: Story = {
 
 const mailbox: Story = {
   async handle(_stage, _job, ctx) {
-    const mails = [await ctx.receive('read'), await ctx.receive(['go', 'stop'], { timeout: '2h' })];
+    const mails: (Mail | undefined)[] = [await ctx.receive('read'), await ctx.receive(['go', 'stop'], { timeout: '2h' })];
     for (let left = 3; left > 0; left--) mails.push(await ctx.receive('unread', { timeout: 0 }));
     return { data: mails.map((mail) => mail?.data ?? null) };
   },
