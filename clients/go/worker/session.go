@@ -333,6 +333,7 @@ func (s *session) work(held *heldJob) (end *outcome, cause error) {
 	if refusal := t.circuit.admit(held, job.Attempt()); refusal != nil {
 		return refusal, nil
 	}
+	t.definition.compare(held.delivery(), s.log)
 	result, err := withLater(t.handler(ctx, job))
 	t.metrics.handlerTime.Add(int64(time.Since(beganAt)))
 	end = t.outcomeOf(held.delivery(), result, err)

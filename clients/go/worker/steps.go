@@ -165,5 +165,6 @@ func (r *stepRun) settle(ctx context.Context, kind millracepb.EntryKind, name st
 
 // HandleJob adds the job type of a definition to a worker, as [Worker.Handle] does.
 func HandleJob[In, Out any](w *Worker, job millrace.JobDefinition[In, Out], handle func(ctx context.Context, job *Job, input In) (Out, error), options ...TaskOption) {
-	w.Handle(job.Type, Typed(handle), options...)
+	defined := func(t *task) { t.definition = &definitionCheck{options: job.Options} }
+	w.Handle(job.Type, Typed(handle), append([]TaskOption{defined}, options...)...)
 }

@@ -136,6 +136,7 @@ type task struct {
 	fetch        []string
 	backoff      func(retriesLeft int) time.Duration
 	metrics      *taskMetrics
+	definition   *definitionCheck
 	// hasOwnBackoff: it counts for jobs with a stored backoff, too.
 	hasOwnBackoff bool
 	// hasOwnLifetime: the timeout does not add to it.

@@ -55,11 +55,31 @@ async def test_a_job_gives_its_result_or_its_incident(broker: TestBroker) -> Non
         assert caught.value.incident is not None
         assert caught.value.incident.error_message == "no address"
         late = await client.enqueue(SEND, Mail(to="eve"), delay=timedelta(days=1))
-        with pytest.raises(MillraceError, match=r"DEADLINE_EXCEEDED.*still runs"):
+        with pytest.raises(MillraceError, match=r"DEADLINE_EXCEEDED.*it is delayed until"):
             await client.result(late, timeout=0.05)
         await client.cancel_instance(late.key)
         with pytest.raises(MillraceError, match="ABORTED"):
             await client.result(late)
+
+
+async def test_declarations_without_effect_are_reported_once(
+    broker: TestBroker, caplog: pytest.LogCaptureFixture
+) -> None:
+    client, worker = broker.client, Worker(broker.client)
+    pay_out = JobDefinition[Any, Any]("pay-out", attempts=1, on_exhausted="fail", queue="bank")
+    worker.task(pay_out)(lambda job: {"retries": job.retries})
+
+    def logged(name: str) -> list[Any]:
+        return [getattr(record, name) for record in caplog.records if hasattr(record, name)]
+
+    async with worker:
+        assert await client.result(await client.enqueue(pay_out, {})) == {"retries": 1}
+        assert logged("option") == []
+        for _ in range(2):
+            assert await client.result(await client.enqueue("pay-out")) == {"retries": 20}
+        worker.task("late")(lambda job: job.variables)
+    assert logged("option") == ["attempts", "on_exhausted", "queue"]
+    assert logged("unused") == [["task 'late'"]]
 
 
 async def test_each_of_many_jobs_has_its_own_result(broker: TestBroker) -> None:

@@ -12,6 +12,11 @@ export const exemptions: readonly Exemption[] = [
   },
   {
     until: '66f18899',
+    reason: 'It expects the message that a job "still runs" while it is delayed by a day.',
+    tests: ['tests/test_enqueue.py::test_a_job_gives_its_result_or_its_incident'],
+  },
+  {
+    until: '66f18899',
     reason: 'It asserts a real time, which a busy machine exceeds.',
     tests: [
       `${WORKER} > thousands of job types the start takes time in proportion to their number`,

@@ -197,7 +197,7 @@ class JobCommands:
         """Wait for what the handler of a job returns, or for the last variables of an instance.
 
         `run` is a run, or the key of any instance. Raises FAILED_PRECONDITION with `incident` or
-        `failure_message`, ABORTED after a cancellation, DEADLINE_EXCEEDED if it still runs after
+        `failure_message`, ABORTED after a cancellation, DEADLINE_EXCEEDED with the cause after
         `timeout`, and NOT_FOUND if the history does not have it.
         """
         key = run.key if isinstance(run, JobRun) else run
@@ -207,7 +207,10 @@ class JobCommands:
         request = await caller.request(call, process_instance_key=key, accepts_failed=True)
 
         def renew(_: object = None) -> None:
-            request.wait_ms = round(max(0, min(_WAIT_MAX, until - time.monotonic())) * 1_000)
+            left = until - time.monotonic()
+            request.wait_ms = round(max(0, min(_WAIT_MAX, left)) * 1_000)
+            # Only the last call of a wait pays for the queries.
+            request.explain = limit > 0 and left <= _WAIT_MAX
 
         renew()
         while True:
@@ -227,8 +230,8 @@ class JobCommands:
             request.process_instance_key = answer.process_instance_key
             renew()
             if request.wait_ms == 0:
-                cure = "ask again, or set a longer timeout"
-                reason = f"{expected} within {limit} s, but it still runs: {cure}"
+                cause = answer.explanation or "it has not ended"
+                reason = f"{expected} within {limit} s, but {cause}"
                 raise MillraceError("DEADLINE_EXCEEDED", reason, retryable=True)
 
     async def _message_of(self, new: NewJob) -> Any:

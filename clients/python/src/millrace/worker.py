@@ -100,6 +100,7 @@ class _Task:
     lost_leases_max: int | None
     circuit_breaker: CircuitBreaker | None
     is_in_process: bool
+    definition: JobDefinition[Any, Any] | None
 
 
 class Worker:
@@ -255,8 +256,9 @@ class Worker:
                 is then by default the number of CPUs.
 
         """
+        definition = None
         if isinstance(job_type, JobDefinition):
-            job_type = job_type.type
+            definition, job_type = job_type, job_type.type
         if not job_type.strip():
             raise ValueError("Expected a job type, but got a blank one")
         if job_type in self._tasks:
@@ -279,7 +281,9 @@ class Worker:
                 max_lost_leases,
                 circuit_breaker or self._default_breaker,
                 process,
+                definition,
             )
+            self._warn_if_started(f"task {job_type!r}")
             return handler
 
         return register
@@ -301,7 +305,13 @@ class Worker:
                 print(job.type, time.monotonic() - began)
         """
         self._interceptors.append(function)
+        self._warn_if_started("an interceptor")
         return function
+
+    def _warn_if_started(self, addition: str) -> None:
+        if self._running is not None:
+            message = "declared, but not part of the running worker: add it before the start"
+            event(logging.WARNING, "worker-declaration-unused", message, unused=[addition])
 
     def run(self, *, health_address: str | None = None) -> None:
         """Work until SIGTERM, Ctrl-C or `stop`, then drain. Exit with 1 if jobs were left.
@@ -598,6 +608,7 @@ def _job_type(
         gate=gate,
         circuit=None if task.circuit_breaker is None else Circuit(task.circuit_breaker, name, gate),
         on_failure=worker._failure_hook,
+        definition=task.definition,
         steps=StepRules(
             task.handler,
             is_strict=worker._has_strict_steps or edition is not None,

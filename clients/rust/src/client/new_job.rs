@@ -148,6 +148,11 @@ impl<In, Out> JobDefinition<In, Out> {
         self.without_input().variables(input)
     }
 
+    /// The attempts, the end and the queue, which a worker compares with those of its runs.
+    pub(crate) fn run_options(&self) -> (Option<u32>, Option<OnExhausted>, Option<&'static str>) {
+        (self.options.attempts, self.options.on_exhausted, self.queue)
+    }
+
     pub(crate) fn without_input(&self) -> NewJob<Out> {
         self.queue.into_iter().fold(NewJob::new(self.job_type.to_owned(), self.options), NewJob::queue)
     }

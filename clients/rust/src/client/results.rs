@@ -49,7 +49,7 @@ pub enum ResultError {
 impl fmt::Display for ResultError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Timeout => f.write_str("expected a result in time, but the instance still runs"),
+            Self::Timeout => f.write_str("expected a result in time, but the instance has not ended: `millrace show KEY` tells why"),
             Self::Canceled => f.write_str("expected a result, but the instance was canceled"),
             Self::Incident { key, element_id, message, .. } => {
                 write!(f, "expected a result, but {element_id} has incident {key}: {message}")

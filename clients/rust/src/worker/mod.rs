@@ -7,6 +7,7 @@ mod circuit_breaker;
 mod circuit_triage;
 mod coded;
 mod credits;
+mod definition_check;
 mod failure_hook;
 mod failures;
 mod gates;
@@ -235,7 +236,8 @@ impl Worker {
         F: Fn(Job<In>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<Out, JobError>> + Send + 'static,
     {
-        self.handle(definition.job_type(), handler)
+        let check = definition_check::DefinitionCheck::of(definition);
+        self.task(Task { definition: Some(Arc::new(check)), ..Task::new(definition.job_type(), handler) })
     }
 
     /// Adds a job type with settings of its own.

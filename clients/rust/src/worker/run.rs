@@ -97,6 +97,9 @@ impl Session {
     /// Returns `None` when the signal was set first. A panic costs one job and not the worker.
     async fn work(&self, Begun { claim, job, signal, mut woken, .. }: Begun) -> Option<Result<String, JobError>> {
         let (task, coding) = (claim.task, claim.coding.clone());
+        if let Some(definition) = &self.tasks[task].definition {
+            definition.compare(&job);
+        }
         let mut job = match Job::from_wire(job, signal.clone()) {
             Ok(job) => Some(Job { claim: Some(claim), ..job }),
             Err(error) => {

@@ -9,6 +9,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::attempt::attempt;
+use super::definition_check::DefinitionCheck;
 use super::job::{Job, JobError, result_text};
 
 /// A lease is not renewed any more after this time.
@@ -60,6 +61,7 @@ pub struct Task {
     pub(super) hides_subject: bool,
     pub(super) backoff: Option<Backoff>,
     pub(super) is_intercepted: bool,
+    pub(super) definition: Option<Arc<DefinitionCheck>>,
 }
 
 impl Task {
@@ -91,6 +93,7 @@ impl Task {
             hides_subject: false,
             backoff: None,
             is_intercepted: false,
+            definition: None,
         }
     }
 

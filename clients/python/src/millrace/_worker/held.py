@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from millrace._worker.runner import Runner
     from millrace.codec._session import Session
     from millrace.job import Job, LostReason
+    from millrace.jobs import JobOptions
 
 
 @dataclass(frozen=True, eq=False)
@@ -60,6 +61,8 @@ class JobType:
     gate: Gate = field(default_factory=Gate)
     circuit: Circuit | None = None
     on_failure: OnFailure | None = None
+    definition: JobOptions | None = None
+    differing_options: set[str] = field(default_factory=set)
 
     def admit(self, held: HeldJob) -> GivenBack | None:
         """Return how a job goes back, or None if it may begin, perhaps as the circuit's trial."""

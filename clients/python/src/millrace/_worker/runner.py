@@ -16,6 +16,7 @@ from millrace._unopened import MEMBER, without_envelopes
 from millrace._worker import checkpoints
 from millrace._worker.abandoned import Abandoned, give_up
 from millrace._worker.attempt import STOP_MAX
+from millrace._worker.definition_check import check_definition
 from millrace._worker.failure_hook import call_on_failure
 from millrace._worker.hand_over import hand_over
 from millrace._worker.health import UNREACHED_WAIT_MAX
@@ -256,6 +257,8 @@ class Runner:
     def begin(self, job_type: JobType, wire: ActivatedJob, arrived: float) -> HeldJob:
         """Begin a job that has a credit, and that the worker does not hold."""
         attempt = self._attempts.get(wire.key, 0) + 1 if self._attempts else 1
+        if job_type.definition is not None:
+            check_definition(job_type.definition, wire, job_type.differing_options)
         held = HeldJob(self, job_type, wire, arrived, attempt)
         self.held[wire.key] = held
         held.task = _start(self._run(held), self.loop)

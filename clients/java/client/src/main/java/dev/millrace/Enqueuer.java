@@ -184,8 +184,11 @@ final class Enqueuer {
     var beganAt = System.nanoTime();
     var request = GetResultRequest.newBuilder().setProcessInstanceKey(key).setAcceptsFailed(true);
     var left = wait;
+    String cause;
     do {
       var waitMs = Math.max(0, Math.min(WAIT_MAX_MS, left.toMillis()));
+      // Only the last call of a wait pays for the queries.
+      request.setExplain(waitMs > 0 && left.toMillis() <= WAIT_MAX_MS);
       var answer = client.wire().getResult(request.setWaitMs(waitMs));
       if (answer.getState() == ResultState.RESULT_STATE_COMPLETED) {
         return Void.class.equals(type)
@@ -197,12 +200,13 @@ final class Enqueuer {
         throw new NoResult(answer);
       }
       request.setProcessInstanceKey(answer.getProcessInstanceKey());
+      cause = answer.hasExplanation() ? answer.getExplanation() : "it has not ended";
       left = wait.minusNanos(System.nanoTime() - beganAt);
     } while (left.toMillis() > 0);
     throw new MillraceException(
         ErrorCode.DEADLINE_EXCEEDED,
         "GetResult",
-        "expected a result within " + wait + ", but instance " + key + " still runs",
+        "expected a result of instance " + key + " within " + wait + ", but " + cause,
         null);
   }
 }

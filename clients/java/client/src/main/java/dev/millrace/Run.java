@@ -113,6 +113,7 @@ final class Run {
 
   /** Returns null if the handler was told to stop, because it then decides nothing. */
   private Verdict verdict() {
+    DefinitionCheck.warn(session, task, job.wire);
     Job delivered;
     try {
       var variables = job.wire.getVariables();

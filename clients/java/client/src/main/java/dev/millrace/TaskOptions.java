@@ -1,5 +1,6 @@
 package dev.millrace;
 
+import dev.millrace.contract.v1.JobOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -17,6 +18,7 @@ public final class TaskOptions {
   /** A lifetime is counted in nanoseconds. */
   private static final Duration ADDED_MAX = Duration.ofNanos(Long.MAX_VALUE).minus(LIFETIME);
 
+  JobOptions definition;
   Integer max;
   Integer maxLostLeases;
   Duration lease;

@@ -254,7 +254,7 @@ public final class Worker implements AutoCloseable {
       return handle(
           definition.type(),
           job -> handler.handle(job, job.variables(definition.inputType)),
-          customizer);
+          customizer.andThen(task -> task.definition = definition.options));
     }
 
     /** Adds a job type whose variables are read as a type of their own. */

@@ -1,0 +1,63 @@
+//! Warns once of each option in which a run differs from the job definition of its task.
+
+use std::fmt::Debug;
+use std::sync::Once;
+
+use tracing::warn;
+
+use crate::contract::gateway_protocol::latest::ActivatedJob;
+use crate::{JobDefinition, OnExhausted};
+
+pub(super) struct DefinitionCheck {
+    attempts: (Option<u32>, Once),
+    on_exhausted: (Option<OnExhausted>, Once),
+    queue: (Option<&'static str>, Once),
+}
+
+impl DefinitionCheck {
+    pub(super) fn of<In, Out>(definition: JobDefinition<In, Out>) -> Self {
+        let (attempts, on_exhausted, queue) = definition.run_options();
+        Self { attempts: (attempts, Once::new()), on_exhausted: (on_exhausted, Once::new()), queue: (queue, Once::new()) }
+    }
+
+    pub(super) fn compare(&self, job: &ActivatedJob) {
+        // The job of a process lacks the field, and so does any job of an older broker.
+        let Some(fails) = job.run_fails_when_exhausted else { return };
+        compare(job, "attempts", &self.attempts, job.run_attempts().unsigned_abs());
+        compare(job, "on_exhausted", &self.on_exhausted, if fails { OnExhausted::Fail } else { OnExhausted::Incident });
+        compare(job, "queue", &self.queue, job.run_queue());
+    }
+}
+
+fn compare<T: Copy + Debug + PartialEq>(job: &ActivatedJob, option: &str, (defined, warning): &(Option<T>, Once), actual: T) {
+    let Some(defined) = defined.filter(|defined| *defined != actual) else { return };
+    warning.call_once(|| {
+        warn!(
+            code = "worker-definition-differs",
+            r#type = job.r#type.as_str(),
+            job_key = job.key,
+            option,
+            ?defined,
+            ?actual,
+            "a run differs from its job definition, and keeps its own option: enqueue with the definition, or pass the option"
+        );
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_defined_options_that_differ_are_reported() {
+        let check = DefinitionCheck::of(JobDefinition::<(), ()>::new("pay-out").attempts(1).queue("bank"));
+        let warned = || [&check.attempts.1, &check.on_exhausted.1, &check.queue.1].map(Once::is_completed);
+        let run = |attempts| ActivatedJob { run_attempts: Some(attempts), run_fails_when_exhausted: Some(true), ..Default::default() };
+        check.compare(&ActivatedJob::default());
+        assert_eq!(warned(), [false; 3]);
+        check.compare(&run(1));
+        assert_eq!(warned(), [false, false, true]);
+        check.compare(&run(20));
+        assert_eq!(warned(), [true, false, true]);
+    }
+}
