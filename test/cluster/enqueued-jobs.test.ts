@@ -66,6 +66,16 @@ describe('through a proxy', () => {
     expect(await codeOf(producer.result((await ada.enqueue('secret')).key))).toBe('NOT_FOUND');
   });
 
+  test('only a caller who may read learns the cause of a missing result', async () => {
+    const [ada, producer] = [as('ada'), as('producer')];
+    const { key } = await producer.enqueue('mail', {}, { queue: 'held' });
+    await ada.suspend({ queue: 'held' });
+    const said = (client: Client) => expect.poll(() => client.result(key, { timeout: 1 }).catch(String), { timeout: 30_000 });
+    await said(ada).toMatch(/the queue 'held' is suspended/);
+    await said(producer).toMatch(/it is waiting: no worker has taken it yet$/);
+    await ada.runs.cancel({ key });
+  });
+
   test('the result of a process is its variables, or the incident of an instance that it called', async () => {
     const ada = as('ada');
     await ada.deploy({ name: 'outer.bpmn', content: Buffer.from(CALLER) });
