@@ -19,7 +19,7 @@ function setUp() {
 
 test('additions in statements of their own are named once, also those after the start', async () => {
   const { base, timing, reports, run } = setUp();
-  base.task('b', handler).batch('c', () => []);
+  base.task('b', handler).batch('c', handler);
   base.use(crashBarrier());
   run(base);
   await timing.advance(5_000);
