@@ -18,6 +18,7 @@ final class Circuit {
   private final Session session;
   private final CircuitBreaker settings;
   private final Runnable onChange;
+  private final CircuitTriage triage;
 
   /** Whether each of the latest jobs has failed. */
   private final Queue<Boolean> recent = new ArrayDeque<>();
@@ -29,34 +30,68 @@ final class Circuit {
     this.session = session;
     this.settings = settings;
     this.onChange = onChange;
+    this.triage = new CircuitTriage(settings.openFor().toMillis());
   }
 
   boolean wantsJobs() {
     return state == State.CLOSED || state == State.HALF_OPEN;
   }
 
-  void begin(Held job) {
-    if (state == State.HALF_OPEN) {
-      trialKey = job.wire.getKey();
+  /** Returns whether the handler of this job may begin. Otherwise it is postponed. */
+  boolean admit(Held job) {
+    var key = job.wire.getKey();
+    var nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    job.postponedMs =
+        state == State.HALF_OPEN
+            ? triage.searchMs(key, attemptOf(job), nowMs)
+            : triage.yieldMs(key, attemptOf(job), nowMs);
+    if (state == State.HALF_OPEN && job.postponedMs == 0) {
+      trialKey = key;
       moveTo(State.TRYING);
     }
+    return job.postponedMs == 0;
   }
 
   void settled(Held job, Ending how) {
+    var key = job.wire.getKey();
     var hasFailed = how == Ending.FAILED;
     var isAnswer =
-        hasFailed || how == Ending.COMPLETED || how == Ending.ERROR_THROWN || how == Ending.LATER;
-    if (state == State.CLOSED && isAnswer) {
-      count(job, hasFailed);
-    } else if (state == State.TRYING && job.wire.getKey() == trialKey) {
-      if (hasFailed) {
-        open(job);
-      } else if (isAnswer) {
-        session.about(job, session.info("worker-circuit-closed")).log("the trial has succeeded");
-        moveTo(State.CLOSED);
+        hasFailed
+            ? !blamesJob(job.failure.error())
+            : how == Ending.COMPLETED || how == Ending.ERROR_THROWN || how == Ending.LATER;
+    if (state == State.TRYING && key == trialKey) {
+      if (isAnswer) {
+        endTrial(job, hasFailed);
       } else {
         moveTo(State.HALF_OPEN);
       }
+    } else if (isAnswer && triage.record(key, attemptOf(job), hasFailed) && state == State.CLOSED) {
+      count(job, hasFailed);
+    }
+  }
+
+  /** A permanent failure says nothing about the service. */
+  private static boolean blamesJob(Throwable error) {
+    return error instanceof JobFailure known && known.retries != null && !known.isOfStep
+        || error instanceof CodecException coded && coded.isFinal();
+  }
+
+  private int attemptOf(Held job) {
+    try {
+      return Job.attemptOf(job.wire, session.client.json);
+    } catch (RuntimeException unreadable) {
+      // The run reports such headers.
+      return 1;
+    }
+  }
+
+  private void endTrial(Held job, boolean hasFailed) {
+    triage.recordTrial(job.wire.getKey(), attemptOf(job), hasFailed);
+    if (hasFailed) {
+      open(job);
+    } else {
+      session.about(job, session.info("worker-circuit-closed")).log("the trial has succeeded");
+      moveTo(State.CLOSED);
     }
   }
 

@@ -7,6 +7,8 @@ import java.time.Duration;
  * broker and use no attempts. After a time, one job is tried, and its success ends the pause. A
  * setting out of its range throws an {@link IllegalArgumentException}.
  *
+ * <p>Only a job's first failure counts, and no permanent one, so bad jobs do not keep it open.
+ *
  * @param failureRatio the share of failures that opens the circuit: above 0, and at most 1
  * @param window how many of the latest jobs count
  * @param volume the jobs that are needed before it may open: from 1 to {@code window}

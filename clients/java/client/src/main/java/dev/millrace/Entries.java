@@ -23,7 +23,7 @@ import java.util.Objects;
 /** Makes the entries of a journal from what a handler gives, and reads them for it. */
 final class Entries {
   static final String BPMN_ERROR = "BpmnError";
-  private static final String NON_RETRYABLE = "NonRetryable";
+  static final String NON_RETRYABLE = "NonRetryable";
 
   /** The type of the failure of a step that the handler has interrupted. */
   static final String INTERRUPTED = "InterruptedException";

@@ -61,7 +61,8 @@ final class HandlerEnd {
         runsAgain
             ? "A retry runs the step again, and strict steps do so by themselves"
             : "Catch it, or retry the run from that step";
-    return JobFailure.permanent(
+    return JobFailure.ofStep(
+        failed,
         "step '"
             + failed.getStep()
             + "' has failed for good: "

@@ -28,6 +28,9 @@ final class Held {
   /** The handler has ended or is abandoned, and the broker is being told. */
   boolean isReporting;
 
+  /** Above 0 if a circuit gives it back for so long. */
+  volatile long postponedMs;
+
   /** The same job, if it came again before the result of its last outcome. */
   ActivatedJob redelivery;
 

@@ -76,11 +76,7 @@ final class Intake {
 
   /** Returns whether the handler of this job may begin. */
   boolean admit(Held job) {
-    if (!isWanted()) {
-      return false;
-    }
-    circuit.ifPresent(one -> one.begin(job));
-    return true;
+    return isWanted() && circuit.map(one -> one.admit(job)).orElse(true);
   }
 
   void settled(Held job, Ending how) {

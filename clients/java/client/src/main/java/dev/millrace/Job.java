@@ -122,6 +122,10 @@ public final class Job {
    * lease. Only Millrace counts, from feature level 3; elsewhere it is 1.
    */
   public int attempt() {
+    return attemptOf(wire, json);
+  }
+
+  static int attemptOf(ActivatedJob wire, Json json) {
     var text = header(wire, json, "millrace:attempt");
     return text.matches("[1-9][0-9]{0,8}") ? Integer.parseInt(text) : 1;
   }

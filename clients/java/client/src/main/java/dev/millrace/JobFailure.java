@@ -18,6 +18,9 @@ public final class JobFailure extends RuntimeException {
   /** The wait before the next attempt, or null for that of the job type. */
   final Duration backoff;
 
+  /** It stands for an ordinary error of a step, which only the journal makes permanent. */
+  boolean isOfStep;
+
   private JobFailure(String message, Throwable cause, Integer retries, Duration backoff) {
     super(message, cause);
     this.retries = retries;
@@ -32,6 +35,13 @@ public final class JobFailure extends RuntimeException {
   /** Another attempt would not help: the broker raises an incident. */
   public static JobFailure permanent(Throwable cause) {
     return new JobFailure(textOf(cause), cause, 0, null);
+  }
+
+  /** The failure of this step is in the journal. */
+  static JobFailure ofStep(StepFailed step, String reason) {
+    var failure = permanent(reason);
+    failure.isOfStep = !Entries.NON_RETRYABLE.equals(step.getType());
+    return failure;
   }
 
   /** A check of the replay has refused the run, which must neither end nor be undone for that. */

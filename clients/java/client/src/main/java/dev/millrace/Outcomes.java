@@ -12,6 +12,8 @@ import java.util.Objects;
 
 /** Makes outcomes of what handlers return and throw. */
 final class Outcomes {
+  static final String GIVEN_BACK_MESSAGE = "given back by the worker";
+
   /** Characters of an error message that a broker keeps. */
   private static final int MESSAGE_MAX = 10_000;
 
@@ -85,6 +87,16 @@ final class Outcomes {
   static Verdict givenBack() {
     var outcome = Outcome.newBuilder().setGiveBack(GiveBackOutcome.getDefaultInstance());
     return new Verdict(outcome, null);
+  }
+
+  /** Only a failure can name a wait. It leaves the retries as they are. */
+  static Verdict postponed(Held job) {
+    var fields =
+        FailOutcome.newBuilder()
+            .setRetries(job.wire.getRetries())
+            .setBackoffMs(job.postponedMs)
+            .setMessage(GIVEN_BACK_MESSAGE);
+    return new Verdict(Outcome.newBuilder().setFail(fields), null);
   }
 
   static Verdict failed(ActivatedJob job, TaskOptions options, Throwable cause) {

@@ -269,7 +269,7 @@ final class Report {
               .setErrorMessage(fail.getMessage())
               .setRetryBackOff(fail.getBackoffMs());
         } else {
-          request.setRetries(retries).setErrorMessage("given back by the worker");
+          request.setRetries(retries).setErrorMessage(Outcomes.GIVEN_BACK_MESSAGE);
         }
         token.ifPresent(request::setJobLeaseToken);
         client.callOnce(GatewayGrpc.getFailJobMethod(), request.build(), limit);

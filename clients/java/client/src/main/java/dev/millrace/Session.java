@@ -275,7 +275,8 @@ final class Session {
     if (job.run != null) {
       job.run.work();
     } else if (job.lost == null || job.lost == Lost.CLOSING) {
-      report.begin(job, Outcomes.givenBack().of(job.wire), job.endsAt);
+      var verdict = job.postponedMs > 0 ? Outcomes.postponed(job) : Outcomes.givenBack();
+      report.begin(job, verdict.of(job.wire), job.endsAt);
     } else {
       finish(job, Ending.GONE, null, false);
     }
@@ -296,7 +297,8 @@ final class Session {
   }
 
   /** Frees the credit of a job that is settled. {@code isOver}: it cannot come again. */
-  void finish(Held job, Ending how, MillraceException problem, boolean isOver) {
+  void finish(Held job, Ending sent, MillraceException problem, boolean isOver) {
+    var how = sent == Ending.FAILED && job.postponedMs > 0 ? Ending.GIVEN_BACK : sent;
     var task = tasks.get(job.task);
     lock.lock();
     try {

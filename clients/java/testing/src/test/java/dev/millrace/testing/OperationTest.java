@@ -11,6 +11,7 @@ import dev.millrace.CircuitBreaker;
 import dev.millrace.CodecException;
 import dev.millrace.ErrorCode;
 import dev.millrace.JobDefinition;
+import dev.millrace.JobFailure;
 import dev.millrace.JobRun;
 import dev.millrace.LocalWorkers;
 import dev.millrace.MillraceClient;
@@ -170,6 +171,52 @@ class OperationTest {
           until(() -> worker.health().isReady());
         }
         until(() -> worker.health().problem().startsWith("the cluster is down: "));
+      }
+    }
+
+    @Test
+    void badJobsDoNotKeepTheCircuitOpen() {
+      var badCalls = new AtomicInteger();
+      var callsBeforeGood = new AtomicInteger();
+      var moment = Duration.ofMillis(1);
+      try (var worker =
+          Worker.builder(client)
+              .circuitBreaker(new CircuitBreaker(1, 1, 1, Duration.ofMillis(200)))
+              .handle(
+                  "mixed",
+                  job -> {
+                    if (job.attempt() > 1 || job.retries() > 1) {
+                      throw new IOException("bad call " + badCalls.incrementAndGet());
+                    }
+                    callsBeforeGood.set(badCalls.get());
+                    return null;
+                  })
+              .start()) {
+        client.enqueue(NewJob.of("mixed", null).attempts(50).backoff(moment, moment));
+        until(() -> badCalls.get() >= 2);
+        client.result(enqueue("mixed"), WAIT);
+        until(() -> settled(worker, "mixed", "failed") == 50);
+        assertEquals(50, badCalls.get());
+        assertTrue(callsBeforeGood.get() < 50);
+      }
+    }
+
+    @Test
+    void permanentFailuresDoNotOpenTheCircuit() {
+      try (var worker =
+          Worker.builder(client)
+              .circuitBreaker(new CircuitBreaker(1, 1, 1, Duration.ofDays(1)))
+              .handle(
+                  "invalid",
+                  job -> {
+                    throw JobFailure.permanent("no such customer");
+                  })
+              .start()) {
+        for (var count : List.of(1, 2)) {
+          enqueue("invalid");
+          until(() -> settled(worker, "invalid", "failed") == count);
+        }
+        assertEquals(0, settled(worker, "invalid", "given-back"));
       }
     }
 
