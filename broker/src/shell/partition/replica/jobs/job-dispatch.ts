@@ -225,8 +225,7 @@ export class JobDispatch {
     // it must request again.
     if (!waiter.isClosed && (delivered || batch === undefined || batch.jobs.length === 0))
       waiter.credits += count - (batch?.jobs.length ?? 0);
-    if (waiter.credits > 0) waiter.group.ready.add(waiter);
-    else if (waiter.requested === 0 && waiter.group.ready.has(waiter)) this.#awaitRequest(waiter);
+    this.#keepReady(waiter);
     if (batch !== undefined) this.#endTurn(waiter, batch);
     if (batch?.truncated === true && batch.jobs.length === 0 && waiter.probes.length > 0)
       this.#parts.timers.schedule(PERMIT_WAIT_MS, () => waiter.requested === 0 && endProbes(waiter, false));
@@ -237,7 +236,10 @@ export class JobDispatch {
     else if (answer.kind === 'exhausted') this.#parts.timers.schedule(RETRY_PAUSE_MS, () => this.available(type));
   }
 
-  #awaitRequest(waiter: Waiter): void {
+  /** A waiter stays a candidate while it has credits, and for a moment after its standing offer is used up. */
+  #keepReady(waiter: Waiter): void {
+    if (waiter.credits > 0) return void waiter.group.ready.add(waiter);
+    if (waiter.requested > 0 || !waiter.group.ready.has(waiter)) return;
     waiter.cancelWait = this.#parts.timers.schedule(NEXT_REQUEST_MS, () => {
       endStanding(waiter);
       this.#serve(waiter.group);
