@@ -12,6 +12,7 @@ import { foreignRow } from './foreign-row.ts';
 import { hasGo } from './history.ts';
 import { limitRows } from './limit-rows.ts';
 import { moveRows } from './move-rows.ts';
+import { restartRows } from './restart-rows.ts';
 import { type AnyRow, type Row, runRow } from './row.ts';
 import { allRows } from './rows.ts';
 import { standbyRows } from './standby-rows.ts';
@@ -33,6 +34,7 @@ const known = [
   ...archiveRows,
   ...fleetRows,
   ...limitRows,
+  ...restartRows,
   ...moveRows,
   ...standbyRows,
   foreignRow,
