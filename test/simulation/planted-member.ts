@@ -23,13 +23,23 @@ export function method<T extends object, K extends keyof T & string>(
 /** Runs something with the member replaced. Without one, it only runs it. */
 export async function withMember<T>(member: PlantedMember | undefined, run: () => Promise<T>): Promise<T> {
   if (member === undefined) return run();
-  const [prototype, name, descriptor] = member;
-  const sound = Object.getOwnPropertyDescriptor(prototype, name);
-  if (sound === undefined) throw new Error(`Expected a member ${name} to replace, but there is none`);
-  Object.defineProperty(prototype, name, descriptor);
+  const [prototype, name] = member;
+  if (!Object.hasOwn(prototype, name)) throw new Error(`Expected a member ${name} to replace, but there is none`);
+  return withProperties([member], run);
+}
+
+/** As a {@link PlantedMember}, but its owner need not have it yet. */
+export type Property = readonly [owner: object, name: PropertyKey, descriptor: PropertyDescriptor];
+
+/** Runs something with these properties added or replaced. */
+export async function withProperties<T>(properties: readonly Property[], run: () => Promise<T>): Promise<T> {
+  const originals = properties.map(([owner, name]) => [owner, name, Object.getOwnPropertyDescriptor(owner, name)] as const);
+  for (const [owner, name, descriptor] of properties) Object.defineProperty(owner, name, descriptor);
   try {
     return await run();
   } finally {
-    Object.defineProperty(prototype, name, sound);
+    for (const [owner, name, descriptor] of originals)
+      if (descriptor) Object.defineProperty(owner, name, descriptor);
+      else Reflect.deleteProperty(owner, name);
   }
 }

@@ -36,6 +36,7 @@ const simulations: Readonly<Record<string, () => Promise<Simulation>>> = {
   raft: async () => compose(await import('./raft/world.ts'), await import('./raft/planted-bugs.ts')),
   membership: async () => compose(await import('./membership/world.ts'), await import('./membership/planted-bugs.ts')),
   workers: async () => compose(await import('./workers/world.ts'), await import('./workers/planted-bugs.ts')),
+  progress: async () => compose(await import('./progress/world.ts'), await import('./progress/planted-bugs.ts')),
   steps: async () => compose(await import('./steps/world.ts'), await import('./steps/planted-bugs.ts')),
   replicas: async () => compose(await import('./replicas/world.ts'), await import('./replicas/planted-bugs.ts')),
   limits: async () => compose(await import('./limits/world.ts'), await import('./limits/planted-bugs.ts')),

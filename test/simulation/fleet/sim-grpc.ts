@@ -1,7 +1,7 @@
 /** gRPC on simulated lines: the {@link Channel} of proxies, brokers and clients, and the server that has their real handlers. */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Status, status } from '../../../broker/src/core/protocol/status.ts';
-import type { Failure, ServiceHost } from '../../../broker/src/shell/api/wire/calls.ts';
+import type { Credentials, Failure, ServiceHost } from '../../../broker/src/shell/api/wire/calls.ts';
 import { StreamingCall } from '../../../broker/src/shell/api/wire/streaming-call.ts';
 import {
   type CallOptions,
@@ -20,6 +20,11 @@ const CONNECT_MS = 3_000;
 const DIAL_MS = 250;
 const SILENT_MS = 7_500;
 const CREDENTIALS = { authorization: undefined, certificateName: undefined };
+
+export interface SimCallOptions extends CallOptions {
+  /** The headers of an SDK's call. With them, the server also learns when its responses have arrived, as it does by a ping. */
+  readonly credentials?: Credentials;
+}
 
 type Handler = (call: object, respond: (failure: Failure | null, response?: unknown) => void) => void;
 
@@ -139,9 +144,9 @@ class SimChannel implements Channel {
   stream<Request, Response>(
     method: ChannelMethod<Request, Response>,
     listener: StreamListener<Response>,
-    { timeoutMs }: CallOptions = {},
+    options: SimCallOptions = {},
   ): ChannelStream<Request> {
-    const call = new Call(method as ChannelMethod<unknown, unknown>, listener, this.#from, timeoutMs);
+    const call = new Call(method as ChannelMethod<unknown, unknown>, listener, this.#from, options);
     this.#waiting.push(call);
     queueMicrotask(() => this.#begin());
     return call;
@@ -199,13 +204,20 @@ class Call implements ChannelStream<unknown> {
   readonly waitingBytes = 0;
   readonly #method: ChannelMethod<unknown, unknown>;
   readonly #listener: StreamListener<unknown>;
+  readonly #credentials: Credentials | undefined;
   readonly #cancelTimeout: Cancel | undefined;
   /** What happens at the server, while there is no connection. */
   readonly #unsent: ((served: ServedCall) => void)[] = [];
   #begun: { readonly session: Session; readonly served: ServedCall } | undefined;
   #isOver = false;
 
-  constructor(method: ChannelMethod<unknown, unknown>, listener: StreamListener<unknown>, from: Endpoint, timeoutMs: number | undefined) {
+  constructor(
+    method: ChannelMethod<unknown, unknown>,
+    listener: StreamListener<unknown>,
+    from: Endpoint,
+    { timeoutMs, credentials }: SimCallOptions,
+  ) {
+    this.#credentials = credentials;
     this.#method = method;
     this.#listener = listener;
     if (timeoutMs !== undefined)
@@ -215,7 +227,7 @@ class Call implements ChannelStream<unknown> {
   begin(session: Session): void {
     if (this.#isOver) return;
     session.calls.add(this);
-    const served = new ServedCall(session, this.#method.path, {
+    const served = new ServedCall(session, this.#method.path, this.#credentials, {
       message: (bytes) => this.#isOver || this.#listener.message(this.#method.responseDeserialize(bytes)),
       ended: (code, problem, statusDetails) => {
         if (this.#finish())
@@ -281,7 +293,7 @@ interface Responses {
 
 /** A call as its server has it. */
 class ServedCall {
-  readonly credentials = CREDENTIALS;
+  readonly credentials: Credentials;
   readonly #session: Session;
   readonly #responses: Responses;
   readonly #definition: MethodDefinition<unknown, unknown>;
@@ -292,10 +304,11 @@ class ServedCall {
   #isPaused = true;
   #isOver = false;
 
-  constructor(session: Session, path: string, responses: Responses) {
+  constructor(session: Session, path: string, credentials: Credentials | undefined, responses: Responses) {
     const method = session.server.methods.get(path);
     if (method === undefined) throw new TypeError(`Expected ${session.server.endpoint.host} to serve ${path}`);
     this.#session = session;
+    this.credentials = credentials ?? CREDENTIALS;
     this.#responses = responses;
     [this.#definition, this.#handler] = method;
   }
@@ -316,11 +329,14 @@ class ServedCall {
     if (responseStream) return this.#startStream(requestDeserialize(bytes));
     const { working } = this.#session.server;
     working.set(this, this.#definition.path);
-    this.#handler({ request: requestDeserialize(bytes), credentials: CREDENTIALS, sendHeaders: () => undefined }, (failure, response) => {
-      working.delete(this);
-      if (failure === null) this.sendMessage(response);
-      this.finish(failure?.code ?? status.OK, failure?.details ?? '', failure?.statusDetails);
-    });
+    this.#handler(
+      { request: requestDeserialize(bytes), credentials: this.credentials, sendHeaders: () => undefined },
+      (failure, response) => {
+        working.delete(this);
+        if (failure === null) this.sendMessage(response);
+        this.finish(failure?.code ?? status.OK, failure?.details ?? '', failure?.statusDetails);
+      },
+    );
   }
 
   setPaused(isPaused: boolean): void {
@@ -339,6 +355,12 @@ class ServedCall {
     const bytes = Buffer.from(this.#definition.responseSerialize(message));
     this.#session.down.send(() => this.#responses.message(bytes));
     if (sent !== undefined) queueMicrotask(sent);
+    return true;
+  }
+
+  whenRead(read: () => void): boolean {
+    if (this.credentials === CREDENTIALS) return false;
+    this.#session.down.send(() => this.#session.up.send(() => this.#isOver || read()));
     return true;
   }
 

@@ -8,6 +8,7 @@ import { brokerMember, clusterView } from '../../../broker/src/app/parts/member.
 import { knownClusters, proxyService } from '../../../broker/src/app/parts/proxy.ts';
 import { addProxyServices } from '../../../broker/src/shell/api/proxy/proxy-services.ts';
 import { addServices } from '../../../broker/src/shell/api/server/gateway.ts';
+import { CommandStreams } from '../../../broker/src/shell/api/v1/command-stream.ts';
 import type { LocalReplica } from '../../../broker/src/shell/cluster/replicas/local-replicas.ts';
 import { createGatewayContext } from '../../../broker/src/shell/gateway/service/create-context.ts';
 import type { GatewayContext } from '../../../broker/src/shell/gateway/service/gateway-context.ts';
@@ -204,7 +205,9 @@ function brokerParts(server: SimServer, address: string, serves: (gateway: Gatew
       ...fleetServices(assembly),
     };
     const gateway = createGatewayContext(options, createSharedAbort().signal);
-    addServices(server, gateway);
+    const streams = new CommandStreams(server, { shuttingDown: gateway.shuttingDown, log, refusalOf: () => undefined });
+    addServices(streams, gateway);
+    streams.addTo(server);
     serves(gateway);
     member.addresses.gateway = address;
   };
