@@ -4,16 +4,17 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Client } from '@millrace/client';
 import { type RunningWorker, type SourceChoice, worker } from '@millrace/worker';
 import { TestCluster } from './cluster.ts';
-import { lastingProblem } from './fleet-row.ts';
+import { lastingProblem, until } from './fleet-row.ts';
+import { outcomeOf } from './outcome.ts';
 import { type FleetRow, type RowResult, THREE } from './row.ts';
 
 const WORKERS = 50;
 const RESTARTED_AT_ONCE = 5;
-const JOBS_AT_ONCE = 5;
+const PRODUCERS = 20;
+const JOBS_BETWEEN_RESTARTS = 100;
 /** In milliseconds. */
-const ARRIVAL_MS = 25;
+const ARRIVAL_MS_MAX = 150;
 const HANDLER_MS = 100;
-const BETWEEN_RESTARTS_MS = 500;
 const READ_MS = 1_000;
 
 interface Site {
@@ -21,19 +22,21 @@ interface Site {
   /** The oldest first. */
   readonly workers: RunningWorker[];
   readonly startWorker: () => RunningWorker;
+  /** Resolves when further jobs have begun, so that a busy machine does not restart idle workers. */
+  readonly works: () => Promise<void>;
 }
 
-async function rollWorkers({ workers, startWorker }: Site): Promise<void> {
+async function rollWorkers({ workers, startWorker, works }: Site): Promise<void> {
   for (let restarted = 0; restarted < WORKERS; restarted += RESTARTED_AT_ONCE) {
-    await pause(BETWEEN_RESTARTS_MS);
+    await works();
     await Promise.all(workers.splice(0, RESTARTED_AT_ONCE).map((one) => one.drain()));
     workers.push(...Array.from({ length: RESTARTED_AT_ONCE }, startWorker));
   }
 }
 
-async function rollBrokers({ cluster }: Site): Promise<void> {
+async function rollBrokers({ cluster, works }: Site): Promise<void> {
   for (const node of cluster.nodes) {
-    await pause(BETWEEN_RESTARTS_MS);
+    await works();
     await cluster.restart(node);
   }
 }
@@ -42,9 +45,8 @@ async function rollBrokers({ cluster }: Site): Promise<void> {
 async function enqueueUntil(client: Client, signal: AbortSignal): Promise<number> {
   let confirmed = 0;
   while (!signal.aborted) {
-    const ends = await Promise.allSettled(Array.from({ length: JOBS_AT_ONCE }, () => client.enqueue('work', {})));
-    confirmed += ends.filter(({ status }) => status === 'fulfilled').length;
-    await pause(ARRIVAL_MS);
+    if ((await outcomeOf(async () => void (await client.enqueue('work', {})))) === 'acknowledged') confirmed++;
+    await pause(Math.random() * ARRIVAL_MS_MAX);
   }
   return confirmed;
 }
@@ -78,6 +80,10 @@ async function rollUnderLoad(source: SourceChoice, roll: (site: Site) => Promise
     lastStartMs = performance.now();
     await pause(HANDLER_MS);
   };
+  const works = (): Promise<void> => {
+    const wanted = begun.size + JOBS_BETWEEN_RESTARTS;
+    return until(() => (begun.size < wanted ? `${begun.size} of ${wanted} jobs have begun` : undefined));
+  };
   const ignore = (): void => undefined;
   const log = { debug: ignore, info: ignore, warn: ignore, error: console.error };
   const options = { addresses: cluster.addresses, connect: { env: {} }, source, log, max: 4, lease: '1h' } as const;
@@ -89,11 +95,10 @@ async function rollUnderLoad(source: SourceChoice, roll: (site: Site) => Promise
   const rolled = new AbortController();
   let isGood = false;
   try {
-    await client.enqueue('work', {});
-    const enqueued = enqueueUntil(client, rolled.signal);
-    for (let round = 0; round < rounds; round++) await roll({ cluster, workers, startWorker });
+    const enqueued = Promise.all(Array.from({ length: PRODUCERS }, () => enqueueUntil(client, rolled.signal)));
+    for (let round = 0; round < rounds; round++) await roll({ cluster, workers, startWorker, works });
     rolled.abort();
-    const acknowledged = 1 + (await enqueued);
+    const acknowledged = (await enqueued).reduce((sum, count) => sum + count);
     const lost = await unfinishedJobs(client, acknowledged);
     isGood = lost.length + doubled.length === 0;
     const remarks = isGood ? [] : [`the data and the logs of the brokers are in ${cluster.folder}`];

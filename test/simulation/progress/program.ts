@@ -96,7 +96,7 @@ function pipelineOf(jobs$: Observable<rx.LeasedJob<Order>>, around: Surroundings
       bufferTime(2_000, null, 5),
       concatMap((batch) => (throws ? settleInTurn(batch) : Promise.all(batch.map(settle)))),
     );
-  return jobs$.pipe(rx.mergeJobs(handlerOf(around)));
+  return jobs$.pipe(rx.mergeJobs<Order>(handlerOf(around)));
 }
 
 /** Starts it in the current process. It drains on SIGTERM. */
