@@ -6,7 +6,7 @@ import { type Ledger, LOCAL_TRIES, type SimJob, type SimWorker } from './ledger.
 import { times, type WorkerPlan } from './plan.ts';
 
 /** Longer than all the work that a worker can hold, so that no drain or time-out interrupts any. */
-const PATIENCE = '10m';
+const TIMEOUT = '10m';
 
 export interface Order {
   readonly id: number;
@@ -67,7 +67,7 @@ function interceptorsOf({ worker, ledger }: Surroundings): sdk.AnyInterceptor[] 
     circuitBreaker: () => sdk.circuitBreaker({ onChange }),
     retry: () => sdk.retry({ attempts: LOCAL_TRIES }),
     idempotency: () => sdk.idempotency({ keyOf: (job) => String(job.variables['orderId']) }),
-    timeOut: () => sdk.timeOut({ limit: PATIENCE }),
+    timeOut: () => sdk.timeOut({ limit: TIMEOUT }),
     deadLetter: () => sdk.deadLetter({ sink: () => ledger.mark('deadLetters') }),
   };
   return worker.plan.interceptors.map((name) => all[name]());
@@ -112,7 +112,7 @@ export function startProgram(around: Surroundings): Pausable {
     source: plan.source,
     max: plan.max,
     lease: plan.leaseMs,
-    drainDeadline: PATIENCE,
+    drainDeadline: TIMEOUT,
     use: interceptorsOf(around),
   } as const;
   const clusters = [{ id: 'main', address, connect: { env: {} } }];
