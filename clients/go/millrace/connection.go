@@ -37,13 +37,16 @@ const (
 	// streamsPerConnection is the limit for long calls on one connection. Many proxies allow about
 	// 100, and hold the next call back without a word.
 	streamsPerConnection = 100
+	// inTurn spreads calls over the gateways, and toOne keeps them at a random one while it is there.
+	inTurn = `{"loadBalancingConfig":[{"round_robin":{}}]}`
+	toOne  = `{"loadBalancingConfig":[{"pick_first":{"shuffleAddressList":true}}]}`
 )
 
 // connection sends the calls of a client. Generated code uses it like a *grpc.ClientConn. Calls with
 // one answer share a connection. Streams have others, so that no command waits behind long polls.
 type connection struct {
 	options Options
-	dial    func() (*grpc.ClientConn, error)
+	dial    func(balancing string) (*grpc.ClientConn, error)
 	unary   *grpc.ClientConn
 
 	mu      sync.Mutex
@@ -53,7 +56,8 @@ type connection struct {
 
 type streamConnection struct {
 	*grpc.ClientConn
-	calls int
+	calls     int
+	balancing string
 }
 
 // connectAgain ends the wait of gRPC for its next try to connect, if there is no connection, and gives
@@ -83,8 +87,8 @@ func connect(options Options) (*connection, error) {
 		return nil, err
 	}
 	c := &connection{options: options}
-	c.dial = func() (*grpc.ClientConn, error) { return dial(&c.options, gateways, config) }
-	c.unary, err = c.dial()
+	c.dial = func(balancing string) (*grpc.ClientConn, error) { return dial(&c.options, gateways, config, balancing) }
+	c.unary, err = c.dial(inTurn)
 	return c, err
 }
 
@@ -111,7 +115,7 @@ func transportSecurity(options *Options, gateways []gateway) (*tls.Config, error
 	return config, err
 }
 
-func dial(options *Options, gateways []gateway, config *tls.Config) (*grpc.ClientConn, error) {
+func dial(options *Options, gateways []gateway, config *tls.Config, balancing string) (*grpc.ClientConn, error) {
 	security := insecure.NewCredentials()
 	if config != nil {
 		security = credentials.NewTLS(config)
@@ -127,7 +131,7 @@ func dial(options *Options, gateways []gateway, config *tls.Config) (*grpc.Clien
 	return grpc.NewClient("millrace:///"+gateways[0].address, append([]grpc.DialOption{
 		grpc.WithResolvers(addresses),
 		grpc.WithTransportCredentials(security),
-		grpc.WithDefaultServiceConfig(`{"loadBalancingConfig":[{"round_robin":{}}]}`),
+		grpc.WithDefaultServiceConfig(balancing),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 2, Jitter: 0.3, MaxDelay: connectBackoffMax},
 			MinConnectTimeout: connectTimeout,
@@ -249,7 +253,7 @@ func (c *connection) NewStream(ctx context.Context, desc *grpc.StreamDesc, metho
 		return nil, failure
 	}
 	gateway := new(peer.Peer)
-	carrier, err := c.acquire()
+	carrier, err := c.acquire(options)
 	if err != nil {
 		return nil, c.failure(ctx, err, name, gateway)
 	}
@@ -262,6 +266,9 @@ func (c *connection) NewStream(ctx context.Context, desc *grpc.StreamDesc, metho
 	}
 	return &stream{ClientStream: opened, connection: c, method: name, header: header}, nil
 }
+
+// MayIntercept tells a worker whether interceptors may expect its outcomes as calls.
+func (c *connection) MayIntercept() bool { return len(c.options.DialOptions) > 0 }
 
 // stream is a stream whose errors are of our type.
 type stream struct {
@@ -286,23 +293,32 @@ func (s *stream) RecvMsg(message any) error {
 }
 
 // acquire returns a connection that has room for one more stream.
-func (c *connection) acquire() (*streamConnection, error) {
+func (c *connection) acquire(options []grpc.CallOption) (*streamConnection, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return nil, Closed
 	}
+	pinned, balancing, callsMax := new(hooks.Pinned), inTurn, streamsPerConnection
+	for _, option := range options {
+		if given, ok := option.(*hooks.Pinned); ok {
+			// A job session has up to two calls at a time.
+			pinned, balancing, callsMax = given, toOne, streamsPerConnection/2
+		}
+	}
 	for _, one := range c.streams {
-		if one.calls < streamsPerConnection {
+		if pinned.Connection == one || (pinned.Connection == nil && one.balancing == balancing && one.calls < callsMax) {
 			one.calls++
+			pinned.Connection = one
 			return one, nil
 		}
 	}
-	opened, err := c.dial()
+	opened, err := c.dial(balancing)
 	if err != nil {
 		return nil, err
 	}
-	one := &streamConnection{ClientConn: opened, calls: 1}
+	one := &streamConnection{ClientConn: opened, calls: 1, balancing: balancing}
+	pinned.Connection = one
 	c.streams = append(c.streams, one)
 	return one, nil
 }

@@ -8,8 +8,6 @@ import (
 const (
 	// confirmTimeout is how long the broker may take to confirm the jobs of abandoned handlers.
 	confirmTimeout = 300 * time.Millisecond
-	// arrivals is how long jobs may be on their way after the worker has asked for no more.
-	arrivals = 500 * time.Millisecond
 	// idleCheck is how often it is checked whether the last job is settled.
 	idleCheck = 5 * time.Millisecond
 	// closeTimeout is how long the streams may take to close.
@@ -18,12 +16,10 @@ const (
 
 // drain stops the session. Each step has a limit, so it takes the drain timeout and 1.4 s at most.
 func (s *session) drain(endDemand, endCommands func(), sources <-chan struct{}) error {
-	beganAt := time.Now()
-	deadline := beganAt.Add(s.worker.options.DrainTimeout)
+	deadline := time.Now().Add(s.worker.options.DrainTimeout)
 	s.pool.close()
 	endDemand()
-	s.await(earliest(deadline, beganAt.Add(arrivals)), func() bool { return s.arriving+len(s.calls) == 0 })
-	isSettled := func() bool { return len(s.held)+s.givingBack+len(s.calls) == 0 }
+	isSettled := func() bool { return len(s.held)+s.givingBack+s.arriving+len(s.calls) == 0 }
 	s.await(deadline, func() bool { return isSettled() && s.hooks == 0 })
 	s.mu.Lock()
 	for _, held := range s.held {

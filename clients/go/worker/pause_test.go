@@ -56,7 +56,7 @@ func withOverloadedGateway(t *testing.T, test func(*testing.T, *session, *overlo
 
 func TestAPauseLetsAPollEnd(t *testing.T) {
 	withOverloadedGateway(t, func(t *testing.T, s *session, gateway *overloaded) {
-		go s.runAlone(s.worker.tasks[0], Poll)
+		go s.runAlone(s.demand, s.worker.tasks[0], Poll)
 		poll := <-gateway.polls
 		_ = s.worker.Pause()
 		time.Sleep(10 * time.Minute)
@@ -69,7 +69,7 @@ func TestAPauseLetsAPollEnd(t *testing.T) {
 func TestAPauseIsFollowedByPollsBeforeAPushStream(t *testing.T) {
 	withOverloadedGateway(t, func(t *testing.T, s *session, gateway *overloaded) {
 		_, _ = s.worker.Pause(), s.worker.Resume()
-		go s.runAlone(s.worker.tasks[0], Push)
+		go s.runAlone(s.demand, s.worker.tasks[0], Push)
 		synctest.Wait()
 		if len(gateway.polls) != 1 || gateway.streams.Load() != 0 {
 			t.Errorf("expected one poll and no stream, but got %d and %d", len(gateway.polls), gateway.streams.Load())

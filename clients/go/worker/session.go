@@ -25,17 +25,20 @@ const (
 
 // A session is one run of a worker. It runs each job from its arrival until its outcome is settled.
 type session struct {
-	worker    *Worker
-	gateway   gatewaypb.GatewayClient
-	jobStream millracepb.JobStreamClient
-	attempts  millracepb.AttemptsClient
-	journals  millracepb.JournalClient
-	fanOuts   millracepb.FanOutsClient
-	reports   millracepb.ProgressClient
-	log       *slog.Logger
-	health    *health
-	pool      *pool
-	failures  failureLog
+	worker      *Worker
+	gateway     gatewaypb.GatewayClient
+	jobStream   millracepb.JobStreamClient
+	jobSessions millracepb.JobSessionClient
+	// needsCalls: outcomes stay off the streams, so that the client's interceptors see those of a worker that polls or uses push.
+	needsCalls bool
+	attempts   millracepb.AttemptsClient
+	journals   millracepb.JournalClient
+	fanOuts    millracepb.FanOutsClient
+	reports    millracepb.ProgressClient
+	log        *slog.Logger
+	health     *health
+	pool       *pool
+	failures   failureLog
 	// replaysEachStep is set by the test kit.
 	replaysEachStep bool
 
@@ -418,7 +421,7 @@ func (s *session) sendWithin(ctx context.Context, end *outcome, retries int32) e
 func (s *session) streamFor(end *outcome) *openStream {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.streams) == 0 || textBytes(end) > outcomeBytesMax {
+	if len(s.streams) == 0 || s.needsCalls || textBytes(end) > outcomeBytesMax {
 		return nil
 	}
 	return s.streams[0]

@@ -20,30 +20,23 @@ const (
 func (s *session) runSources() {
 	var running group.Group
 	defer running.Wait()
-	source := s.worker.options.Source
-	switch source {
-	case Auto, JobStream:
-		for tasks := range slices.Chunk(s.worker.tasks, subscriptionsMax) {
-			running.Go(func() { s.runJobStream(tasks, source == Auto) })
-		}
-	default:
-		for _, t := range s.worker.tasks {
-			running.Go(func() { s.runAlone(t, source) })
-		}
+	for tasks := range slices.Chunk(s.worker.tasks, subscriptionsMax) {
+		running.Go(func() { s.runJobStream(tasks, s.worker.options.Source != JobStream) })
 	}
 }
 
 // runJobStream keeps a job stream open. When the broker does not offer it, other sources may replace
 // it until the cluster was away, because a newer broker may have come back.
 func (s *session) runJobStream(tasks []*task, mayReplace bool) {
-	stopOthers := func() {}
+	stopOthers, hasOthers := func() {}, false
 	defer func() { stopOthers() }()
-	for s.demand.Err() == nil {
+	// Sessions may be given up only because the broker behind a load balancer is down, so its first return always counts.
+	for isEager := s.worker.usesJobSessions(); s.demand.Err() == nil; isEager = false {
 		triedAt := time.Now()
 		stream := newJobStream(s, tasks)
 		err := stream.run(func() {
 			stopOthers()
-			stopOthers = func() {}
+			stopOthers, hasOthers = func() {}, false
 		})
 		stream.close()
 		if err == nil {
@@ -53,9 +46,10 @@ func (s *session) runJobStream(tasks []*task, mayReplace bool) {
 			s.unsupported(tasks, JobStream, err)
 			continue
 		}
-		stopOthers()
-		stopOthers = s.startOthers(tasks)
-		for s.health.awaitReturn(s.demand) && time.Since(triedAt) < jobStreamAgain {
+		if !hasOthers {
+			stopOthers, hasOthers = s.startOthers(tasks), true
+		}
+		for s.health.awaitReturn(s.demand) && !isEager && time.Since(triedAt) < jobStreamAgain {
 			// Too soon: each try costs the broker one call.
 			continue
 		}
@@ -68,6 +62,10 @@ func (s *session) startOthers(tasks []*task) (stop func()) {
 	var running group.Group
 	for _, t := range tasks {
 		running.Go(func() {
+			if s.worker.usesJobSessions() {
+				s.runAlone(ctx, t, s.worker.options.Source)
+				return
+			}
 			t.gate.whileOpen(ctx, func(open context.Context) {
 				if s.push(open, ctx, t) != nil {
 					s.poll(open, ctx, t)
@@ -82,11 +80,11 @@ func (s *session) startOthers(tasks []*task) (stop func()) {
 }
 
 // runAlone uses one source and never another.
-func (s *session) runAlone(t *task, source Source) {
-	t.gate.whileOpen(s.demand, func(ctx context.Context) {
+func (s *session) runAlone(wanted context.Context, t *task, source Source) {
+	t.gate.whileOpen(wanted, func(ctx context.Context) {
 		if source == Poll {
-			s.poll(ctx, s.demand, t)
-		} else if err := s.push(ctx, s.demand, t); err != nil {
+			s.poll(ctx, wanted, t)
+		} else if err := s.push(ctx, wanted, t); err != nil {
 			s.unsupported([]*task{t}, source, err)
 		}
 	})

@@ -61,6 +61,8 @@ type jobStream struct {
 	mu       sync.Mutex
 	// silent is the number of streams in a row on which no message came.
 	silent int
+	// failedSessions counts towards failedSessionsMax.
+	failedSessions int
 	// hasAnswered: the broker has answered on a stream at some time, so it knows job streams.
 	hasAnswered bool
 }
@@ -104,6 +106,7 @@ func (j *jobStream) run(onOpen func()) error {
 		if s.demand.Err() != nil {
 			return nil
 		}
+		j.countFailedSession(err, time.Since(openedAt))
 		if err != nil && j.isUnsupported(err) {
 			s.health.abandoned()
 			return err
@@ -126,9 +129,19 @@ func (j *jobStream) run(onOpen func()) error {
 	return nil
 }
 
+// countFailedSession: an intermediary may refuse an unknown method with any status, and a load balancer may never choose the
+// gateway of the session.
+func (j *jobStream) countFailedSession(err *millrace.Error, age time.Duration) {
+	if j.session.worker.usesJobSessions() && err != nil && !err.Unsent && (!j.hasAnswered || (err.Code == millrace.NotFound && age < openForLong)) {
+		j.failedSessions++
+	} else {
+		j.failedSessions = 0
+	}
+}
+
 func (j *jobStream) isUnsupported(err *millrace.Error) bool {
 	switch {
-	case err.Code == millrace.Unimplemented:
+	case err.Code == millrace.Unimplemented || j.failedSessions >= failedSessionsMax:
 		return true
 	case j.hasAnswered:
 		return false
@@ -141,7 +154,7 @@ func (j *jobStream) isUnsupported(err *millrace.Error) bool {
 type openStream struct {
 	source *jobStream
 	onOpen func()
-	wire   millracepb.JobStream_WorkClient
+	wire   workCall
 	cancel context.CancelFunc
 	// wakeUp has one element when there is something to send.
 	wakeUp chan struct{}
@@ -188,7 +201,7 @@ func (o *openStream) run() *millrace.Error {
 	ctx, cancel := context.WithCancel(s.commands)
 	defer cancel()
 	o.cancel = cancel
-	wire, err := s.jobStream.Work(ctx)
+	wire, err := s.openWork(ctx)
 	if err != nil {
 		return asError(err)
 	}
@@ -253,10 +266,13 @@ func (o *openStream) unsubscribeAll() {
 	for _, one := range o.source.accounts {
 		one.changes = creditChanges{}
 	}
-	o.source.mu.Unlock()
 	for _, one := range o.source.subscriptions {
-		o.unsubscribe(one)
+		// The broker ends the stream at a second request.
+		if one.left != o && (one.stream != o || !one.isLeaving) {
+			o.unsubscribe(one)
+		}
 	}
+	o.source.mu.Unlock()
 }
 
 func (o *openStream) unsubscribe(one *subscription) {
@@ -305,6 +321,9 @@ func (o *openStream) onJobs(batch *millracepb.JobBatch, arrivedAt time.Time) {
 	if one == nil {
 		// Without an acknowledgement the broker takes the jobs back.
 		return
+	}
+	if o.source.session.worker.usesJobSessions() {
+		one.task.metrics.polls.Add(1)
 	}
 	o.source.session.receiveFor(one.task, batch.Jobs, o.payer(one), arrivedAt)
 	o.mu.Lock()

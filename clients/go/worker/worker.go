@@ -271,22 +271,25 @@ func (w *Worker) open(ctx context.Context, conn grpc.ClientConnInterface, log *s
 	values := context.WithoutCancel(ctx)
 	demand, endDemand := context.WithCancel(values)
 	commands, endCommands := context.WithCancel(values)
+	own, isOwn := conn.(interface{ MayIntercept() bool })
 	s = &session{
-		worker:    w,
-		gateway:   gatewaypb.NewGatewayClient(conn),
-		jobStream: millracepb.NewJobStreamClient(conn),
-		attempts:  millracepb.NewAttemptsClient(conn),
-		journals:  millracepb.NewJournalClient(conn),
-		fanOuts:   millracepb.NewFanOutsClient(conn),
-		reports:   millracepb.NewProgressClient(conn),
-		log:       log,
-		pool:      &pool{max: w.options.Max},
-		failures:  failureLog{log: log, types: map[string]*shownFailures{}},
-		demand:    demand,
-		values:    values,
-		commands:  commands,
-		held:      map[int64]*heldJob{},
-		calls:     map[*openCall]bool{},
+		worker:      w,
+		gateway:     gatewaypb.NewGatewayClient(conn),
+		jobStream:   millracepb.NewJobStreamClient(conn),
+		jobSessions: millracepb.NewJobSessionClient(conn),
+		needsCalls:  w.usesJobSessions() && isOwn && own.MayIntercept(),
+		attempts:    millracepb.NewAttemptsClient(conn),
+		journals:    millracepb.NewJournalClient(conn),
+		fanOuts:     millracepb.NewFanOutsClient(conn),
+		reports:     millracepb.NewProgressClient(conn),
+		log:         log,
+		pool:        &pool{max: w.options.Max},
+		failures:    failureLog{log: log, types: map[string]*shownFailures{}},
+		demand:      demand,
+		values:      values,
+		commands:    commands,
+		held:        map[int64]*heldJob{},
+		calls:       map[*openCall]bool{},
 	}
 	s.replaysEachStep = ctx.Value(hooks.ReplayEachStep{}) != nil
 	for _, t := range w.tasks {

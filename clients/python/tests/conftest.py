@@ -32,3 +32,9 @@ def patient_calls(monkeypatch: pytest.MonkeyPatch) -> None:
     """Give a busy machine the time to read a call that stops."""
     for name, steps in (("_GRACE_STEPS_MAX", 3_000), ("_QUIET_STEPS", 50), ("_NOTICE_STEPS", 25)):
         monkeypatch.setattr(f"millrace._worker.open_calls.{name}", steps)
+
+
+@pytest.fixture
+def without_sessions(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let the broker answer as Zeebe does, which does not know the call of job sessions."""
+    monkeypatch.setattr("millrace._worker.job_session._EXCHANGE.path", "/unknown.Service/Method")

@@ -52,3 +52,24 @@ async def test_a_worker_that_stops_strands_no_job(broker: TestBroker, source: So
         assert await first.drain(60) == ()
     async with second:
         await until(lambda: len(begun) == JOBS)
+
+
+@pytest.mark.parametrize("source", ["poll", "push"])
+async def test_a_busy_type_gets_all_slots_and_no_more(broker: TestBroker, source: Source) -> None:
+    first = Worker(broker.client, source=source, max_jobs=3, lease=3_600)
+    second, name, may_end = Worker(broker.client), f"busy-{source}", asyncio.Event()
+    second.task(name)(lambda _: None)
+    first.task("idle")(lambda _: None)
+
+    @first.task(name)
+    async def wait(_: Job[Any]) -> None:
+        await may_end.wait()
+
+    async with first:
+        for _ in range(6):
+            await broker.client.enqueue(name)
+        await until(lambda: first.metrics().held == 3)
+        async with second:
+            await until(lambda: second.metrics().types[name].completed == 3)
+        may_end.set()
+        assert await first.drain(3_600) == ()

@@ -259,7 +259,7 @@ async def test_one_trace_has_the_command_and_the_job(broker: TestBroker, client:
     }
 
 
-@pytest.mark.usefixtures("patient_calls")
+@pytest.mark.usefixtures("patient_calls", "without_sessions")
 async def test_a_worker_that_is_behind_its_push_stream_gives_the_unread_jobs_back(
     client: Client,
 ) -> None:

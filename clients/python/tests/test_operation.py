@@ -268,6 +268,7 @@ async def test_a_process_needs_a_handler_that_it_can_import(broker: TestBroker) 
 
 
 @pytest.mark.parametrize("source", ["push", "poll"])
+@pytest.mark.usefixtures("without_sessions")
 async def test_short_pauses_cancel_no_call(
     broker: TestBroker, source: Source, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -285,6 +286,7 @@ async def test_short_pauses_cancel_no_call(
             end.assert_not_called()
 
 
+@pytest.mark.usefixtures("without_sessions")
 async def test_a_long_pause_ends_a_push_stream(
     broker: TestBroker, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -9,6 +9,11 @@ pub(crate) fn random_part(duration: Duration) -> Duration {
     duration.mul_f64(number as f64 / (1u64 << 53) as f64)
 }
 
+/// A random number below `length`.
+pub(crate) fn random_index(length: usize) -> usize {
+    RandomState::new().hash_one(0) as usize % length
+}
+
 /// An id that no other request has: 128 bits in hexadecimal digits.
 pub(crate) fn random_id() -> String {
     let hasher = RandomState::new();

@@ -158,19 +158,23 @@ async fn one_trace_has_the_command_and_the_job() {
     assert!(spans.iter().any(|span| span.name == "request" && span.span_context.span_id() == refused.parent_span_id));
 }
 
-/// Nobody renews the leases of jobs in the buffers of a push stream.
 #[tokio::test]
-async fn a_worker_that_is_behind_its_push_stream_gives_the_unread_jobs_back() {
-    static MAY_END: Semaphore = Semaphore::const_new(1);
+async fn a_busy_type_gets_all_slots_and_no_more() {
+    static MAY_END: Semaphore = Semaphore::const_new(0);
     let (_broker, client) = start_broker().await;
     let slow = |_: Job<()>| async { Ok(MAY_END.acquire().await.map(|permit| permit.forget())?) };
-    let monitor = start(Worker::new(client.clone()).max(1).lease(Duration::from_secs(8)).source(Source::Push).handle("slow", slow));
-    run(&client, "slow").await;
-    for _ in 0..10 {
-        client.create_instance(instance("slow")).await.expect("the process starts");
+    for source in [Source::Poll, Source::Push] {
+        let name = format!("busy-{source:?}");
+        let completed = |monitor: &Monitor| monitor.metrics().types.get(&name).map_or(0, |one| one.settled.completed);
+        let worker = Worker::new(client.clone()).max(3).lease(Duration::from_secs(3_600)).source(source);
+        let first = start(worker.handle(&name, slow).handle("idle", nothing));
+        for _ in 0..6 {
+            client.create_instance(instance(&name)).await.expect("the process starts");
+        }
+        until(|| first.metrics().held == 3).await;
+        let second = start(Worker::new(client.clone()).handle(&name, nothing));
+        until(|| completed(&second) == 3).await;
+        MAY_END.add_permits(3);
+        until(|| completed(&first) == 3).await;
     }
-    until(|| monitor.metrics().types["slow"].surplus >= 3).await;
-    MAY_END.add_permits(100);
-    until(|| monitor.metrics().types["slow"].settled.completed == 11).await;
-    run(&client, "slow").await;
 }

@@ -17,6 +17,17 @@ export const exemptions: readonly Exemption[] = [
   },
   {
     until: '66f18899',
+    reason: 'It waits until a full push worker gives back jobs beyond its max. The broker no longer sends those.',
+    tests: [
+      'tests/test_jobs.py::test_a_worker_that_is_behind_its_push_stream_gives_the_unread_jobs_back',
+      'release/clients/go/worker > TestJobsDoNotHarmEachOther',
+      'release/clients/go/worker > TestJobsDoNotHarmEachOther/a_worker_that_is_behind_its_push_stream_gives_the_unread_jobs_back',
+      'dev.millrace.testing.AttemptsTest > aWorkerThatIsBehindItsPushStreamGivesTheUnreadJobsBack',
+      'tests/jobs.rs > a_worker_that_is_behind_its_push_stream_gives_the_unread_jobs_back',
+    ],
+  },
+  {
+    until: '66f18899',
     reason: 'It asserts a real time, which a busy machine exceeds.',
     tests: [
       `${WORKER} > thousands of job types the start takes time in proportion to their number`,

@@ -10,7 +10,7 @@ testNewSeeds('workers', SEEDS, runSeed, (outcomes) =>
   expect(outcomes.reduce((sum, { stopped }) => sum + stopped, 0)).toBeGreaterThan(SEEDS / 4),
 );
 
-testEvent('a stream without jobs does not keep the trial of a half-open circuit', 334, runSeed, ({ story }) =>
+testEvent('a stream without jobs does not keep the trial of a half-open circuit', 352, runSeed, ({ story }) =>
   story.some((line) => line.includes('the circuit is half')),
 );
 

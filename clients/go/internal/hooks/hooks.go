@@ -36,6 +36,12 @@ type Held struct {
 	For time.Duration
 }
 
+// Pinned is the option of streams that must reach the same gateway. The first of them chooses the connection.
+type Pinned struct {
+	grpc.EmptyCallOption
+	Connection any
+}
+
 // Encoded are variables that the codec of a job has written, so the client sends them as they are.
 type Encoded string
 

@@ -103,6 +103,12 @@ class _Channels:
         return MillraceError("UNAVAILABLE", reason, retryable=True, not_written=True)
 
 
+class PinnedGateway:
+    """Streams that are opened with the same object use one channel. The first chooses it."""
+
+    channel: grpc.aio.Channel | None = None
+
+
 class _LoopChannels:
     """The channels of one event loop."""
 
@@ -133,6 +139,11 @@ class Connection:
         self._interceptors = interceptors
         self._by_loop: dict[asyncio.AbstractEventLoop, _LoopChannels] = {}
         self._is_closed = False
+
+    @property
+    def has_interceptors(self) -> bool:
+        """Whether interceptors see the calls."""
+        return bool(self._interceptors)
 
     @property
     def is_busy(self) -> bool:
@@ -201,6 +212,7 @@ class Connection:
         *,
         deadline: float | None = None,
         headers: tuple[tuple[str, str], ...] = (),
+        pinned: PinnedGateway | None = None,
     ) -> Any:
         """Open a stream; without a request, one in both directions. Raise MillraceError."""
         limit = self.settings.deadline
@@ -209,7 +221,8 @@ class Connection:
             channels = self._with_room(own)
             await self._close_where(lambda loop, _: loop.is_closed())
             metadata = await self._metadata(limit) + headers
-            channel = await channels.ready(limit)
+            pinned = pinned or PinnedGateway()
+            channel = pinned.channel = pinned.channel or await channels.ready(limit)
             self._check_open()
         except BaseException:
             own.calls -= 1

@@ -416,7 +416,7 @@ class Worker:
     def health(self) -> WorkerHealth:
         """Return whether the worker can get jobs, for a readiness probe. It makes no call.
 
-        With `source="poll"`, it is ready when the first long poll has ended.
+        With `source="poll"` on Zeebe, it is ready when the first long poll has ended.
         """
         problem = "the worker does not run" if (now := self._running) is None else now.problem()
         return WorkerHealth(problem is None, problem)
@@ -528,6 +528,8 @@ class _RunningWorker:
         began = self._loop.time()
         # Jobs that are on their way arrive, and are given back like all that have not begun.
         while self._pool.requested > 0 and self._loop.time() < began + min(limit, _SOURCES_MAX):
+            await asyncio.sleep(0.01)
+        while any(one.expects_jobs for one in runner.streams) and self._loop.time() < began + limit:
             await asyncio.sleep(0.01)
         await runner.settled(began + limit - self._loop.time())
         for held in list(runner.held.values()):

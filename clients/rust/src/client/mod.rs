@@ -25,6 +25,7 @@ use tonic::{Code, Request, Response, Status};
 use crate::LatestGateway;
 use crate::coding::Coding;
 use crate::contract::gateway_protocol::gateway_client::GatewayClient;
+use crate::contract::worker::millrace::v1::job_session_client::JobSessionClient;
 use crate::contract::worker::millrace::v1::job_stream_client::JobStreamClient;
 use crate::random::random_part;
 use crate::{Auth, Edition, Error, environment};
@@ -145,6 +146,7 @@ impl ClientBuilder {
         Ok(Client {
             commands: connect(&endpoints),
             streams: connect(&endpoints),
+            endpoints: endpoints.into(),
             auth,
             coding: self.coding.unmarked(),
             tenant_id: self.tenant_id.or_else(environment::tenant_id).unwrap_or_default(),
@@ -169,6 +171,7 @@ pub struct Client {
     /// Commands do not share a connection with long calls, so none waits behind them.
     commands: Channel,
     streams: Channel,
+    endpoints: std::sync::Arc<[Endpoint]>,
     auth: Auth,
     coding: Coding,
     tenant_id: String,
@@ -325,6 +328,12 @@ impl Client {
     /// For outcomes and jobs.
     pub(crate) fn job_streams(&self) -> JobStreamClient<Channel> {
         JobStreamClient::new(self.streams.clone()).max_decoding_message_size(ANSWER_BYTES_MAX)
+    }
+
+    /// A connection of its own to a random gateway, because all calls of a job session must reach the same one.
+    pub(crate) fn job_session(&self) -> JobSessionClient<Channel> {
+        let endpoint = &self.endpoints[crate::random::random_index(self.endpoints.len())];
+        JobSessionClient::new(endpoint.connect_lazy()).max_decoding_message_size(ANSWER_BYTES_MAX)
     }
 
     pub(crate) fn tenant_ids(&self) -> Vec<String> {

@@ -340,7 +340,12 @@ impl Session {
         let began_at = tokio::time::Instant::now();
         self.end_demand();
         self.settle(ARRIVALS.min(timeout), |state| state.credits.all_requested() == 0).await;
-        let is_settled = |state: &session::State| state.held.is_empty() && state.giving_back + state.hooks == 0 && self.calls.is_empty();
+        let is_settled = |state: &session::State| {
+            state.held.is_empty()
+                && state.giving_back + state.hooks == 0
+                && self.calls.is_empty()
+                && !state.outboxes.iter().any(stream::Outbox::expects_jobs)
+        };
         self.settle(timeout.saturating_sub(began_at.elapsed()), is_settled).await;
         let stopped_at = tokio::time::Instant::now();
         self.stop_all(StopReason::Closing);

@@ -25,7 +25,7 @@ pub enum Source {
     Auto,
     /// Millrace's stream for all job types, which knows how many jobs the worker can take.
     JobStream,
-    /// Zeebe's job stream, with polls for the jobs that it leaves out.
+    /// Jobs are pushed without a bidirectional stream. On Zeebe, polls fetch the jobs that its stream leaves out.
     Push,
     /// One long poll after another. Every broker offers it.
     Poll,
@@ -48,26 +48,15 @@ impl Session {
     /// Brings jobs until the worker has stopped.
     pub(super) async fn run_sources(self: Arc<Self>) {
         let mut running = JoinSet::new();
-        match self.settings.source {
-            Source::Auto | Source::JobStream => {
-                for number in 0..self.tasks.len().div_ceil(SUBSCRIPTIONS_MAX) {
-                    running.spawn(self.clone().run_job_stream(number));
-                }
-            }
-            Source::Push => {
-                for task in 0..self.tasks.len() {
-                    running.spawn(self.clone().run_push(task));
-                }
-            }
-            Source::Poll => {
-                for task in 0..self.tasks.len() {
-                    let stop = self.demand.clone();
-                    let session = self.clone();
-                    running.spawn(async move { session.poll(task, &stop).await });
-                }
-            }
+        for number in 0..self.tasks.len().div_ceil(SUBSCRIPTIONS_MAX) {
+            running.spawn(self.clone().run_job_stream(number));
         }
         while running.join_next().await.is_some() {}
+    }
+
+    /// The worker was told to do without a bidirectional stream.
+    pub(super) fn uses_job_sessions(&self) -> bool {
+        matches!(self.settings.source, Source::Poll | Source::Push)
     }
 
     /// Keeps a job stream open. When the broker does not offer it, other sources may replace it until the
@@ -75,6 +64,8 @@ impl Session {
     async fn run_job_stream(self: Arc<Self>, number: usize) {
         let tasks = number * SUBSCRIPTIONS_MAX..self.tasks.len().min((number + 1) * SUBSCRIPTIONS_MAX);
         let mut others = None;
+        // Sessions may be given up only because the broker behind a load balancer is down, so its first return always counts.
+        let mut is_eager = self.uses_job_sessions();
         loop {
             let tried_at = Instant::now();
             let Err(problem) = self.keep_stream(number, tasks.clone(), &mut others).await else { break };
@@ -89,7 +80,7 @@ impl Session {
                     () = self.demand.cancelled() => break,
                 }
                 // Sooner, each try would cost the broker one call.
-                if tried_at.elapsed() >= JOB_STREAM_AGAIN {
+                if std::mem::take(&mut is_eager) || tried_at.elapsed() >= JOB_STREAM_AGAIN {
                     break;
                 }
             }
@@ -109,7 +100,9 @@ impl Session {
         for task in tasks {
             let (session, stop) = (self.clone(), stop.clone());
             running.spawn(async move {
-                if session.push(task, &stop).await.is_err() {
+                if session.settings.source == Source::Push {
+                    session.run_push(task, &stop).await;
+                } else if session.settings.source == Source::Poll || session.push(task, &stop).await.is_err() {
                     session.poll(task, &stop).await;
                 }
             });
@@ -117,8 +110,8 @@ impl Session {
         Others { stop, running }
     }
 
-    async fn run_push(self: Arc<Self>, task: usize) {
-        while let Err(problem) = self.push(task, &self.demand).await {
+    async fn run_push(self: Arc<Self>, task: usize, stop: &CancellationToken) {
+        while let Err(problem) = self.push(task, stop).await {
             self.unsupported(task..task + 1, &problem).await;
         }
     }

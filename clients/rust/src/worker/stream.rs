@@ -1,5 +1,6 @@
 //! Millrace's job stream: one stream brings the jobs of many job types and takes their outcomes.
 
+mod job_session;
 mod subscriptions;
 
 use std::collections::{HashMap, VecDeque};
@@ -11,7 +12,7 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
-use tokio_stream::Stream;
+use tokio_stream::{Stream, StreamExt};
 use tonic::Code;
 use tracing::warn;
 
@@ -45,6 +46,8 @@ const OUTCOME_BYTES_MAX: usize = 500_000;
 const FIRST_MESSAGE: Duration = Duration::from_secs(5);
 /// After so many streams without a message, the broker counts as one without job streams.
 const SILENT_STREAMS_MAX: u32 = 2;
+/// The same for job sessions in a row that did not open, or whose calls missed their gateway.
+const FAILED_SESSIONS_MAX: u32 = 3;
 /// How long after its arrival a batch is acknowledged, and with it those that come until then.
 const ACKNOWLEDGE_AFTER: Duration = Duration::from_millis(20);
 /// How long the last results may take after our side was closed.
@@ -112,6 +115,11 @@ impl Outbox {
     /// A stream is open that can carry the outcome, and bring its result as well.
     pub(super) fn takes(&self, kind: &Kind) -> bool {
         self.is_open && !self.is_closing && kind.encoded_len() <= OUTCOME_BYTES_MAX
+    }
+
+    /// The broker has yet to confirm the end of a subscription.
+    pub(super) fn expects_jobs(&self) -> bool {
+        self.subscriptions.values().any(|one| *one != Subscription::Ended)
     }
 
     /// Sends an outcome.
@@ -236,7 +244,7 @@ impl Session {
         tasks: Range<usize>,
         others: &mut Option<Others>,
     ) -> Result<(), Error> {
-        let (mut failures, mut silent, mut has_answered) = (0, 0, false);
+        let (mut failures, mut silent, mut failed_sessions, mut has_answered) = (0, 0, 0, false);
         while !self.demand.is_cancelled() {
             tokio::select! {
                 _ = self.health.acquire() => {}
@@ -253,13 +261,17 @@ impl Session {
             if self.demand.is_cancelled() {
                 break;
             }
+            // An intermediary may refuse sessions with any status, or send their calls elsewhere.
+            let is_hindered =
+                |error: &Error| !error.is_unsent() && (!has_answered || (error.code() == Code::NotFound && !was_open_for_long));
+            failed_sessions = if self.uses_job_sessions() && result.as_ref().is_err_and(is_hindered) { failed_sessions + 1 } else { 0 };
             if let Err(error) = &result {
                 let is_unsupported = match error.code() {
                     Code::Unimplemented => true,
                     Code::PermissionDenied | Code::NotFound => !has_answered,
                     _ => !has_answered && silent >= SILENT_STREAMS_MAX,
                 };
-                if is_unsupported {
+                if is_unsupported || failed_sessions >= FAILED_SESSIONS_MAX {
                     self.health.abandoned();
                     return result;
                 }
@@ -351,10 +363,15 @@ impl Open<'_> {
         };
         let failed = |status| session.client.failure(status, "Work");
         let silence = || Error::new(Code::Cancelled, "Work", "expected a message on the job stream, but none came");
-        let mut client = session.client.job_streams();
-        let request = session.client.request(Requests { session: session.clone(), number, stream }).await?;
-        let opening = timeout(FIRST_MESSAGE, client.work(request)).await;
-        let mut messages = opening.map_err(|_| silence())?.map_err(failed)?.into_inner();
+        let requests = Requests { session: session.clone(), number, stream };
+        let mut messages: Pin<Box<dyn Stream<Item = Result<WorkResponse, Error>> + Send + '_>> = if session.uses_job_sessions() {
+            Box::pin(job_session::open(requests))
+        } else {
+            let mut client = session.client.job_streams();
+            let request = session.client.request(requests).await?;
+            let opening = timeout(FIRST_MESSAGE, client.work(request)).await;
+            Box::pin(opening.map_err(|_| silence())?.map_err(failed)?.into_inner().map(move |message| message.map_err(failed)))
+        };
         let mut ends_at = None;
         loop {
             let limit = match ends_at {
@@ -362,9 +379,9 @@ impl Open<'_> {
                 None if self.is_answered => Duration::MAX,
                 None => FIRST_MESSAGE,
             };
-            let message = match timeout(limit, messages.message()).await {
+            let message = match timeout(limit, messages.next()).await {
                 Err(_) if ends_at.is_some() => return Ok(()),
-                message => message.map_err(|_| silence())?.map_err(failed)?,
+                message => message.map_err(|_| silence())?.transpose()?,
             };
             let Some(WorkResponse { frame }) = message else { return Ok(()) };
             match frame {
@@ -394,6 +411,7 @@ impl Open<'_> {
                 let Some(slot) = self.slot(subscription) else { return };
                 session.receive(slot, batch.jobs, Instant::now());
                 let mut state = session.lock();
+                state.counts[slot.task()].polls += u64::from(session.uses_job_sessions());
                 let outbox = &mut state.outboxes[self.number];
                 if outbox.unacknowledged.is_empty() {
                     tokio::spawn(session.clone().acknowledge(self.number, outbox.stream));

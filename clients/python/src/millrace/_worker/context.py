@@ -52,6 +52,8 @@ class SourceContext:
     stop: Stop = field(default_factory=Stop)
     cancel_watch: CancelWatch | None = None
     """None when the source itself brings the notices of cancelled jobs."""
+    session_wait: float | None = None
+    """Job sessions carry the job stream: by polls of this length, or with 0 by push."""
 
     def with_own_stop(self) -> SourceContext:
         """Return the same with another `stop`."""

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Literal
 from millrace._contract.millrace.v1 import job_stream_pb2 as pb
 from millrace._time import Backoff
 from millrace._worker.context import OPEN_FOR_LONG, STABLE_MIN, together
+from millrace._worker.job_session import JobSession
 from millrace._worker.log import event
 from millrace._worker.stream import UNSUPPORTED_CODES, WORK, JobStream
 from millrace._worker.stream_credits import StreamCredits, StreamPool, Window
@@ -26,6 +27,8 @@ _SUBSCRIPTIONS_MAX = 256
 """Subscriptions on one stream; the limit of the broker."""
 _SILENT_STREAMS_MAX = 2
 """After so many streams without any message, the broker counts as one without job streams."""
+_FAILED_SESSIONS_MAX = 3
+"""The same for job sessions in a row that did not open, or whose calls missed their gateway."""
 
 
 async def run_job_streams(context: SourceContext, job_types: Sequence[JobType]) -> bool:
@@ -40,7 +43,7 @@ async def run_job_streams(context: SourceContext, job_types: Sequence[JobType]) 
 async def offers_job_streams(context: SourceContext, job_type: JobType) -> bool:
     """Open a stream without credits, and return whether the broker answers."""
     try:
-        stream = JobStream(await context.connection.open(WORK), context.runner.revoke)
+        stream = await _open(context)
     except MillraceError:
         return False
     subscription = _Subscription(context, stream, job_type, is_probe=True)
@@ -48,30 +51,51 @@ async def offers_job_streams(context: SourceContext, job_type: JobType) -> bool:
     return subscription.was_open
 
 
+async def _open(context: SourceContext) -> JobStream:
+    connection = context.connection
+    if context.session_wait is None:
+        return JobStream(await connection.open(WORK), context.runner.revoke)
+    stream = JobStream(JobSession(connection, context.session_wait), context.runner.revoke)
+    # The client's interceptors see the outcomes of a worker that polls or uses push.
+    stream.takes_outcomes = not connection.has_interceptors
+    return stream
+
+
+def _is_failed_session(error: MillraceError | None, age: float, *, has_answered: bool) -> bool:
+    """Return whether an intermediary may refuse sessions, or send their calls elsewhere."""
+    if error is None or error.not_written:
+        return False
+    return not has_answered or (error.code == "NOT_FOUND" and age < OPEN_FOR_LONG)
+
+
 async def _keep_stream(context: SourceContext, job_types: Sequence[JobType]) -> bool:
     loop = asyncio.get_running_loop()
     health, stop = context.health, context.stop
     backoff = Backoff()
     has_ever_answered = False
-    silent_streams = 0
+    silent_streams = failed_sessions = 0
     while await health.permit(stop):
         opened = loop.time()
         error: MillraceError | None
         try:
-            stream = JobStream(await context.connection.open(WORK), context.runner.revoke)
+            stream = await _open(context)
         except MillraceError as failure:
             error = failure
         else:
             error = await _run_stream(context, stream, job_types)
             has_ever_answered = has_ever_answered or stream.has_answered
             silent_streams = 0 if stream.has_answered else silent_streams + stream.is_silent
+        has_failed = context.session_wait is not None and _is_failed_session(
+            error, loop.time() - opened, has_answered=has_ever_answered
+        )
+        failed_sessions = failed_sessions + 1 if has_failed else 0
         if error is not None and not stop.is_set:
             context.connection.refused(error)
             is_unsupported = error.code == "UNIMPLEMENTED" or (
                 not has_ever_answered
                 and (error.code in UNSUPPORTED_CODES or silent_streams >= _SILENT_STREAMS_MAX)
             )
-            if is_unsupported:
+            if is_unsupported or failed_sessions >= _FAILED_SESSIONS_MAX:
                 health.abandoned()
                 return False
         now = loop.time()
@@ -183,6 +207,7 @@ class _Subscription:
         asyncio.get_running_loop().call_later(self._backoff.next(), self.adjust)
 
     def deliver(self, jobs: Sequence[ActivatedJob]) -> None:
+        self._job_type.metrics.polls += self._context.session_wait is not None
         if self._credits is None:
             self._context.runner.give_back(self._job_type, jobs)
             return

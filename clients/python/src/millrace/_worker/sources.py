@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
+from dataclasses import replace
 from typing import TYPE_CHECKING, Literal
 
 from millrace._worker.context import together
@@ -23,6 +25,8 @@ Source = Literal["auto", "job-stream", "push", "poll"]
 
 _AGAIN_MIN = 30.0
 """Least time between two tries for a job stream that was not offered, in seconds."""
+_SESSION_POLL_MIN, _SESSION_POLL_MAX = 0.5, 60.0
+"""The polls of a job session follow each other at once, and a gateway lets none wait longer."""
 _RESTART = 5.0
 """Wait before a source is tried again that is not offered, in seconds."""
 
@@ -42,32 +46,39 @@ async def run_sources(context: SourceContext, job_types: Sequence[JobType], sour
 
 async def _run(context: SourceContext, job_types: Sequence[JobType], source: Source) -> bool:
     """Return False when the broker does not offer the source."""
-    if source == "auto":
-        if not await run_job_streams(context, job_types):
-            await _run_fallback(context, job_types)
+    streaming = context
+    if source in {"poll", "push"}:
+        wait = min(max(context.long_poll, _SESSION_POLL_MIN), _SESSION_POLL_MAX)
+        streaming = replace(context, cancel_watch=None, session_wait=wait * (source == "poll"))
+    if await run_job_streams(streaming, job_types):
         return True
     if source == "job-stream":
-        return await run_job_streams(context, job_types)
-    run = run_push if source == "push" else run_polls
-    return all(await together(run(context, one) for one in job_types))
-
-
-async def _run_fallback(context: SourceContext, job_types: Sequence[JobType]) -> None:
-    """Use push or polls, until a broker that was down comes back with a job stream."""
+        return False
     own = context.with_own_stop()
 
     async def run(job_type: JobType) -> bool:
-        return await run_push(own, job_type) or await run_polls(own, job_type)
+        if source != "poll" and await run_push(own, job_type):
+            return True
+        return source != "push" and await run_polls(own, job_type)
 
+    watching = asyncio.create_task(_until_offered(streaming, job_types[0]))
+    watching.add_done_callback(lambda _: own.stop.set())
+    try:
+        with context.stop.calling(own.stop.set):
+            return all(await together(map(run, job_types)))
+    finally:
+        watching.cancel()
+
+
+async def _until_offered(context: SourceContext, job_type: JobType) -> None:
+    """Wait until a broker that was down comes back with a job stream, or until the stop."""
     loop = asyncio.get_running_loop()
-    tried_at, returns = loop.time(), context.health.returns
-    with context.stop.calling(own.stop.set):
-        running = asyncio.create_task(together(map(run, job_types)))
-        while await context.stop.wait_for(context.health.changed):
-            if context.health.returns == returns or loop.time() - tried_at < _AGAIN_MIN:
-                continue
-            tried_at, returns = loop.time(), context.health.returns
-            if await offers_job_streams(context, job_types[0]):
-                break
-        own.stop.set()
-        await running
+    # Sessions may be given up only because the broker behind a load balancer is down.
+    tried_at = loop.time() if context.session_wait is None else -math.inf
+    returns = context.health.returns
+    while await context.stop.wait_for(context.health.changed):
+        if context.health.returns == returns or loop.time() - tried_at < _AGAIN_MIN:
+            continue
+        tried_at, returns = loop.time(), context.health.returns
+        if await offers_job_streams(context, job_type):
+            return

@@ -77,6 +77,8 @@ class JobStream:
         """Whether any message came."""
         self.is_silent = False
         """The stream was given up because no message came."""
+        self.takes_outcomes = True
+        """False: they go as calls of their own."""
         self.pool_returned: Callable[[int], None] | None = None
         """Takes unused credits that the pool of the stream gives back."""
         self._call = call
@@ -140,10 +142,14 @@ class JobStream:
         self._credits.pop(number, None)
         self._send(pb.WorkRequest(unsubscribe=pb.Unsubscribe(subscription=number)))
 
-    @staticmethod
-    def takes(outcome: Outcome) -> bool:
-        """Whether the outcome is small enough for a stream."""
-        return outcome.size <= _CHARACTERS_MAX
+    @property
+    def expects_jobs(self) -> bool:
+        """Whether the broker has yet to confirm the end of a subscription."""
+        return self.has_answered and bool(self._subscribers)
+
+    def takes(self, outcome: Outcome) -> bool:
+        """Whether the stream can carry the outcome."""
+        return self.takes_outcomes and outcome.size <= _CHARACTERS_MAX
 
     def report(self, job: ActivatedJob, outcome: Outcome, answered: Answered) -> None:
         """Send an outcome. Outcomes of the same moment share a batch."""

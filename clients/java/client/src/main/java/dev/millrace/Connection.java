@@ -20,6 +20,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.function.Predicate;
 
 /** The connections to the gateways, which calls use in turn, and the retries of commands. */
@@ -55,8 +56,11 @@ final class Connection implements AutoCloseable {
   private final List<ManagedChannel> channels;
   private final Authentication authentication;
   private final AtomicInteger turn = new AtomicInteger();
+  final boolean hasInterceptors;
 
-  private Connection(List<ManagedChannel> channels, Authentication authentication) {
+  private Connection(
+      List<ManagedChannel> channels, Authentication authentication, boolean hasInterceptors) {
+    this.hasInterceptors = hasInterceptors;
     this.channels = channels;
     this.authentication = authentication;
   }
@@ -73,7 +77,7 @@ final class Connection implements AutoCloseable {
                 one ->
                     channel(one, authentication, tls, environment).intercept(interceptors).build())
             .toList();
-    return new Connection(channels, authentication);
+    return new Connection(channels, authentication, !interceptors.isEmpty());
   }
 
   private static ManagedChannelBuilder<?> channel(
@@ -107,6 +111,14 @@ final class Connection implements AutoCloseable {
     // Connects first: a first connection takes long, and is then ready when the token comes.
     var channel = connected();
     return withHeader(channel, authentication.authorization());
+  }
+
+  /** The same for several calls to one gateway, each with the present token. */
+  Supplier<Channel> pinned() {
+    var channel = connected();
+    // A token that cannot be had must not count as a refusal of these calls.
+    authentication.authorization();
+    return () -> withHeader(channel, authentication.authorization());
   }
 
   private Channel connected() {

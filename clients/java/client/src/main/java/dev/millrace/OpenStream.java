@@ -318,6 +318,9 @@ final class OpenStream implements ClientResponseObserver<WorkRequest, WorkRespon
     session.receive(share(jobs.getSubscription()), jobs.getJobsList(), System.nanoTime());
     session.locked(
         () -> {
+          if (session.usesJobSessions()) {
+            session.tasks.get(share(jobs.getSubscription()).task).counts().polls++;
+          }
           if (unacknowledged.isEmpty()) {
             session.timer.schedule(this::acknowledge, ACKNOWLEDGE_MS, TimeUnit.MILLISECONDS);
           }

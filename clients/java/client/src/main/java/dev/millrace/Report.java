@@ -221,7 +221,9 @@ final class Report {
    * stream goes on.
    */
   private OpenStream streamFor(Outcome outcome) {
-    if (outcome.getSerializedSize() > OpenStream.OUTCOME_BYTES_MAX) {
+    // The client's interceptors see the outcomes of a worker that polls or uses push.
+    var needsCall = session.usesJobSessions() && session.client.streams.hasInterceptors;
+    if (needsCall || outcome.getSerializedSize() > OpenStream.OUTCOME_BYTES_MAX) {
       return null;
     }
     session.lock.lock();

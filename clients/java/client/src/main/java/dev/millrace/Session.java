@@ -354,4 +354,9 @@ final class Session {
       Thread.sleep(5);
     }
   }
+
+  /** Whether the worker was told to do without a bidirectional stream. */
+  boolean usesJobSessions() {
+    return options.source == Source.POLL || options.source == Source.PUSH;
+  }
 }

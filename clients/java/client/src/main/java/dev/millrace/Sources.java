@@ -2,6 +2,7 @@ package dev.millrace;
 
 import dev.millrace.Credits.Route;
 import dev.millrace.contract.v1.JobStreamGrpc;
+import io.grpc.stub.ClientCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +14,9 @@ final class Sources {
 
   /** After so many streams without a message, the broker counts as one without job streams. */
   private static final int SILENT_STREAMS_MAX = 2;
+
+  /** The same for job sessions in a row that did not open, or whose calls missed their gateway. */
+  private static final int FAILED_SESSIONS_MAX = 3;
 
   /**
    * The end of a stream that was open for so long, in ns, is no sign of a fault, because proxies
@@ -37,22 +41,14 @@ final class Sources {
 
   /** Returns what completes when all sources have ended. */
   CompletableFuture<Void> start() {
-    var source = session.options.source;
     var running = new ArrayList<CompletableFuture<Void>>();
-    if (source == Source.AUTO || source == Source.JOB_STREAM) {
-      for (var first = 0; first < session.tasks.size(); first += SUBSCRIPTIONS_MAX) {
-        var shares = new ArrayList<Credits.Share>();
-        var end = Math.min(session.tasks.size(), first + SUBSCRIPTIONS_MAX);
-        for (var task = first; task < end; task++) {
-          shares.add(session.credits.share(task, Route.JOB_STREAM));
-        }
-        running.add(run("job stream", () -> keepJobStream(shares)));
+    for (var first = 0; first < session.tasks.size(); first += SUBSCRIPTIONS_MAX) {
+      var shares = new ArrayList<Credits.Share>();
+      var end = Math.min(session.tasks.size(), first + SUBSCRIPTIONS_MAX);
+      for (var task = first; task < end; task++) {
+        shares.add(session.credits.share(task, Route.JOB_STREAM));
       }
-    } else {
-      for (var task = 0; task < session.tasks.size(); task++) {
-        var index = task;
-        running.add(run("source", () -> runAlone(index, source, session.demand)));
-      }
+      running.add(run("job stream", () -> keepJobStream(shares)));
     }
     return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new));
   }
@@ -88,7 +84,7 @@ final class Sources {
       ended =
           CompletableFuture.allOf(
               shares.stream()
-                  .map(share -> run("push", () -> pushOrPoll(share.task, token)))
+                  .map(share -> run("source", () -> pushOrPoll(share.task, token)))
                   .toArray(CompletableFuture[]::new));
     }
 
@@ -101,7 +97,9 @@ final class Sources {
   }
 
   private void pushOrPoll(int task, Stop stop) {
-    if (new PushSource(session, task, stop).run() != null) {
+    if (session.usesJobSessions()) {
+      runAlone(task, session.options.source, stop);
+    } else if (new PushSource(session, task, stop).run() != null) {
       new PollSource(session, task, stop).run();
     }
   }
@@ -112,6 +110,8 @@ final class Sources {
    */
   private void keepJobStream(List<Credits.Share> shares) {
     var others = new Others();
+    // Sessions may be given up only because the broker behind a load balancer is down.
+    var againAfter = session.usesJobSessions() ? 0 : JOB_STREAM_AGAIN;
     while (!session.demand.isDone()) {
       var triedAt = System.nanoTime();
       var problem = openStreams(shares, others);
@@ -127,7 +127,8 @@ final class Sources {
       do {
         session.health.awaitReturn(session.demand);
         // Sooner, each try would cost the broker one call.
-      } while (!session.demand.isDone() && System.nanoTime() - triedAt < JOB_STREAM_AGAIN);
+      } while (!session.demand.isDone() && System.nanoTime() - triedAt < againAfter);
+      againAfter = JOB_STREAM_AGAIN;
     }
     others.end();
     others.ended.join();
@@ -137,6 +138,7 @@ final class Sources {
   private MillraceException openStreams(List<Credits.Share> shares, Others others) {
     var waits = new Backoff();
     var silent = 0;
+    var failed = 0;
     var hasAnswered = false;
     while (session.health.acquire(session.demand)) {
       var openedAt = System.nanoTime();
@@ -147,7 +149,8 @@ final class Sources {
       if (session.demand.isDone()) {
         return null;
       }
-      if (problem != null && isUnsupported(problem, hasAnswered, silent)) {
+      failed = isFailedSession(problem, hasAnswered, openedAt) ? failed + 1 : 0;
+      if (failed >= FAILED_SESSIONS_MAX || isUnsupported(problem, hasAnswered, silent)) {
         session.health.abandoned();
         return problem;
       }
@@ -171,7 +174,11 @@ final class Sources {
 
   private MillraceException await(OpenStream stream) {
     try {
-      JobStreamGrpc.newStub(session.client.streams.open()).work(stream);
+      if (session.usesJobSessions()) {
+        ClientCalls.asyncBidiStreamingCall(new JobSession(session), stream);
+      } else {
+        JobStreamGrpc.newStub(session.client.streams.open()).work(stream);
+      }
     } catch (RuntimeException | Error e) {
       return MillraceException.of(e, "Work");
     }
@@ -179,7 +186,19 @@ final class Sources {
     return stream.end.join();
   }
 
+  /** An intermediary may refuse sessions with any status, or send their calls elsewhere. */
+  private boolean isFailedSession(MillraceException problem, boolean hasAnswered, long openedAt) {
+    if (!session.usesJobSessions() || problem == null || problem.isUnsent()) {
+      return false;
+    }
+    var isYoung = System.nanoTime() - openedAt < OPEN_FOR_LONG;
+    return !hasAnswered || (isYoung && problem.code() == ErrorCode.NOT_FOUND);
+  }
+
   private static boolean isUnsupported(MillraceException problem, boolean hasAnswered, int silent) {
+    if (problem == null) {
+      return false;
+    }
     return switch (problem.code()) {
       case UNIMPLEMENTED -> true;
       case PERMISSION_DENIED, NOT_FOUND -> !hasAnswered;

@@ -453,6 +453,7 @@ public final class Worker implements AutoCloseable {
     return session.held.isEmpty()
         && session.givingBack == 0
         && session.calls.isEmpty()
+        && (session.streams.isEmpty() || session.credits.allRequested() == 0)
         && session.observers.isIdle();
   }
 

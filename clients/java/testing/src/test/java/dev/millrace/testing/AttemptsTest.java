@@ -18,6 +18,11 @@ import dev.millrace.TaskOptions;
 import dev.millrace.Worker;
 import dev.millrace.contract.v1.FollowRequest;
 import dev.millrace.contract.v1.RecordsGrpc;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -189,6 +194,38 @@ class AttemptsTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"POLL", "PUSH"})
+  void aBusyTypeGetsAllSlotsAndNoMore(Source source) throws InterruptedException {
+    var mayEnd = new CompletableFuture<>();
+    var builder = worker().source(source).max(3).lease(Duration.ofHours(1));
+    try (var first = builder.handle(type, job -> mayEnd).handle("idle", job -> null).start()) {
+      for (var jobs = 0; jobs < 6; jobs++) {
+        create();
+      }
+      until(() -> first.metrics().held() == 3);
+      try (var second = worker().handle(type, job -> null).start()) {
+        until(() -> settled(second, "completed") == 3);
+      }
+      mayEnd.complete(null);
+      until(() -> settled(first, "completed") == 3);
+    }
+  }
+
+  /** The broker answers it as Zeebe does, which does not know the call of job sessions. */
+  private static MillraceClient withoutSessions() {
+    var rename =
+        new ClientInterceptor() {
+          @Override
+          public <Q, A> ClientCall<Q, A> interceptCall(
+              MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+            var name = method.getFullMethodName().replace("ExchangeWork", "Unknown");
+            return next.newCall(method.toBuilder().setFullMethodName(name).build(), options);
+          }
+        };
+    return MillraceClient.builder().address(BROKER.address()).intercept(rename).build();
+  }
+
   /** Nobody renews the leases of jobs in the buffers of a push stream. */
   @Test
   void aWorkerThatIsBehindItsPushStreamGivesTheUnreadJobsBack() throws InterruptedException {
@@ -198,8 +235,10 @@ class AttemptsTest {
           mayEnd.acquire();
           return null;
         };
-    var builder = worker().source(Source.PUSH).max(1).lease(Duration.ofSeconds(8));
-    try (var worker = builder.handle(type, slow).start()) {
+    var client = withoutSessions();
+    var builder = Worker.builder(client).source(Source.PUSH).max(1).lease(Duration.ofSeconds(8));
+    try (client;
+        var worker = builder.handle(type, slow).start()) {
       run();
       for (var jobs = 0; jobs < 10; jobs++) {
         create();
