@@ -151,6 +151,29 @@ asyncio.run(main())
     assert subprocess.check_output([sys.executable, "-c", program], text=True) == "-15\n"
 
 
+async def test_one_signal_drains_all_workers() -> None:
+    program = """
+import asyncio, signal
+from millrace import Worker
+class Offline(Worker):
+    async def __aenter__(self): return self
+    async def __aexit__(self, *_): pass
+    async def drain(self):
+        await asyncio.sleep(0.05 if self is busy else 0)
+        print("busy" if self is busy else "idle")
+busy, idle = Offline(), Offline()
+async def main():
+    tasks = [asyncio.create_task(one.serve()) for one in (busy, idle)]
+    await asyncio.sleep(0)
+    signal.raise_signal(signal.SIGTERM)
+    await tasks[1]
+    print(signal.getsignal(signal.SIGTERM) is signal.SIG_DFL)
+asyncio.run(main())
+"""
+    output = subprocess.check_output([sys.executable, "-c", program], text=True)
+    assert sorted(output.split()) == ["True", "busy", "idle"]
+
+
 @pytest.mark.parametrize("max_jobs", [1, 32])
 async def test_idle_job_types_tie_up_no_credit(client: Client, max_jobs: int) -> None:
     worker = Worker(client, max_jobs=max_jobs)

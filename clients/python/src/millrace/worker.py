@@ -340,6 +340,7 @@ class Worker:
     async def serve(self, *, health_address: str | None = None) -> tuple[LeftJob, ...]:
         """Do the same as `run` in the event loop of the caller. Return the jobs that were left.
 
+        One signal drains all workers that run or serve, and each call waits for all of them.
         A second signal ends the process at once.
         """
         stopped = asyncio.Event()
@@ -348,10 +349,12 @@ class Worker:
                 asyncio.get_running_loop().call_soon_threadsafe, stopped.set
             )
             try:
-                with on_signals(stopped.set):
+                with on_signals(stopped.set) as listener:
                     if not self._is_stopped:
                         await stopped.wait()
-                return await self.drain()
+                    left = await self.drain()
+                await listener.wait_for_others()
+                return left
             finally:
                 self._wake, self._is_stopped = None, False
 
