@@ -43,6 +43,7 @@ public final class Worker implements AutoCloseable {
   private static final long OVERTIME_MS = 1_400;
 
   private final Session session;
+  private final Shutdown.Drainer drainer = () -> drain().isEmpty();
   private final CompletableFuture<Void> sources;
   private CompletableFuture<List<JobRef>> drained;
 
@@ -80,6 +81,7 @@ public final class Worker implements AutoCloseable {
     new Leases(session).watch();
     sources = new Sources(session).start();
     LocalWorkers.SESSIONS.add(session);
+    Shutdown.PROCESS.add(drainer);
   }
 
   /** A worker that uses the connections of a client. */
@@ -410,6 +412,7 @@ public final class Worker implements AutoCloseable {
       session.timer.shutdownNow();
       session.threads.shutdownNow();
       drained.complete(left);
+      Shutdown.PROCESS.remove(drainer);
     }
     return left;
   }
@@ -467,17 +470,12 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * Drains the worker when the process gets SIGTERM or SIGINT. The process then exits with 0, or
-   * with 1 if jobs were left. Frameworks that close their objects by themselves, such as Spring, do
-   * not need this.
+   * Drains all workers of the process when it gets SIGTERM or SIGINT. The process then exits with
+   * 0, or with 1 if jobs were left. Frameworks that close their objects by themselves, such as
+   * Spring, do not need this.
    */
   public void closeOnShutdown() {
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(
-                // The virtual machine would exit with 143 after a signal.
-                () -> Runtime.getRuntime().halt(drain().isEmpty() ? 0 : 1),
-                "millrace-worker-shutdown"));
+    Shutdown.PROCESS.install(drainer);
   }
 
   /** Does the same as {@link #drain()}. */
