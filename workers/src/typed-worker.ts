@@ -3,10 +3,10 @@
  * writes. At run time they are plain workers.
  */
 import type { JobDefinition } from '@millrace/client';
-import type { AnyBatchHandler, BatchOptions } from './execution/batch.ts';
+import type { AcceptedBatchHandler, BatchOptions } from './execution/batch.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
 import type { JobContext } from './job/context.ts';
-import type { Handler } from './job/handler.ts';
+import type { AcceptedHandler, Handler } from './job/handler.ts';
 import type { Job, Variables } from './job/job.ts';
 import type { RunningWorker } from './lifecycle/running-worker.ts';
 import type { WorkerOptions } from './options.ts';
@@ -51,12 +51,12 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
   /** Adds the task of a definition. It need not be listed; if it is, `without` ticks it off. */
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
-    handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
+    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
   ): TypedWorkerBuilder<J, Open, C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     options: TaskOptions<I, O>,
-    handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
+    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
   ): TypedWorkerBuilder<J, Open, C>;
   /** Adds the task of a listed type that has none yet. */
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
@@ -72,7 +72,7 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
   batch<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     options: BatchOptions<V, O>,
-    handler: AnyBatchHandler<V, O>,
+    handler: AcceptedBatchHandler<V, O>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   /** Leaves a type to another worker. */
   without<T extends Open & string>(type: T): TypedWorkerBuilder<J, Exclude<Open, T>, C>;

@@ -2,11 +2,11 @@
 import { checkNames, type Edition, type JobDefinition, resolveEdition } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
 import { CHAIN_CURE, Declaration } from './declaration.ts';
-import { type AnyBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
+import { type AcceptedBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
 import { definitionCheck } from './execution/definition-check.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
 import type { JobContext } from './job/context.ts';
-import type { Handler } from './job/handler.ts';
+import type { AcceptedHandler, Handler } from './job/handler.ts';
 import type { Variables } from './job/job.ts';
 import { type RunningWorker, runWorker } from './lifecycle/running-worker.ts';
 import { clusterOptionNames, sourceChoices, type WorkerOptions, workerDefaults, workerOptionNames } from './options.ts';
@@ -23,25 +23,25 @@ export interface WorkerBuilder<C extends object = JobContext> {
   /** Returns a builder with an interceptor inside those before it, for the tasks declared after it. */
   use<Needs extends object, Adds extends object>(interceptor: C extends Needs ? Interceptor<Needs, Adds> : never): WorkerBuilder<C & Adds>;
   /** Returns a builder with the task of a definition, whose types, schemas and tenant it takes. Its other options are for `enqueue`. */
-  task<I, O>(job: JobDefinition<I, O, unknown>, handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>): WorkerBuilder<C>;
+  task<I, O>(job: JobDefinition<I, O, unknown>, handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>): WorkerBuilder<C>;
   task<I, O>(
     job: JobDefinition<I, O, unknown>,
     options: TaskOptions<I, O>,
-    handler: Handler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
+    handler: AcceptedHandler<NoInfer<I>, NoInfer<O>, WithDurableCalls<C>>,
   ): WorkerBuilder<C>;
   /** Returns a builder with this task, too. Throws for a blank type, or one that was added before. */
-  task<I = Variables, O extends object = object>(type: string, handler: Handler<I, O, WithDurableCalls<C>>): WorkerBuilder<C>;
+  task<I = Variables, O extends object = object>(type: string, handler: AcceptedHandler<I, O, WithDurableCalls<C>>): WorkerBuilder<C>;
   task<I = Variables, O extends object = object>(
     type: string,
     options: TaskOptions<I, O>,
-    handler: Handler<I, O, WithDurableCalls<C>>,
+    handler: AcceptedHandler<I, O, WithDurableCalls<C>>,
   ): WorkerBuilder<C>;
   /** Returns a builder with a task whose handler gets many jobs at once. */
-  batch<I = Variables, O extends object = object>(type: string, handler: AnyBatchHandler<I, O>): WorkerBuilder<C>;
+  batch<I = Variables, O extends object = object>(type: string, handler: AcceptedBatchHandler<I, O>): WorkerBuilder<C>;
   batch<I = Variables, O extends object = object>(
     type: string,
     options: BatchOptions<I, O>,
-    handler: AnyBatchHandler<I, O>,
+    handler: AcceptedBatchHandler<I, O>,
   ): WorkerBuilder<C>;
   /** Connects and asks for jobs. Throws for a worker without tasks. */
   run(): RunningWorker;
@@ -137,8 +137,8 @@ function builder<C extends object>(
         checkDefinition: typeof job === 'string' ? undefined : definitionCheck(job.defaults, own.attempts),
       }));
     },
-    batch<I, O extends object>(type: string, first: BatchOptions<I, O> | AnyBatchHandler<I, O>, second?: AnyBatchHandler<I, O>) {
-      const [batchOptions, handler] = split<BatchOptions<I, O>, AnyBatchHandler<I, O>>(first, second, {});
+    batch<I, O extends object>(type: string, first: BatchOptions<I, O> | AcceptedBatchHandler<I, O>, second?: AcceptedBatchHandler<I, O>) {
+      const [batchOptions, handler] = split<BatchOptions<I, O>, AcceptedBatchHandler<I, O>>(first, second, {});
       checkNames(`options of the batch task '${type}'`, batchOptions, batchOptionNames);
       const { size = batchDefaults.size, max = batchDefaults.max, linger: _, ...rest } = batchOptions;
       checkNumber(`size of the batch task '${type}'`, size, 1);

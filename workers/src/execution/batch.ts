@@ -5,7 +5,7 @@
 import type { NamesOf } from '@millrace/client';
 import type { JobContext } from '../job/context.ts';
 import { LeaseLost } from '../job/errors.ts';
-import { type Handler, type Observed, settle } from '../job/handler.ts';
+import { type Handler, type Eventual, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { codecs, redacted } from '../job/job-codec.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
@@ -51,10 +51,10 @@ export type BatchHandler<I = Variables, O = object> = (
 ) => BatchResult<O> | Promise<BatchResult<O>>;
 
 /** A batch handler that may also return an Observable, whose last value counts. */
-export type AnyBatchHandler<I, O = object> = (
+export type AcceptedBatchHandler<I, O = object> = (
   jobs: readonly Job<I>[],
   ctx: BatchContext,
-) => BatchResult<O> | Promise<BatchResult<O>> | Observed<BatchResult<O>>;
+) => Eventual<BatchResult<O>>;
 
 /** What a batch handler returns. */
 export type BatchResult<O> = ReadonlyMap<string, O | Outcome<O> | undefined> | void;
@@ -81,7 +81,7 @@ export interface Batcher {
 }
 
 /** Opens a batcher. */
-export function createBatcher(options: BatchOptions, handler: AnyBatchHandler<never>, timing: Timing): Batcher {
+export function createBatcher(options: BatchOptions, handler: AcceptedBatchHandler<never>, timing: Timing): Batcher {
   const size = Math.max(1, options.size ?? batchDefaults.size);
   const lingerMs = durationMs(options.linger ?? batchDefaults.lingerMs);
   const batchesMax = Math.max(1, options.max ?? batchDefaults.max);
@@ -143,7 +143,7 @@ export function createBatcher(options: BatchOptions, handler: AnyBatchHandler<ne
 }
 
 /** Resolves when the handler has ended or is abandoned. */
-async function work(batch: readonly Waiting[], handler: AnyBatchHandler<never>, timing: Timing): Promise<void> {
+async function work(batch: readonly Waiting[], handler: AcceptedBatchHandler<never>, timing: Timing): Promise<void> {
   const first = batch[0];
   if (!first) return;
   for (const { ctx } of batch) clockOf(ctx)?.resume();
@@ -173,7 +173,7 @@ async function work(batch: readonly Waiting[], handler: AnyBatchHandler<never>, 
 
 async function outcomesOf(
   batch: readonly Waiting[],
-  handler: AnyBatchHandler<never>,
+  handler: AcceptedBatchHandler<never>,
   ctx: BatchContext,
 ): Promise<(key: Job['key']) => Outcome> {
   try {

@@ -10,13 +10,19 @@ import type { Outcome } from './outcome.ts';
 export type HandlerResult<O> = O | Outcome<O> | void;
 
 /**
- * Works on a job. Of an Observable, also one in a promise, the last value counts; it is unsubscribed from when `ctx.signal`
+ * Works on a job. Of an Observable the last value counts; it is unsubscribed from when `ctx.signal`
  * aborts.
  */
 export type Handler<I = Variables, O = object, C extends object = JobContext> = (
   job: Job<I>,
   ctx: C,
-) => HandlerResult<O> | Promise<HandlerResult<O> | Observable<HandlerResult<O>>> | Observable<HandlerResult<O>>;
+) => HandlerResult<O> | Promise<HandlerResult<O>> | Observable<HandlerResult<O>>;
+
+/** What a worker accepts: a {@link Handler}, whose Observable may also be in a promise, or of another copy of RxJS. */
+export type AcceptedHandler<I = Variables, O = object, C extends object = JobContext> = (
+  job: Job<I>,
+  ctx: C,
+) => Eventual<HandlerResult<O>>;
 
 /** An Observable of any copy of RxJS. Their classes are not assignable to each other. */
 interface AnyObservable<T> {
@@ -24,8 +30,15 @@ interface AnyObservable<T> {
   subscribe(next: (value: T) => void): unknown;
 }
 
-/** An Observable, or the promise of one, whose last value is the result. */
-export type Observed<T> = AnyObservable<T> | PromiseLike<AnyObservable<T>>;
+/** A value, or an Observable whose last value counts, or the promise of either. */
+export type Eventual<T> = T | AnyObservable<T> | Promise<T | AnyObservable<T>>;
+
+/** What {@link settle} makes of a result. */
+export type Resolved<T> = LastValue<Awaited<T>>;
+type LastValue<T> = T extends AnyObservable<infer Value> ? Value : T;
+
+/** `never`, unless a result of this type can be an Observable. */
+export type IfObservable<T, Then> = 0 extends 1 & Awaited<T> ? never : [Extract<Awaited<T>, AnyObservable<unknown>>] extends [never] ? never : Then;
 
 /**
  * What code of the user has returned, with the promise of its last value in place of an Observable. Only an Observable makes it

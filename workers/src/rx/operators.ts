@@ -7,7 +7,7 @@ import { peekSignal } from '../execution/handler-context.ts';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
 import { messageOf } from '../job/errors.ts';
-import { type Handler, settle } from '../job/handler.ts';
+import { type AcceptedHandler, type Handler, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
 import { pipelineRunOf } from '../steps/handler-run.ts';
@@ -21,10 +21,12 @@ import { emit, Followed } from './stage.ts';
 /** A handler in a pipeline. The source decides what it must return: with an `output` schema, that type. */
 export type JobHandler<V, C extends object, O> = Handler<V, [O][O extends unknown ? 0 : never] & object, C & JobContext>;
 
+type AcceptedJobHandler<V, C extends object, O> = AcceptedHandler<V, [O][O extends unknown ? 0 : never] & object, C & JobContext>;
+
 /** `onReturn` is called when the handler has ended, before the broker has confirmed its outcome. */
 async function work<V, C extends object, O>(
   leased: LeasedJob<V, C, O>,
-  handler: JobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
   onReturn?: () => void,
 ): Promise<SettledJob> {
   const { job, ctx, settle: end } = leased;
@@ -90,7 +92,7 @@ function lifted<V, C extends object, O>(
  * handler's error ends its job, never the stream.
  */
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
-  handler: JobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return lifted<V, C, O>((leased) => work(leased, handler));
 }
@@ -149,7 +151,7 @@ export function filterJobs<V = Variables, C extends object = JobContext, O = unk
  */
 export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
   keyOf: (job: Job<V>) => string,
-  handler: JobHandler<V, WithDurableCalls<C>, O>,
+  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return (source) => {
     const turns = new KeyTurns();

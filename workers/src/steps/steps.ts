@@ -2,7 +2,7 @@
 import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
 import type { JobContext, Reports } from '../job/context.ts';
 import type { BpmnError } from '../job/errors.ts';
-import type { Observed } from '../job/handler.ts';
+import type { IfObservable, Resolved } from '../job/handler.ts';
 import type { Variables } from '../job/job.ts';
 import type { Duration } from '../time/duration.ts';
 import type { StepFailed } from './step-failed.ts';
@@ -100,11 +100,14 @@ export interface Steps {
    * @example
    * const account = await ctx.step('create', ({ id }) => crm.create(user, { idempotencyKey: id }));
    */
-  readonly step: <T>(
-    name: string,
-    code: (step: RunningStep) => T | Observed<T>,
-    options?: StepOptions & UndoOption<NoInfer<Jsonified<Awaited<T>>>>,
-  ) => Promise<Jsonified<Awaited<T>>>;
+  readonly step: {
+    <T>(name: NoInfer<IfObservable<T, string>>, code: (step: RunningStep) => T, options?: StepOptions & UndoOption<NoInfer<Jsonified<Resolved<T>>>>): Promise<Jsonified<Resolved<T>>>;
+    <T>(
+      name: string,
+      code: (step: RunningStep) => T,
+      options?: StepOptions & UndoOption<NoInfer<Jsonified<Awaited<T>>>>,
+    ): Promise<Jsonified<Awaited<T>>>;
+  };
   /** Waits for a duration or until a date, by the broker's clock; not at all if that is negative or past. Meanwhile the job is parked. */
   readonly sleep: (name: string, time: Duration | Date, options?: KeyOption) => Promise<void>;
   /** Waits for a message, and resolves with its variables; with undefined after the `timeout`. */

@@ -6,7 +6,7 @@ import { codecInterceptor } from '../interceptors/codec.ts';
 import { compose } from '../interceptors/compose.ts';
 import { validation } from '../interceptors/validation.ts';
 import { messageOf } from '../job/errors.ts';
-import { type Handler, settle } from '../job/handler.ts';
+import { type AcceptedHandler, type Handler, settle } from '../job/handler.ts';
 import type { Variables } from '../job/job.ts';
 import { copyOfJob } from '../job/job-copy.ts';
 import { outcomeOfError } from '../job/outcome.ts';
@@ -45,7 +45,7 @@ export interface ReplayReport {
 export async function checkReplay<V = Variables, C extends object = DurableContext>(
   { runs }: Pick<Client, 'runs'>,
   job: string | JobDefinition<V, unknown, unknown>,
-  handler: Handler<V, object, C>,
+  handler: AcceptedHandler<V, object, C>,
   { use = [], codec, timeout = '1m' }: CheckReplayOptions = {},
 ): Promise<ReplayReport> {
   const input = typeof job === 'string' ? undefined : job.input;

@@ -6,7 +6,7 @@ import { compose } from '../interceptors/compose.ts';
 import type { AnyInterceptor } from '../interceptors/interceptor.ts';
 import type { JobContext, Reports } from '../job/context.ts';
 import { LeaseLost } from '../job/errors.ts';
-import { type Handler, settle } from '../job/handler.ts';
+import { type AcceptedHandler, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
 import { copyOf, copyOfJob } from '../job/job-copy.ts';
@@ -75,7 +75,7 @@ export function testJob<V = Variables>(job: Partial<Job<V>> = {}): Job<V> {
  * expect(outcome).toEqual({ kind: 'complete', variables: { charged: 12 } });
  */
 export async function runHandler<V = Variables, C extends object = DurableContext>(
-  handler: Handler<V, object, C>,
+  handler: AcceptedHandler<V, object, C>,
   job: Partial<Job<V>> = {},
   options: RunHandlerOptions = {},
 ): Promise<Outcome> {
