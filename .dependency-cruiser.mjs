@@ -224,7 +224,7 @@ export default {
 
     only('ai', '^packages/agent/'),
     only('@nestjs', '^packages/nestjs/'),
-    only('rxjs', '^(workers|packages/nestjs)/'),
+    only('rxjs', '^workers/'),
     only('@grpc', `^(proto|clients)/|^workers/src/testing/|^broker/src/gen/|${shell}api/`),
     only('rocksdb-native', `${shell}partition/store/`),
     only('libsql', `${shell}downstream/read-model/`),
