@@ -34,6 +34,8 @@ export type TypedJob<F, V> = Omit<Job<V>, 'headers'> & {
 /** Works on a job of a listed type. */
 export type TypedHandler<F, V, O, C extends object> = (job: TypedJob<F, V>, ctx: C) => ReturnType<Handler<V, O, C>>;
 
+type AcceptedTypedHandler<F, V, O, C extends object> = (job: TypedJob<F, V>, ctx: C) => ReturnType<AcceptedHandler<V, O, C>>;
+
 /**
  * What `run` is while listed types have no handler. It cannot be called, and the compiler's message
  * names the types.
@@ -61,12 +63,12 @@ export interface TypedWorkerBuilder<J, Open extends keyof J = keyof J, C extends
   /** Adds the task of a listed type that has none yet. */
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
-    handler: TypedHandler<J[T], V, O, WithDurableCalls<C>>,
+    handler: AcceptedTypedHandler<J[T], V, O, WithDurableCalls<C>>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   task<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(
     type: T,
     options: TaskOptions<V, O>,
-    handler: TypedHandler<J[T], V, O, WithDurableCalls<C>>,
+    handler: AcceptedTypedHandler<J[T], V, O, WithDurableCalls<C>>,
   ): TypedWorkerBuilder<J, Exclude<Open, T>, C>;
   /** Adds a task whose handler gets many jobs at once. */
   batch<T extends Open & string, V = InputsOf<J[T]>, O extends OutputsOf<J[T]> = OutputsOf<J[T]>>(

@@ -19,10 +19,7 @@ export type Handler<I = Variables, O = object, C extends object = JobContext> = 
 ) => HandlerResult<O> | Promise<HandlerResult<O>> | Observable<HandlerResult<O>>;
 
 /** What a worker accepts: a {@link Handler}, whose Observable may also be in a promise, or of another copy of RxJS. */
-export type AcceptedHandler<I = Variables, O = object, C extends object = JobContext> = (
-  job: Job<I>,
-  ctx: C,
-) => Eventual<HandlerResult<O>>;
+export type AcceptedHandler<I = Variables, O = object, C extends object = JobContext> = (job: Job<I>, ctx: C) => Eventual<HandlerResult<O>>;
 
 /** An Observable of any copy of RxJS. Their classes are not assignable to each other. */
 interface AnyObservable<T> {
@@ -37,8 +34,8 @@ export type Eventual<T> = T | AnyObservable<T> | Promise<T | AnyObservable<T>>;
 export type Resolved<T> = LastValue<Awaited<T>>;
 type LastValue<T> = T extends AnyObservable<infer Value> ? Value : T;
 
-/** `never`, unless a result of this type can be an Observable. */
-export type IfObservable<T, Then> = 0 extends 1 & Awaited<T> ? never : [Extract<Awaited<T>, AnyObservable<unknown>>] extends [never] ? never : Then;
+/** `Then`, once the compiler knows whether `T` is an Observable. Nothing fits it while `T` is a type parameter. */
+export type IfKnown<T, Then> = Awaited<T> extends AnyObservable<infer _Value> ? Then : Then;
 
 /**
  * What code of the user has returned, with the promise of its last value in place of an Observable. Only an Observable makes it

@@ -2,7 +2,7 @@
 import type { EnqueueOptions, JobDefinition, Jsonified, RunKey } from '@millrace/client';
 import type { JobContext, Reports } from '../job/context.ts';
 import type { BpmnError } from '../job/errors.ts';
-import type { IfObservable, Resolved } from '../job/handler.ts';
+import type { IfKnown, Resolved } from '../job/handler.ts';
 import type { Variables } from '../job/job.ts';
 import type { Duration } from '../time/duration.ts';
 import type { StepFailed } from './step-failed.ts';
@@ -101,7 +101,12 @@ export interface Steps {
    * const account = await ctx.step('create', ({ id }) => crm.create(user, { idempotencyKey: id }));
    */
   readonly step: {
-    <T>(name: NoInfer<IfObservable<T, string>>, code: (step: RunningStep) => T, options?: StepOptions & UndoOption<NoInfer<Jsonified<Resolved<T>>>>): Promise<Jsonified<Resolved<T>>>;
+    <T>(
+      name: NoInfer<IfKnown<T, string>>,
+      code: (step: RunningStep) => T,
+      options?: StepOptions & UndoOption<NoInfer<Jsonified<Resolved<T>>>>,
+    ): Promise<Jsonified<Resolved<T>>>;
+    // For generic wrappers and for fakes.
     <T>(
       name: string,
       code: (step: RunningStep) => T,
