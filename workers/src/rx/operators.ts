@@ -93,6 +93,13 @@ function lifted<V, C extends object, O>(
  */
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
   handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
+/** The same for a {@link JobHandler}. */
+export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
+  handler: JobHandler<V, WithDurableCalls<C>, O>,
+): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
+export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
+  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
   return lifted<V, C, O>((leased) => work(leased, handler));
 }
@@ -149,6 +156,15 @@ export function filterJobs<V = Variables, C extends object = JobContext, O = unk
  * wait count as held, and their time-out stands still. A job keeps its turn through the attempts of `retry()`, and until its
  * handler has returned, also after a time-out. One that goes back to the broker, as when it fails or is parked, loses its place.
  */
+export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
+  keyOf: (job: Job<V>) => string,
+  handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
+/** The same for a {@link JobHandler}. */
+export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
+  keyOf: (job: Job<V>) => string,
+  handler: JobHandler<V, WithDurableCalls<C>, O>,
+): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
 export function groupByKey<V = Variables, C extends object = JobContext, O = unknown>(
   keyOf: (job: Job<V>) => string,
   handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,

@@ -69,6 +69,10 @@ function destinationOf(subscriber: unknown): AnySubscriber | undefined {
   return typeof destination?.add === 'function' ? (destination as AnySubscriber) : undefined;
 }
 
+function isGroup(value: unknown): boolean {
+  return isObservable(value) && 'key' in value;
+}
+
 /** One subscriber of a pipeline. */
 class Stage implements Place {
   readonly resting = new Map<Trail, unknown>();
@@ -136,7 +140,7 @@ class Stage implements Place {
   /** Takes the jobs that a value stands for from the operator that sends it. */
   #take(value: unknown): readonly Trail[] {
     // The jobs of a group follow one by one.
-    if (isObservable(value) && 'key' in value) return [];
+    if (isGroup(value)) return [];
     const isDirect = delivery !== undefined && delivery.stage.#next === this;
     const cause = isDirect || delivery?.value === value || this.#within.length === 0 ? delivery : undefined;
     const isSame = cause !== undefined && cause.value === value;
