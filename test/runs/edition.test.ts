@@ -41,7 +41,7 @@ test.each([
   const runs = [
     await client.enqueue(bad),
     await client.with({ deadline: '1m' }).enqueue('bad', {}, { attempts: 1 }),
-    ...((await client.enqueueAll([{ job: bad }, { job: bad }])) as { key: string }[]),
+    ...((await client.enqueueAll([{ job: bad }, { job: bad }])) as unknown as { key: string }[]),
     await client.runs.send({ job: bad, id: 'a' }, 'hello', {}, { orEnqueue: {} }),
     await client.schedules.run('nightly'),
   ];
