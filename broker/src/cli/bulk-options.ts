@@ -36,7 +36,7 @@ export function checkOptions({ name: command, options = [] }: ClientCommand, giv
         ? [typeof value === 'string' || typeof value === 'number', 'one text or number']
         : [typeof value === 'boolean', 'true or false'];
     if (!fits) throw new UsageError(`the option '${name}' has the wrong type: use ${expected}`);
-    for (const one of [value].flat()) expectValue(option, String(one));
+    for (const one of [value as string | number | boolean | string[]].flat()) expectValue(option, String(one));
   }
 }
 

@@ -5,7 +5,7 @@
 import type { NamesOf } from '@millrace/client';
 import type { JobContext } from '../job/context.ts';
 import { LeaseLost } from '../job/errors.ts';
-import { type Handler, type Eventual, settle } from '../job/handler.ts';
+import { type Eventual, type Handler, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { codecs, redacted } from '../job/job-codec.ts';
 import { type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
@@ -51,10 +51,7 @@ export type BatchHandler<I = Variables, O = object> = (
 ) => BatchResult<O> | Promise<BatchResult<O>>;
 
 /** A batch handler that may also return an Observable, whose last value counts. */
-export type AcceptedBatchHandler<I, O = object> = (
-  jobs: readonly Job<I>[],
-  ctx: BatchContext,
-) => Eventual<BatchResult<O>>;
+export type AcceptedBatchHandler<I, O = object> = (jobs: readonly Job<I>[], ctx: BatchContext) => Eventual<BatchResult<O>>;
 
 /** What a batch handler returns. */
 export type BatchResult<O> = ReadonlyMap<string, O | Outcome<O> | undefined> | void;

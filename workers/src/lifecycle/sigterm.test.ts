@@ -101,7 +101,7 @@ test.each([false, true])('calls of two copies drain together, and the exit waits
   const slow = () => new Promise<DrainReport>((resolve) => ends.push(resolve));
   const running = { drain: slow } as unknown as RunningWorker;
   drainOnSignal(running, { signals: [signal], passOn });
-  copy.drainOnSignal(running, { signals: [signal], passOn, onDrained: slow as () => unknown });
+  copy.drainOnSignal(running, { signals: [signal], passOn, onDrained: slow });
   emit();
   expect(ends).toHaveLength(2);
   for (const left of [[], [{ type: 't', key: '1', cluster: 'c' }], []]) {

@@ -4,7 +4,6 @@ import { WorkResponse } from '@millrace/proto/v1/job_stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { until } from '../../../../../test/cluster/until.ts';
 import { status } from '../../../core/protocol/status.ts';
-import type { GatewayContext } from '../../gateway/service/gateway-context.ts';
 import { atEndOfRound } from '../../platform/event-loop.ts';
 import { handlersOf } from '../grpc/service.ts';
 import { openFakeGateway } from '../testing/fake-gateway.ts';
@@ -18,7 +17,7 @@ const nothing = (): void => {};
 async function sessionWithJobs(leaseMs = 60_000n) {
   const fake = await openFakeGateway(1);
   onTestFinished(() => fake.close());
-  const { exchangeWork } = handlersOf(jobSessionService, fake.gateway.context as GatewayContext);
+  const { exchangeWork } = handlersOf(jobSessionService, fake.gateway.context);
   const received: WorkResponse[] = [];
   const exchange = (request: DeepPartial<ExchangeWorkRequest>) =>
     new Promise<number>((finish) => {
