@@ -1,5 +1,6 @@
 /** A worker is ready only while it can get jobs. */
 import { expect, test } from 'vitest';
+import { GatewayError } from '../connection/gateway.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
 import { healthOf } from './health.ts';
 import type { ClusterStatus, WorkerStatus } from './status.ts';
@@ -18,6 +19,30 @@ test('it is ready from the first answer of the broker to the drain, also while p
   const drained = running.drain();
   expect(running.health()).toEqual({ ready: false, problem: 'the worker is draining' });
   await closed(drained, timing);
+});
+
+test.each([0, 1_000])('paused %i ms after its start, it is ready whenever the broker returns, and takes no job', async (pauseAtMs) => {
+  const { timing, gateway, declare } = setUpWorker({ jobStream: true });
+  const running = declare()
+    .task('mail', () => ({}))
+    .run();
+  if (pauseAtMs > 0) await timing.advance(pauseAtMs);
+  running.pause();
+  await timing.advance(1_000);
+  expect(running.health()).toEqual({ ready: true });
+  gateway.add('mail');
+  gateway.fault('job-stream', 'UNAVAILABLE');
+  gateway.endStreams(new GatewayError('UNAVAILABLE', 'gone'));
+  await timing.advance(5_000);
+  expect(running.health().ready).toBe(false);
+  gateway.fault('job-stream', undefined);
+  await timing.advance(15_000);
+  expect(running.health()).toEqual({ ready: true });
+  expect(gateway.heldMax).toBe(0);
+  running.resume();
+  await timing.advance(1_000);
+  expect(gateway.commands).toMatchObject([{ command: { kind: 'complete' } }]);
+  await closed(running.drain(), timing);
 });
 
 const cluster = (id: string, health: ClusterStatus['health'], ...states: readonly string[]): ClusterStatus =>

@@ -5,6 +5,7 @@
 import { hostname } from 'node:os';
 import type { Cluster } from '../connection/cluster.ts';
 import type { Subscription } from '../connection/gateway.ts';
+import { probeHealth } from '../connection/health-probe.ts';
 import { standbyLimits } from '../connection/standby.ts';
 import type { Runner } from '../execution/runner.ts';
 import type { CreditPool, JobTypeCredits } from '../flow-control/credit-pool.ts';
@@ -69,6 +70,8 @@ export function sessionWaitMsOf({ source, longPoll }: WorkerOptions): number {
   return source === 'push' ? 0 : Math.max(SESSION_POLL_MS_MIN, durationMs(longPoll ?? workerDefaults.longPoll));
 }
 
+const hasNoStream = ({ source }: WorkerOptions): boolean => source === 'poll' || source === 'push';
+
 /** Starts them all. */
 export function startSources(context: SourcesContext): RunningSources {
   const { options, tasks, clusters, pool, timing } = context;
@@ -113,7 +116,7 @@ function streamPools({ pool, clusters }: SourcesContext, cluster: Cluster, membe
 async function keepRunning(
   run: RunSource,
   source: SourceContext,
-  { status, log, draining, switchOf }: SourcesContext,
+  { options, status, log, draining, switchOf }: SourcesContext,
   timing: Timing,
 ): Promise<void> {
   const type = source.subscription.type;
@@ -122,7 +125,10 @@ async function keepRunning(
   while (!draining.aborted) {
     if (wanted.paused) {
       status.setSource(cluster, type, 'none', 'paused');
+      const sessionWaitMs = hasNoStream(options) || source.cluster.jobStream.state === 'unsupported' ? sessionWaitMsOf(options) : undefined;
+      const endProbe = probeHealth(source.cluster, source.subscription, timing, sessionWaitMs);
       await wanted.resumed();
+      endProbe();
       continue;
     }
     // A pause ends the source: it unsubscribes, or cancels Zeebe's calls. Jobs that still arrive
@@ -165,7 +171,6 @@ function sourceContext(
     tenantIds,
     lostLeasesMax: task.lostLeasesMax,
   };
-  const hasNoStream = options.source === 'poll' || options.source === 'push';
   return {
     timing,
     log,
@@ -181,7 +186,7 @@ function sourceContext(
           : { jobType, share: cluster.weight, demandLimits: [...demandLimits, cluster.health] },
       ),
     onJob(raw, credits) {
-      const lacksNotices = hasNoStream && (cluster.session.state === 'idle' || cluster.session.state === 'unsupported');
+      const lacksNotices = hasNoStream(options) && (cluster.session.state === 'idle' || cluster.session.state === 'unsupported');
       // A broker that gives tokens has job streams. Others are not asked for one.
       if (lacksNotices && raw.leaseToken !== undefined) cluster.cancelWatch.add(subscription);
       runner.start(raw, task, credits, cluster);
