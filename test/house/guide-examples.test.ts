@@ -69,3 +69,22 @@ test.each(programs)('$name prints what its comments say', async ({ program }) =>
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], options);
   expect(stdout.trim().split('\n')).toEqual([...program.matchAll(/console\.log.*\/\/ (.*)/g)].map(([, printed]) => printed));
 });
+
+test('the transaction of an abandoned handler neither blocks the next attempt nor leaves a row', async () => {
+  const example = blocks('workers', 'ts').find((text) => text.includes('ROLLBACK')) ?? '';
+  const program = `${example.slice(0, example.indexOf('\nworker('))}
+    import { timeOut } from '@millrace/worker';
+    import { runHandler } from '@millrace/worker/testing';
+    const book = (db) => db.exec("INSERT INTO bookings VALUES ('A1')");
+    let stale;
+    await runHandler((_job, ctx) => new Promise(() => book((stale = ctx.db))), {}, { use: [timeOut({ limit: 10 }), transaction] });
+    const end = await runHandler((_job, { db }) => {
+      try { book(stale); } catch {}
+      book(db);
+      return { rows: db.prepare('SELECT * FROM bookings').all().length };
+    }, {}, { use: [transaction] });
+    console.log(JSON.stringify(end));`;
+  const script = ts.transpile(program, { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 });
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], { cwd: top });
+  expect(JSON.parse(stdout)).toMatchObject({ kind: 'complete', variables: { rows: 1 } });
+});
