@@ -20,6 +20,11 @@ const CLOSING_MS_MAX = 400;
 /** Longest that a job stays away which was dropped again and again, in milliseconds. */
 const BACKOFF_MS_MAX = 600_000;
 
+const DROPPED =
+  'An operator such as filter, debounceTime or switchMap dropped the job. Settle jobs before you drop them, as filterJobs does, ' +
+  'or use holdJobs if a buffer or code outside of operators keeps them for longer than a lease';
+const INTERRUPTED = 'Errors that belong to no job keep interrupting this one. Throw the error of a job in the operator that works on it';
+
 export interface EmissionOwner {
   /** No operator has the job any more, through no fault of its own. */
   discarded(emission: Emission): void;
@@ -116,6 +121,11 @@ export class Emission implements Watch, Traveller {
     else this.#setTimer();
   }
 
+  /** Gives the job back for one lease, because errors keep interrupting it. */
+  postpone(): void {
+    this.#drop(Math.min(this.#context.leaseMs, BACKOFF_MS_MAX), INTERRUPTED);
+  }
+
   /** The first call counts. */
   end(end: Outcome): void {
     this.#forget();
@@ -147,12 +157,10 @@ export class Emission implements Watch, Traveller {
     this.#cancelDrop = undefined;
   }
 
-  #drop(backoffMs: number): void {
+  #drop(backoffMs: number, problem = DROPPED): void {
     this.#ctx.log.warn('job not settled by the pipeline', {
       code: 'worker-job-unsettled',
-      problem:
-        'An operator such as filter, debounceTime or switchMap dropped the job. Settle jobs before you drop them, as filterJobs does, ' +
-        'or use holdJobs if a buffer or code outside of operators keeps them for longer than a lease',
+      problem,
     });
     this.end(backoffMs > 0 ? { ...outcome.giveBack(), backoff: backoffMs } : outcome.giveBack());
   }

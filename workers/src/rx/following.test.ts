@@ -74,6 +74,9 @@ const inTurn = (work: Work) => async (jobs: readonly Leased[]) => {
   for (const one of jobs) await work(one);
 };
 
+const ofPairs = (work: Work) => rx.concatMap(([one]: [Leased, unknown]) => work(one));
+const ticks$ = rx.interval(900).pipe(rx.startWith(-1));
+
 const shapes: Record<string, Shape> = {
   concatMap: (work) => rx.concatMap(work),
   'mergeMap with a limit': (work) => rx.mergeMap(work, 3),
@@ -93,6 +96,10 @@ const shapes: Record<string, Shape> = {
       rx.map((one) => rx.defer(() => work(one))),
       rx.concatAll(),
     ),
+  withLatestFrom: (work) => rx.pipe(rx.withLatestFrom(ticks$), ofPairs(work)),
+  combineLatest: (work) => (jobs$) => rx.combineLatest([rx.of(0), jobs$]).pipe(rx.concatMap(([, one]) => work(one))),
+  zipWith: (work) => rx.pipe(rx.zipWith(ticks$), ofPairs(work)),
+  'zip with the jobs last': (work) => (jobs$) => rx.zip(ticks$, jobs$).pipe(rx.concatMap(([, one]) => work(one))),
   share: (work) => rx.pipe(rx.share(), rx.concatMap(work)),
   merge: (work) => (jobs$) => rx.merge(jobs$, rx.NEVER).pipe(rx.concatMap(work)),
   partition: (work) => (jobs$) =>
@@ -192,6 +199,20 @@ test('an error that an inner operator handles is left to it, and a BpmnError is 
     .subscribe();
   await advance(1_000);
   expect(stories()).toEqual(expected([]).with(3, 'error'));
+});
+
+test('a job that keeps causing an error elsewhere is given back, and does not block the event loop', async () => {
+  const warn = vi.fn<() => void>();
+  const { jobs$, work, stories } = setUp({ log: { ...silentLogger, warn } });
+  const alarms$ = new rx.Subject<void>();
+  const raise$ = rx.defer(() => Promise.resolve().then(() => alarms$.next())).pipe(rx.concatWith(rx.timer(1_000)));
+  const errors$ = alarms$.pipe(rx.mergeMap(() => rx.throwError(() => new Error('alarm'))));
+  const ends$ = jobs$.pipe(rx.concatMap((one) => (one.job.variables.n === 2 ? raise$ : work(() => 10)(one))));
+  const error = vi.fn<() => void>();
+  rx.merge(ends$, errors$).pipe(rx.retry(100)).subscribe({ error });
+  await advance(5_000);
+  expect([stories(), error.mock.calls]).toEqual([expected([]).with(2, 'given back by the worker: 3'), []]);
+  expect(warn.mock.calls).toMatchObject([[expect.any(String), { code: 'worker-job-unsettled' }]]);
 });
 
 test('the wait in a queue that moves does not count towards maxLifetime', async () => {

@@ -5,6 +5,9 @@ import type { Cancel, Timing } from '../time/timing.ts';
 import type { Emission, EmissionOwner } from './emission.ts';
 import type { Failure } from './trail.ts';
 
+/** How often errors may interrupt the work on a job while no job ends. Emitting it for ever could block the event loop. */
+const INTERRUPTIONS_MAX = 10;
+
 export class Outlet implements EmissionOwner {
   readonly #timing: Timing;
   readonly #graceMs: number;
@@ -14,6 +17,7 @@ export class Outlet implements EmissionOwner {
   readonly #due = new Set<Emission>();
   /** The jobs of buffers that have failed. Each is emitted alone to find the bad ones, and all others wait. */
   readonly #suspects = new Map<Emission, Failure>();
+  readonly #interruptions = new Map<Emission, number>();
   #onTrial: Emission | undefined;
   /** Set while suspects may still be running, as in `Promise.all`. */
   #cancelGrace: Cancel | undefined;
@@ -49,6 +53,9 @@ export class Outlet implements EmissionOwner {
 
   discarded(emission: Emission): void {
     if (emission === this.#onTrial) this.#onTrial = undefined;
+    const interruptions = (this.#interruptions.get(emission) ?? 0) + (emission.isWaiting ? 0 : 1);
+    if (interruptions >= INTERRUPTIONS_MAX) return emission.postpone();
+    this.#interruptions.set(emission, interruptions);
     emission.wait();
     this.#due.add(emission);
     this.#flushSoon();
@@ -86,6 +93,7 @@ export class Outlet implements EmissionOwner {
 
   ended(emission: Emission): void {
     this.#all.delete(emission);
+    if (this.#interruptions.size > 0) this.#interruptions.clear();
     this.#due.delete(emission);
     if (emission === this.#onTrial) this.#onTrial = undefined;
     if (!this.#suspects.delete(emission)) return;

@@ -135,6 +135,8 @@ class Stage implements Place {
       delivery = outer;
     }
     if (!own.isTaken && next && next.#inners > 0) next.#enqueue(own);
+    // No inner subscriber keeps a value. This is one more input, as of `zip`, which was subscribed after the first had emitted.
+    if (!own.isTaken && trails.length > 0 && this.#work?.length === 0 && this.#next) this.#next.#previous = this;
   }
 
   /** Takes the jobs that a value stands for from the operator that sends it. */
@@ -144,7 +146,7 @@ class Stage implements Place {
     const isDirect = delivery !== undefined && delivery.stage.#next === this;
     const cause = isDirect || delivery?.value === value || this.#within.length === 0 ? delivery : undefined;
     const isSame = cause !== undefined && cause.value === value;
-    const sender = isSame ? cause.stage : (this.#previous ?? cause?.stage);
+    const sender = this.#senderOf(cause, isSame);
     if (!isSame) this.#dissolveQueue();
     const known = emitted.get(value as object);
     const trails = known ?? (isSame ? cause.trails : sender ? sender.#sourcesOf(value) : []);
@@ -157,11 +159,21 @@ class Stage implements Place {
     return trails.length > 0 ? trails : (this.#work ?? []);
   }
 
-  /** A value that the operator has kept stands for the same jobs as before. A new one, such as a buffer, stands for all. */
+  /** Among the inputs of an operator such as `withLatestFrom`, it is the one that brings jobs. */
+  #senderOf(cause: Delivery | undefined, isSame: boolean): Stage | undefined {
+    if (cause && (isSame || (cause.stage.#next === this && cause.trails.length > 0))) return cause.stage;
+    return this.#previous ?? cause?.stage;
+  }
+
+  /** Values that the operator has kept stand for the same jobs as before, also in an array. Any other value stands for all. */
   #sourcesOf(value: unknown): readonly Trail[] {
     const all = [...this.resting.keys()];
     const same = all.filter((trail) => this.resting.get(trail) === value);
-    return same.length > 0 ? same : all;
+    if (same.length > 0) return same;
+    if (all.length < 2 || !Array.isArray(value)) return all;
+    const members = new Set<unknown>(value);
+    const listed = all.filter((trail) => members.has(this.resting.get(trail)));
+    return listed.length > 0 ? listed : all;
   }
 
   /** The operator emits values of its own making, as `bufferWhen` does. Its inner subscriptions are timers, and it has no queue. */
