@@ -59,3 +59,15 @@ test.each([1, 2])('a worker that stops after %i writes leaves no result for anot
   await setUp({ ...store, set: (key, done) => (left-- > 0 ? store.set(key, done) : Promise.reject(new Error('stopped'))) }).run('charge');
   expect(await setUp(store).run('ship')).toEqual({ by: 'ship eu' });
 });
+
+test.each([undefined, null, { id: 1 }, [{ id: 1 }]].map((key) => ({ key })))('the key $key fails its job', async ({ key }) => {
+  const end = await runHandler(() => ({}), {}, { use: [idempotency({ keyOf: () => key as never })] });
+  expect(end).toMatchObject({ kind: 'fail', message: expect.stringContaining('Expected keyOf') });
+});
+
+test('keys that are promised numbers tell jobs apart', async () => {
+  const use = [idempotency({ keyOf: (job) => Promise.resolve(job.variables['id']) as never })];
+  let runs = 0;
+  const run = (id: number) => runHandler(() => ({ run: ++runs }), { variables: { id } }, { use });
+  expect([await run(1), await run(2), await run(1)]).toMatchObject([1, 2, 1].map((count) => ({ variables: { run: count } })));
+});

@@ -74,7 +74,12 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
   const running = new Map<string, Promise<Outcome>>();
   let hasWarned = false;
   return builtIn('idempotency', async (job, ctx, next, scope) => {
-    const plainKey = keyOf(job);
+    // Without types, a program may pass an async function.
+    const plainKey = await Promise.resolve(keyOf(job));
+    if (!isKey(plainKey))
+      throw new TypeError(
+        'Expected keyOf of idempotency to return a string, but got nothing or an object. Check the variable that it reads',
+      );
     // The default key names one job, and so its type and tenant.
     const key = options.keyOf ? `millrace:${encodeURIComponent(job.tenantId)}:${encodeURIComponent(job.type)}:${plainKey}` : plainKey;
     const codec = options.store && scope?.codec;
@@ -107,6 +112,12 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
     await shared;
     return run;
   });
+}
+
+/** False for values whose text is the same for all jobs, which would then share one result. */
+function isKey(key: unknown): boolean {
+  if (Array.isArray(key)) return key.every(isKey);
+  return key !== undefined && key !== null && key.toString !== Object.prototype.toString;
 }
 
 /** What a store knows of one job. */
