@@ -171,7 +171,6 @@ class Caller:
         self, connection: Connection, read_number: ReadNumber, codec: Codec | None, **options: Any
     ) -> None:
         self._options = options
-        self.edition = connection.settings.edition
         self._connection, self._read_number, self._codec = connection, read_number, codec
 
     @functools.cached_property

@@ -160,6 +160,7 @@ class Client(JobCommands, LimitCommands, SuspensionCommands):
         )
         self._connection = Connection(settings, interceptors)
         self._codec = codec
+        self._edition = settings.edition
         self._exact_numbers = exact_numbers
         self._read_number = reader_for(exact_numbers)
         self._caller = Caller(self._connection, self._read_number, codec)

@@ -142,6 +142,7 @@ class JobCommands:
     """The part of `Client` for enqueued jobs. Only Millrace has them, from feature level 3."""
 
     _caller: Caller
+    _edition: Edition | None = None
 
     @overload
     async def enqueue(
@@ -235,7 +236,7 @@ class JobCommands:
                 raise MillraceError("DEADLINE_EXCEEDED", reason, retryable=True)
 
     async def _message_of(self, new: NewJob) -> Any:
-        request = request_of(new, self._caller.edition)
+        request = request_of(new, self._edition)
         return await self._caller.request(api._CALL_ENQUEUE_JOB, **vars(request))
 
     async def _enqueue_one(

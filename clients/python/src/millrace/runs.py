@@ -94,7 +94,7 @@ class Runs:
             if not isinstance(run, RunId):
                 raise invalid_argument("Expected a RunId with or_enqueue, but got a run or a key")
             job = NewJob(run.job, or_enqueue, run.id, tenant_id=ref.tenant_id)
-            new = request_of(job, self._client._caller.edition)
+            new = request_of(job, self._client._edition)
         answer = await self._client._caller.api.send_to_run(
             ref, name, data=data, request_id=request_id, or_enqueue=new
         )

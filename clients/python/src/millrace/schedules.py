@@ -116,6 +116,7 @@ class Schedules:
         self, connection: Connection, read_number: ReadNumber, codec: Codec | None = None
     ) -> None:
         self._caller = Caller(connection, read_number, codec)
+        self._edition = connection.settings.edition
 
     async def set(
         self,
@@ -157,7 +158,7 @@ class Schedules:
 
         """
         own = JobOptions(attempts=attempts, backoff=backoff, priority=priority, tenant_id=tenant_id)
-        definition = definition_of(job or "", own, self._caller.edition if job else None)
+        definition = definition_of(job or "", own, self._edition if job else None)
         check_word("overlap", Overlap, overlap)
         check_word("missed", Missed, missed)
         settings = api.ScheduleSettings(
