@@ -71,3 +71,12 @@ test('keys that are promised numbers tell jobs apart', async () => {
   const run = (id: number) => runHandler(() => ({ run: ++runs }), { variables: { id } }, { use });
   expect([await run(1), await run(2), await run(1)]).toMatchObject([1, 2, 1].map((count) => ({ variables: { run: count } })));
 });
+
+test('the memory store returns a result as it was, although the handler reuses its object', async () => {
+  const [store, reused] = [memoryStore(), { total: 1n << 60n, lines: [1] }];
+  await store.set('first', { variables: reused });
+  reused.lines[0] = 2;
+  await store.set('second', { variables: reused });
+  expect(await store.get('first')).toEqual({ variables: { total: 1n << 60n, lines: [1] } });
+  expect((await store.get('second'))?.variables).toBe(reused);
+});

@@ -42,18 +42,33 @@ const memoryStores = new WeakSet<CompletionStore>();
 
 /** Keeps the last completions in the memory of this process. */
 export function memoryStore(max = COMPLETIONS_MAX): CompletionStore {
-  const completions = new Map<string, Completion>();
+  const completions = new Map<string, () => Completion>();
   const store: CompletionStore = {
-    get: (key) => completions.get(key),
+    get: (key) => completions.get(key)?.(),
     set(key, completion) {
       completions.delete(key);
-      completions.set(key, completion);
+      completions.set(key, snapshotOf(completion));
       const oldest = completions.size > max ? completions.keys().next().value : undefined;
       if (oldest !== undefined) completions.delete(oldest);
     },
   };
   memoryStores.add(store);
   return store;
+}
+
+/** A handler may change an object that it has returned. While it has not, readers get that object, with its classes. */
+function snapshotOf(completion: Completion): () => Completion {
+  const text = jsonOf(completion);
+  return () => (text === undefined || text === jsonOf(completion) ? completion : (parseJson(text) as object as Completion));
+}
+
+function jsonOf(completion: Completion): string | undefined {
+  try {
+    return stringifyJson(completion);
+  } catch {
+    // The report of the outcome says what JSON cannot hold.
+    return undefined;
+  }
 }
 
 const UNSCOPED = 'used a result that an earlier SDK stored without its job type and tenant. If these share keys, see the upgrade notes';
@@ -65,7 +80,7 @@ const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
  * Equal jobs that run at the same time share one run. Jobs of different types or tenants are never equal.
  *
  * @example
- * worker({ use: [idempotency({ keyOf: (job) => String(job.variables.orderId) })] });
+ * worker({ use: [idempotency({ keyOf: (job) => job.variables.orderId as string })] });
  */
 export function idempotency(options: IdempotencyOptions = {}): Interceptor {
   checkNames('options of idempotency', options, optionNames);
