@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { parentPort, workerData } from 'node:worker_threads';
+import { collectBeforeThreadEnds } from '../platform/collect-garbage.ts';
 import { systemPlatform } from '../platform/platform.ts';
 import { trustedNowMs } from '../platform/trusted-time.ts';
 import type { AlertExporter } from './alerts/alert-exporter.ts';
@@ -63,6 +64,7 @@ async function load(): Promise<Exporter> {
 async function close(exporter: Exporter): Promise<void> {
   await Promise.all([...partitions.values()].map((partition) => partition.stop()));
   await exporter.close?.();
+  collectBeforeThreadEnds();
   send({ kind: 'closed' });
   port?.close();
 }

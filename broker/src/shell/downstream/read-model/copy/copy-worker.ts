@@ -3,6 +3,7 @@
  * content until it ends, while the read model goes on.
  */
 import { parentPort, workerData } from 'node:worker_threads';
+import { collectBeforeThreadEnds } from '../../../platform/collect-garbage.ts';
 import { SqlDatabase } from '../database.ts';
 import { POSITION, readNumber } from '../meta.ts';
 import { type CopyHeader, PAGES_PER_SLICE } from './copied-pages.ts';
@@ -32,6 +33,7 @@ async function answer(page: number | 'close'): Promise<void> {
   if (page !== 'close') return port?.postMessage(page === 0 ? await header() : slice(page));
   // The transaction must end: while it is open, the read model cannot shorten its write-ahead log.
   await database.close();
+  collectBeforeThreadEnds();
   port?.close();
 }
 

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { collectBeforeThreadEnds } from '../../../platform/collect-garbage.ts';
 import { systemPlatform } from '../../../platform/platform.ts';
 import { databasePath } from '../copy/database-files.ts';
 import { isDamage, releaseClosedFiles, SqlDatabase } from '../database.ts';
@@ -105,4 +106,8 @@ async function receive(asked: Asked): Promise<void> {
 }
 
 if (url === undefined) closeReplaced();
-port.on('message', (asked: Asked | 'close') => (asked === 'close' ? process.exit() : void receive(asked)));
+port.on('message', (asked: Asked | 'close') => {
+  if (asked !== 'close') return void receive(asked);
+  collectBeforeThreadEnds();
+  process.exit();
+});
