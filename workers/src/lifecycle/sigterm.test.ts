@@ -98,7 +98,7 @@ test.each([false, true])('calls of two copies drain together, and the exit waits
   vi.resetModules();
   const copy = await import('./sigterm.ts');
   const ends: ((report: DrainReport) => void)[] = [];
-  const slow = () => new Promise<DrainReport>((resolve) => ends.push(resolve));
+  const slow = (): unknown => new Promise<DrainReport>((resolve) => ends.push(resolve));
   const running = { drain: slow } as unknown as RunningWorker;
   drainOnSignal(running, { signals: [signal], passOn });
   copy.drainOnSignal(running, { signals: [signal], passOn, onDrained: slow });

@@ -212,7 +212,7 @@ describe('a leader that says nothing', () => {
       await cluster.scheduler.runFor(100);
       await settled(cluster, gateway.partition.submit(createInstance(1)));
     }
-    const { key } = cluster.events('JOB', 'CREATED')[0]!;
+    const key = cluster.events('JOB', 'CREATED').at(0)?.key ?? -1;
     const answer = gateway.partition.submit(completeJob(key), { exempt: true });
     for (const other of others) cluster.network.cut(other, 'mgateway');
     cluster.scheduler.at(cluster.scheduler.elapsedMs() + 3_000, () => cluster.lead('2'));
