@@ -34,7 +34,7 @@ export interface Expression {
   /**
    * Computes the value; never throws. Without a budget it may take `EVALUATION_STEPS_MAX` steps.
    */
-  evaluate(scope: Scope, clock: FeelClock, budget?: Pick<Budget, 'stepsLeft'>): Evaluation;
+  evaluate(scope: Scope, clock: FeelClock, budget?: Budget | Pick<Budget, 'stepsLeft'>): Evaluation;
 }
 
 /**
