@@ -6,6 +6,7 @@ import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { hasRunDefaults, jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import { HAS_RUNS } from '../meta.ts';
+import { KEEP_MS_MIN } from '../retention.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
@@ -13,9 +14,6 @@ import type { Projection } from './projection.ts';
 import type { Tables } from './tables.ts';
 
 type Job = RecordOf<'JOB'>;
-
-/** Those who wait for a result or watch a run read its end from the history, so no `keep` is shorter. Milliseconds. */
-const KEEP_MS_MIN = 30_000;
 
 const LINK = `INSERT INTO run (key, instance, retried_as) SELECT key, key, CAST(? AS TEXT) FROM instance WHERE key = ? AND state != 0
   ON CONFLICT (key) DO UPDATE SET retried_as = excluded.retried_as`;
@@ -76,6 +74,13 @@ export function runDelayed(tables: Tables, { value, timestampMs }: Job): void {
 export function runCompleted(tables: Tables, { value, timestampMs }: Job): void {
   if (value.run.keepCompletedMs >= 0)
     tables.runs.change(value.processInstanceKey, { expires: timestampMs + Math.max(value.run.keepCompletedMs, KEEP_MS_MIN) });
+}
+
+/** The longer of the two times counts, and one that is not set is the broker's. The job of a run that has failed is canceled, too. */
+export function runCanceled(tables: Tables, { value: { run, processInstanceKey }, timestampMs }: Job): void {
+  if (run.keepCompletedMs < 0 || run.keepFailedMs < 0) return;
+  const expires = timestampMs + Math.max(run.keepCompletedMs, run.keepFailedMs, KEEP_MS_MIN);
+  tables.add(change('UPDATE run SET expires = ? WHERE key = ? AND failed = 0', [expires, processInstanceKey]));
 }
 
 function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFromMs, backoffToMs }: Job['value']): void {
