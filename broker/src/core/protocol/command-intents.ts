@@ -118,3 +118,8 @@ export const commandIntents = {
 export type CommandIntent<T extends ValueTypeName> = (typeof commandIntents)[T][number];
 /** What can be stated of a value type. */
 export type EventIntent<T extends ValueTypeName> = Exclude<Intent<T>, CommandIntent<T>>;
+
+/** Whether a command changes nothing, so that the leader answers it without the log. Older leaders write it all the same. */
+export function isRead({ valueType, intent }: { readonly valueType: string; readonly intent: string }): boolean {
+  return valueType === 'RUN' ? intent === 'GET' || intent === 'GET_JOURNAL' : valueType === 'KEY_LOOKUP';
+}

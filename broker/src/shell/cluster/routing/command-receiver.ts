@@ -1,4 +1,5 @@
 /** Submits the commands of all members at the replica of this broker, when it leads. */
+import { isRead } from '../../../core/protocol/command-intents.ts';
 import type { AnyCommand, AnyRecord, CommandOf } from '../../../core/protocol/record.ts';
 import type { Answer, Partition } from '../../partition/replica/partition.ts';
 import type { Timers } from '../../platform/timers.ts';
@@ -104,7 +105,7 @@ function isNotFound({ recordType, rejectionType }: AnyRecord): boolean {
   return recordType === 'COMMAND_REJECTION' && rejectionType === 'NOT_FOUND';
 }
 
-function onlyReads({ valueType, intent }: AnyCommand): boolean {
-  if (valueType === 'RUN') return intent === 'GET' || intent === 'GET_JOURNAL';
-  return valueType === 'INSTANCE_WATCH' || (valueType === 'JOURNAL' && intent === 'READ');
+function onlyReads(command: AnyCommand): boolean {
+  const { valueType, intent } = command;
+  return isRead(command) || valueType === 'INSTANCE_WATCH' || (valueType === 'JOURNAL' && intent === 'READ');
 }

@@ -62,7 +62,9 @@ test('messages and evaluated decisions without an instance go by their age, too'
     [message(1, 50), message(2, 10)],
   );
   const keysIn = async (table: string) => keysOf(await database.read(inOrder(query(`SELECT key FROM ${table} ORDER BY key`))));
-  await database.transaction(deleteSlice(database.dialect, { keepMs: 30 * DAY_MS, keepBytes: 10 ** 12 }, NOW_MS, PARTITIONS, new OpenSize()));
+  await database.transaction(
+    deleteSlice(database.dialect, { keepMs: 30 * DAY_MS, keepBytes: 10 ** 12 }, NOW_MS, PARTITIONS, new OpenSize()),
+  );
   expect([await keysIn('evaluation'), await keysIn('message')]).toEqual([[2, 3], [2]]);
   // The database is too large, whatever has made it so.
   await database.transaction(deleteSlice(database.dialect, { keepMs: 30 * DAY_MS, keepBytes: 0 }, NOW_MS, PARTITIONS, new OpenSize()));

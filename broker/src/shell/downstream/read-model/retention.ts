@@ -41,7 +41,13 @@ const RELEASES_PER_SLICE = 1000;
  * Deletes some of what is too old or too much, in one transaction. Returns whether there may be more: then
  * call it again after other work. `partitions`: how many share the size, if they have a database each.
  */
-export function* deleteSlice(dialect: Dialect, retention: Retention, nowMs: number, partitions: number, open: OpenSize): Statements<boolean> {
+export function* deleteSlice(
+  dialect: Dialect,
+  retention: Retention,
+  nowMs: number,
+  partitions: number,
+  open: OpenSize,
+): Statements<boolean> {
   const { keepMs, keepBytes, roomBytes = Number.POSITIVE_INFINITY } = retention;
   const [used] = yield query(dialect.usedBytes);
   const [bytes, shares] = [Number(used?.['bytes']), Math.max(partitions, Number(used?.['partitions']))];

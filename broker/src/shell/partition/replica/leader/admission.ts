@@ -1,6 +1,7 @@
 /** Decides whether the command of a caller gets into the inbox, and answers those that never reach the log. */
 
 import { queueName } from '../../../../core/engine/state/jobs.ts';
+import { isRead } from '../../../../core/protocol/command-intents.ts';
 import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
 import { calledBytes, effectOf } from '../budgets/command-effect.ts';
@@ -10,6 +11,7 @@ import { ActivationQueue } from './activation-queue.ts';
 import { estimateBytes, LATE_REASON, type WaitingCommand } from './inbox.ts';
 import { count, type PartitionLoopParts } from './loop-parts.ts';
 import type { LoopQueues, Pacer } from './pacer.ts';
+import { READS_MAX } from './reads.ts';
 
 /** Limit of the commands in one batch, in bytes. */
 const COMMANDS_BYTES_MAX = 1024 * 1024;
@@ -72,6 +74,7 @@ export class Admission {
     const plain = rejection && withoutDispensable(command);
     if (plain !== undefined) return this.#admit(plain, options);
     if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
+    if (isRead(command)) return this.#read(command, options);
     const exempt = options.exempt === true;
     const reason = this.#exhaustion(command, bytes, exempt);
     if (reason !== undefined) {
@@ -94,6 +97,17 @@ export class Admission {
 
   refuseAll(answer: Answer): void {
     this.#refuse(this.#queues.inbox.takeAll(), answer);
+    this.#queues.reads.refuseAll(answer);
+  }
+
+  #read(command: AnyCommand, { signal, requestId }: SubmitOptions): Promise<Answer> {
+    const { reads } = this.#queues;
+    if (this.#pacer.isPaused) return Promise.resolve({ kind: 'exhausted', reason: DISK_FULL_REASON });
+    if (reads.isFull) return Promise.resolve({ kind: 'exhausted', reason: `${READS_MAX} reads wait for the partition; retry later` });
+    return new Promise((resolve) => {
+      reads.add(command, this.#parts.requests.add(resolve, signal, requestId));
+      this.#pacer.wake();
+    });
   }
 
   #enqueue(command: AnyCommand, { signal, requestId, exempt }: SubmitOptions, bytes: number): Promise<Answer> {

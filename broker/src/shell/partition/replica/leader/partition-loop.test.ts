@@ -45,7 +45,14 @@ async function openLoop(
     {
       engine: machine.engine,
       pages: machine.pages,
-      replication: { batchBytes: 1024 * 1024, isAwaited: false, announceSilence: () => {}, append, commit: async () => undefined },
+      replication: {
+        batchBytes: 1024 * 1024,
+        isAwaited: false,
+        announceSilence: () => {},
+        append,
+        commit: async () => undefined,
+        confirmLead: async () => undefined,
+      },
       clock: new LogClock(clock, 0, () => {}),
       monotonicMs,
       random: createSeededRandom(1),
