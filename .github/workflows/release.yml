@@ -1,4 +1,5 @@
-# Each registry has its own job, so that a failed one can run again alone. docs/publishing.md lists the secrets.
+# Each registry has its own job, which skips what is already published, so that a failed release can run again.
+# The other registries wait for npm, because no SDK is of use without the broker. docs/publishing.md lists the accounts.
 name: Release
 
 on:
@@ -38,6 +39,7 @@ jobs:
         with:
           name: release
           path: dist/release
+          overwrite: true
       - uses: actions/upload-pages-artifact@v4
         with:
           path: dist/release/site
@@ -56,17 +58,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '24'
+          node-version: '24.16' # Trusted publishing needs npm 11.5.1 or later.
       - run: npm run build
-      - run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "${NPM_TOKEN:?Add this secret}"
-          npm run release
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+      - run: npm run release
 
   python:
-    needs: build
+    needs: npm
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -79,9 +76,10 @@ jobs:
       - uses: pypa/gh-action-pypi-publish@release/v1
         with:
           packages-dir: python
+          skip-existing: true
 
   java:
-    needs: build
+    needs: npm
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -104,26 +102,35 @@ jobs:
         with:
           name: central-bundle
           path: central-bundle.zip
+          overwrite: true
 
   rust:
-    needs: build
+    needs: npm
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release
+    permissions:
+      id-token: write
     steps:
       - uses: actions/download-artifact@v7
         with:
           name: release
+      - id: crate
+        run: if cargo info --registry crates-io "millrace@${GITHUB_REF_NAME#v}"; then echo published=true >>"$GITHUB_OUTPUT"; fi
+      - id: auth
+        if: ${{ !steps.crate.outputs.published }}
+        uses: rust-lang/crates-io-auth-action@v1
       # Cargo publishes only from a folder.
-      - run: |
+      - if: ${{ !steps.crate.outputs.published }}
+        run: |
           mkdir crate && cd crate
           tar -xzf ../rust/*.crate --strip-components 1 --exclude Cargo.toml.orig
           cargo publish --no-verify
         env:
-          CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
+          CARGO_REGISTRY_TOKEN: ${{ steps.auth.outputs.token }}
 
   go:
-    needs: build
+    needs: npm
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -134,7 +141,7 @@ jobs:
       - run: git push --atomic origin "HEAD:refs/tags/clients/go/$GITHUB_REF_NAME" "HEAD:refs/tags/clients/go/s3store/$GITHUB_REF_NAME"
 
   image:
-    needs: build
+    needs: npm
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release
@@ -153,7 +160,7 @@ jobs:
           IMAGE_TOKEN: ${{ secrets.IMAGE_TOKEN }}
 
   site:
-    needs: build
+    needs: npm
     if: ${{ !contains(github.ref_name, '-') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15

@@ -52,7 +52,7 @@ export async function buildRelease(wanted, repository) {
  * The packages have the files of an installation from git.
  * @param {Build} build
  */
-async function buildNpm({ stage, repository }) {
+async function buildNpm({ stage, out, repository }) {
   await setUp();
   const copy = join(stage, 'package');
   for (const folder of publicPackages) {
@@ -79,8 +79,8 @@ async function buildNpm({ stage, repository }) {
     };
     writeFileSync(join(copy, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
     writeReadme(folder, copy, repository, `npm install ${manifest.name}`);
-    // On macOS, tar would add a file with the attributes of each file.
-    await execute(['tar', '-czf', archiveOf(manifest.name), 'package'], stage, { COPYFILE_DISABLE: '1' });
+    // The registry refuses an archive with entries for folders, as tar writes them.
+    await execute(['npm', 'pack', '--ignore-scripts', '--loglevel', 'error', '--pack-destination', out], copy);
     rmSync(copy, { recursive: true });
   }
 }
