@@ -60,6 +60,7 @@ FAILING = {
     "exit": raising(SystemExit(2)),
     "exit-in-loop": exit_in_the_loop,
     "interrupt": raising(KeyboardInterrupt()),
+    "generator-exit": raising(GeneratorExit()),
     "base-exception": raising(BaseException("odd")),
     "odd-message": raising(ValueError(HALF_AN_EMOJI)),
     "odd-code": raising(BpmnError(HALF_AN_EMOJI)),

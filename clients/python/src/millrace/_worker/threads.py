@@ -28,8 +28,8 @@ def in_thread(function: Callable[..., Any], *arguments: object) -> asyncio.Futur
         error: BaseException | None = None
         try:
             value = function(*arguments)
-        except (StopIteration, KeyboardInterrupt) as stop:
-            # No future can hold the first, and the second would end the event loop.
+        except (StopIteration, KeyboardInterrupt, GeneratorExit) as stop:
+            # No future can hold the first. The others would end the event loop or the job's task.
             error = RuntimeError(f"The handler raised {stop!r}")
         except SystemExit as stop:
             error = RuntimeError(f"The handler called sys.exit({stop.code!r})")
