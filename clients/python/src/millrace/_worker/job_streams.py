@@ -210,6 +210,8 @@ class _Subscription:
         self._job_type.metrics.polls += self._context.session_wait is not None
         if self._credits is None:
             self._context.runner.give_back(self._job_type, jobs)
+            if self._pool is not None:
+                self._pool.write_off(len(jobs))
             return
         self._context.deliver(self._job_type, self._credits.demand, jobs)
         self._credits.used()

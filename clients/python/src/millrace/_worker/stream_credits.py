@@ -82,6 +82,11 @@ class StreamPool:
         if self._is_closed:
             self.close()
 
+    def write_off(self, jobs: int) -> None:
+        """Free the credits that the broker has spent on a subscription that never joined."""
+        if self._credits is not None:
+            self._credits.returned(jobs)
+
     def close(self) -> None:
         """Send no more credits. After the last subscription no job can arrive for them."""
         self._is_closed = True
