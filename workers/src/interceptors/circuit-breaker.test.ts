@@ -2,9 +2,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { NonRetryable } from '../job/errors.ts';
 import type { WorkerOptions } from '../options.ts';
+import { silentLogger } from '../telemetry/log.ts';
 import { runHandler } from '../testing/run-handler.ts';
 import { closed, setUpWorker } from '../testing/worker-setup.ts';
-import { circuitBreaker } from './circuit-breaker.ts';
+import { type CircuitBreakerOptions, circuitBreaker } from './circuit-breaker.ts';
 import { rateLimit } from './rate-limit.ts';
 
 const MINUTE_MS = 60_000;
@@ -97,6 +98,65 @@ test.each([
   add(30, kind, job);
   await timing.advance(2 * MINUTE_MS);
   expect([seen.opened, exhausted()]).toEqual([0, 30]);
+});
+
+/** The first failure opens the circuit for 10 s. A job takes `ms`, or for ever without it. */
+function setUpTrials(options: CircuitBreakerOptions = {}) {
+  const errors: unknown[] = [];
+  const log = { ...silentLogger, error: (_: string, fields?: object) => void errors.push(fields) };
+  const { timing, gateway, declare } = setUpWorker({ jobStream: true }, { max: 8, log });
+  const begun: string[] = [];
+  const use = [circuitBreaker({ volume: 1, openFor: '10s', ...options })];
+  const running = declare()
+    .task<{ name: string; ms?: number }>('work', { use, maxLifetime: '2m' }, ({ variables: { name, ms } }) => {
+      if (name === 'bad') throw new Error('down');
+      begun.push(name);
+      return new Promise<void>((resolve) => ms !== undefined && timing.after(ms, resolve));
+    })
+    .run();
+  onTestFinished(async () => void (await closed(running.drain(), timing)));
+  const add = async (name: string, ms?: number) => {
+    gateway.add('work', { retries: 1, variablesJson: JSON.stringify({ name, ms }) });
+    await timing.advance(100);
+  };
+  const completed = () => gateway.commands.filter(({ command }) => command.kind === 'complete').length;
+  return { timing, add, begun, errors, completed };
+}
+
+test('the end of a job from before the outage starts no second trial', async () => {
+  const { timing, add, begun } = setUpTrials();
+  await add('old', 15_000);
+  await add('bad');
+  await add('trial', 20_000);
+  await add('next', 20_000);
+  await timing.advance(25_000);
+  expect(begun).toEqual(['old', 'trial']);
+  await timing.advance(10_000);
+  expect(begun).toEqual(['old', 'trial', 'next']);
+});
+
+test('another job is tried when the trial is abandoned', async () => {
+  const { timing, add, completed } = setUpTrials();
+  await add('bad');
+  await add('trial');
+  await add('next', 0);
+  await timing.advance(MINUTE_MS);
+  expect(completed()).toBe(0);
+  await timing.advance(4 * MINUTE_MS);
+  expect(completed()).toBe(1);
+});
+
+test.each([
+  ['throws', () => void JSON.parse('{')],
+  ['rejects', () => Promise.reject(new Error('the pager is down')) as never],
+])('an onChange that %s is logged, and the circuit goes on', async (_, onChange) => {
+  const { timing, add, errors, completed } = setUpTrials({ onChange });
+  await add('bad');
+  await add('trial', 0);
+  await add('next', 0);
+  await timing.advance(15_000);
+  expect(completed()).toBe(2);
+  expect(errors.filter((fields) => JSON.stringify(fields).includes('worker-on-change'))).toHaveLength(3);
 });
 
 test('each call of runHandler is a job of its own', async () => {

@@ -4,10 +4,15 @@
  */
 
 import { checkNames, type NamesOf } from '@millrace/client';
+import { unlessAbandoned } from '../execution/attempt.ts';
+import { peekSignal } from '../execution/handler-context.ts';
 import type { DemandLimit } from '../flow-control/demand-limit.ts';
+import type { JobContext } from '../job/context.ts';
+import { settle } from '../job/handler.ts';
 import type { Job } from '../job/job.ts';
 import { type Outcome, outcome } from '../job/outcome.ts';
 import { StepFailed } from '../steps/step-failed.ts';
+import type { Logger } from '../telemetry/log.ts';
 import { type Duration, durationMs } from '../time/duration.ts';
 import { realTiming, type Timing } from '../time/timing.ts';
 import { CircuitTriage } from './circuit-triage.ts';
@@ -24,7 +29,7 @@ export interface CircuitBreakerOptions {
   /** How long it stays open before a trial; default '30s'. */
   readonly openFor?: Duration;
   readonly timing?: Timing;
-  /** Told of each change. */
+  /** Told of each change. What it throws is logged. */
   readonly onChange?: (state: BreakerState, type: string) => void;
 }
 
@@ -58,7 +63,7 @@ export function circuitBreaker(options: CircuitBreakerOptions = {}): Interceptor
     circuits.set(type, circuit);
     return circuit;
   };
-  const intercept: Interceptor = async (job, ctx, next) => circuitOf(job.type, realTiming).run(job, () => next(ctx));
+  const intercept: Interceptor = async (job, ctx, next) => circuitOf(job.type, realTiming).run(job, ctx, next);
   return builtIn(
     'circuit-breaker',
     Object.assign(intercept, {
@@ -90,6 +95,8 @@ class Circuit {
   /** Jobs in hand that arrived while the circuit was half open. */
   #candidates = 0;
   #isTrying = false;
+  /** That of the last job that has failed, because only a failure opens the circuit. */
+  #log: Logger | undefined;
 
   constructor(type: string, options: CircuitBreakerOptions, timing: Timing) {
     this.#type = type;
@@ -99,7 +106,7 @@ class Circuit {
     this.#triage = new CircuitTriage(this.#openMs);
   }
 
-  async run(job: Job, work: () => Promise<Outcome>): Promise<Outcome> {
+  async run(job: Job, ctx: JobContext, next: (ctx: JobContext) => Promise<Outcome>): Promise<Outcome> {
     if (this.#state === 'open' || this.#isTrying) return outcome.giveBack();
     // Without a worker nothing is retried, and the jobs of `runHandler` all have the same key.
     const attempt = { id: this.#hasWorker ? `${job.cluster}/${job.key}` : undefined, key: job.key, attempt: job.attempt ?? 1 };
@@ -111,14 +118,21 @@ class Circuit {
       this.#isTrying = true;
       this.#notify();
     }
-    const end = await work();
-    const hasFailed = end.kind === 'fail';
-    if (!isEvidence(end)) return end;
-    if (isTrial && this.#state === 'half-open') {
+    const working = next(ctx);
+    // A trial that never ends must not hold back the next one.
+    const end = await (isTrial ? unlessAbandoned(working, peekSignal(ctx), this.#timing) : working);
+    const hasFailed = end?.kind === 'fail';
+    if (hasFailed) this.#log = ctx.log;
+    if (end === undefined || !isEvidence(end)) {
+      if (isTrial) {
+        this.#isTrying = false;
+        this.#notify();
+      }
+    } else if (isTrial) {
       this.#triage.recordTrial(attempt, hasFailed);
       this.#change(hasFailed ? 'open' : 'closed');
     } else if (this.#triage.record(attempt, hasFailed) && this.#state === 'closed') this.#count(hasFailed);
-    return end;
+    return working;
   }
 
   demandLimit(): DemandLimit {
@@ -144,12 +158,11 @@ class Circuit {
     return isTaken ? 0 : 1;
   }
 
-  /** Asks again after a job that did not arrive or decided nothing. A trial that decided has already changed the state. */
+  /** Asks again after a job that did not arrive or decided nothing. It ends no trial, because the job may be older than the outage. */
   #release(settledJobs: number): void {
     if (this.#state !== 'half-open') return;
     this.#candidates = Math.max(0, this.#candidates - settledJobs);
     this.#isRequested = false;
-    if (settledJobs > 0 && this.#candidates === 0) this.#isTrying = false;
     this.#notify();
   }
 
@@ -168,8 +181,16 @@ class Circuit {
     this.#candidates = 0;
     this.#isRequested = false;
     this.#isTrying = false;
-    this.#options.onChange?.(state, this.#type);
+    void this.#report(state);
     this.#notify();
+  }
+
+  async #report(state: BreakerState): Promise<void> {
+    try {
+      await settle(this.#options.onChange?.(state, this.#type));
+    } catch (error) {
+      this.#log?.error('onChange of the circuit breaker has thrown', { code: 'worker-on-change', type: this.#type, error });
+    }
   }
 
   #notify(): void {
