@@ -16,6 +16,7 @@ import { builtIn, type Interceptor } from './interceptor.ts';
 export interface CompletionStore {
   /** What was set for this key; undefined when nothing was. */
   get(key: string): Promise<Completion | undefined> | Completion | undefined;
+  /** If it throws, that is logged, and the job still completes. */
   set(key: string, completion: Completion): Promise<void> | void;
 }
 
@@ -72,6 +73,7 @@ function jsonOf(completion: Completion): string | undefined {
 }
 
 const UNSCOPED = 'used a result that an earlier SDK stored without its job type and tenant. If these share keys, see the upgrade notes';
+const NOT_STORED = 'the store of idempotency did not take a result. The job completes, but an equal job will run again';
 
 const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
 
@@ -115,7 +117,12 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
       if (end.kind !== 'complete') return end;
       const kept = await converted(end, codec, sealed);
       if (kept.kind !== 'complete') return kept;
-      await entry.write({ variables: kept.variables, result: kept.result });
+      try {
+        await entry.write({ variables: kept.variables, result: kept.result });
+      } catch (error) {
+        // A failed attempt would repeat the very work that must run once.
+        ctx.log.error(NOT_STORED, { code: 'worker-completion-not-stored', type: job.type, jobKey: job.key, error });
+      }
       return end;
     };
     // It begins with the question to the store: the answer may be older than the end of an equal job.
