@@ -8,17 +8,24 @@ import { inProcess } from '../cluster/in-process.ts';
 
 const timeout = 60_000;
 
-test('a job calls a new job type on a full disk', { timeout: 3 * timeout }, async () => {
+async function start(): Promise<{ client: ReturnType<typeof createClient>; fill(): Promise<void> }> {
   const cluster = await startCluster(inProcess(), { brokers: 1, flags: { partitions: '3' } });
   onTestFinished(() => cluster.stop());
   const client = createClient({ address: cluster.brokers[0]?.gatewayAddress, env: {}, retry: false, deadline: '1m' });
   onTestFinished(() => client.close());
-  const runs = await Promise.all([1, 2, 3].map((n) => client.enqueue('parent', { n })));
-  const room = vi.spyOn(DiskClaims.prototype, 'renew').mockReturnValue(-1);
-  onTestFinished(() => room.mockRestore());
-  await expect.poll(() => cluster.brokers[0]?.partitions.some((one) => one.status().health === 'healthy'), { timeout }).toBe(false);
-  await expect(client.enqueue('child', { n: 0 })).rejects.toThrow('nearly full');
+  const fill = async (): Promise<void> => {
+    const room = vi.spyOn(DiskClaims.prototype, 'renew').mockReturnValue(-1);
+    onTestFinished(() => room.mockRestore());
+    await expect.poll(() => cluster.brokers[0]?.partitions.some((one) => one.status().health === 'healthy'), { timeout }).toBe(false);
+    await expect(client.enqueue('child', { n: 0 })).rejects.toThrow('nearly full');
+  };
+  return { client, fill };
+}
 
+test('a job calls a new job type on a full disk', { timeout: 3 * timeout }, async () => {
+  const { client, fill } = await start();
+  const runs = await Promise.all([1, 2, 3].map((n) => client.enqueue('parent', { n })));
+  await fill();
   const running = worker({ client, log: silentLogger })
     .task('parent', ({ variables }, ctx) => ctx.call('double', { job: 'child' }, variables))
     .task<{ n: number }>('child', ({ variables }) => ({ twice: 2 * variables.n }))
@@ -26,4 +33,17 @@ test('a job calls a new job type on a full disk', { timeout: 3 * timeout }, asyn
   onTestFinished(async () => void (await running.drain()));
   const results = await Promise.all(runs.map(({ key }) => client.result(key, { timeout })));
   expect(results).toEqual([{ twice: 2 }, { twice: 4 }, { twice: 6 }]);
+});
+
+test('a full disk admits the retry of a run that has ended', { timeout: 3 * timeout }, async () => {
+  const { client, fill } = await start();
+  const { key } = await client.enqueue('again', { n: 1 });
+  await client.runs.cancel(key);
+  await fill();
+  await client.runs.retry(key);
+  const running = worker({ client, log: silentLogger })
+    .task('again', ({ variables }) => variables)
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  expect(await client.result(key, { timeout })).toEqual({ n: 1 });
 });

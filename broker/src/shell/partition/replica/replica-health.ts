@@ -50,7 +50,7 @@ export class ReplicaHealth {
           metrics['diskRoomBytes'] = Math.max(0, roomBytes);
           return roomBytes / budgets.disk.replicas;
         }),
-      isOverdrawn: budgets && ((freeBytes) => budgets.disk.isOverdrawn(freeBytes)),
+      claims: budgets?.disk,
       clock,
       timers,
       metrics,

@@ -31,6 +31,7 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   operation: operations.restartRun,
   codec: commandCodec(RunToRestart, EnqueueJobResponse),
   textOf: ({ job = NO_JOB }) => textOf(job),
+  allowanceOf: () => 'continues',
   prepare({ job = NO_JOB, journal, checkpoint, jobId }, context) {
     const command = enqueueCommand(job, context);
     if (isProblem(command)) return command;

@@ -4,7 +4,8 @@ import { queueName } from '../../../../core/engine/state/jobs.ts';
 import { isRead } from '../../../../core/protocol/command-intents.ts';
 import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
 import type { AnyCommand } from '../../../../core/protocol/record.ts';
-import { calledBytes, effectOf } from '../budgets/command-effect.ts';
+import { job } from '../../../../core/protocol/values/job.ts';
+import { ALLOWANCES, type CommandEffect, dataBytes, effectOf } from '../budgets/command-effect.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
 import { ActivationQueue } from './activation-queue.ts';
@@ -19,8 +20,6 @@ const COMMANDS_BYTES_MAX = 1024 * 1024;
 const COMMAND_BYTES_MAX = 4 * 1024 * 1024;
 /** Heap of a call that waits for its answer, such as the result of an instance, in bytes. */
 const REQUEST_BYTES = 2 * 1024;
-/** Calls with smaller inputs go on however full the disk is, as steps do. In bytes. */
-const LARGE_CALL_BYTES = 4 * 1024;
 
 const QUIESCENT: Answer = {
   kind: 'unavailable',
@@ -52,7 +51,7 @@ export class Admission {
   /** Whether memory or disk are too full for the instances that no caller asks for. */
   get holdsStarts(): boolean {
     const { disk, pages } = this.#parts;
-    return disk.refusal(false) !== undefined || pages.memory?.budget.admits('begins', pages.memory.unweighedBytes) === false;
+    return disk.refusal() !== undefined || pages.memory?.budget.admits('begins', pages.memory.unweighedBytes) === false;
   }
 
   /** See {@link Partition.submit}. */
@@ -75,13 +74,13 @@ export class Admission {
     if (plain !== undefined) return this.#admit(plain, options);
     if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
     if (isRead(command)) return this.#read(command, options);
-    const exempt = options.exempt === true;
-    const reason = this.#exhaustion(command, bytes, exempt);
+    const allBytes = isPlain(command) ? bytes : Math.max(bytes, dataBytes(command.value));
+    const reason = this.#exhaustion(command, allBytes, options);
     if (reason !== undefined) {
       count(metrics, 'commandsRefused', 1);
       return Promise.resolve({ kind: 'exhausted', reason });
     }
-    return this.#enqueue(command, options, bytes);
+    return this.#enqueue(command, options, allBytes);
   }
 
   /** Takes the commands for the next batch out of the inbox. Those that have waited too long are refused. */
@@ -120,30 +119,24 @@ export class Admission {
     });
   }
 
-  #exhaustion(command: AnyCommand, bytes: number, exempt: boolean): string | undefined {
+  #exhaustion(command: AnyCommand, bytes: number, options: SubmitOptions): string | undefined {
     if (this.#pacer.isPaused) return DISK_FULL_REASON;
-    const ofMemory = exempt ? this.#activationRefusal(command) : this.#memoryRefusal(command, bytes);
-    return this.#diskRefusal(command, bytes, exempt) ?? ofMemory ?? this.#queues.inbox.refusal(bytes, exempt);
+    const { disk, pages, engine } = this.#parts;
+    const { inbox } = this.#queues;
+    const exempt = options.exempt === true;
+    const ofLoad = (exempt ? this.#activationRefusal(command) : pages.refusal()) ?? inbox.refusal(bytes, exempt);
+    // While there is room for new work, the effect of a command does not matter.
+    if (disk.refusal(bytes, inbox.bytes) === undefined && this.#memoryAdmits('buffers', bytes)) return ofLoad;
+    const effect = effectOf(command, engine.state, options);
+    const ofDisk = disk.allowanceRefusal(ALLOWANCES[effect].disk, bytes, inbox.bytes);
+    return ofDisk ?? (this.#memoryAdmits(effect, bytes) ? ofLoad : pages.memory?.budget.refused());
   }
 
-  #diskRefusal(command: AnyCommand, bytes: number, exempt: boolean): string | undefined {
-    const { disk, engine } = this.#parts;
-    const inputBytes = calledBytes(command);
-    if (inputBytes >= LARGE_CALL_BYTES) return disk.callRefusal(inputBytes);
-    const reason = disk.refusal(exempt, bytes, this.#queues.inbox.bytes);
-    if (reason === undefined || exempt) return reason;
-    const effect = effectOf(command, engine.state);
-    return effect === 'begins' || effect === 'buffers' ? reason : disk.refusal(true);
-  }
-
-  #memoryRefusal(command: AnyCommand, bytes: number): string | undefined {
-    const { pages, requests, engine } = this.#parts;
-    if (pages.memory === undefined) return pages.refusal();
+  #memoryAdmits(effect: CommandEffect, bytes: number): boolean {
+    const { pages, requests } = this.#parts;
+    if (pages.memory === undefined) return true;
     const { budget, unweighedBytes } = pages.memory;
-    const comingBytes = bytes + unweighedBytes + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size;
-    // Below the lowest limit, the kind of the command does not matter.
-    const fits = budget.admits('buffers', comingBytes) || budget.admits(effectOf(command, engine.state), comingBytes);
-    return fits ? pages.refusal() : budget.refused();
+    return budget.admits(effect, bytes + unweighedBytes + this.#queues.inbox.bytes + REQUEST_BYTES * requests.size);
   }
 
   /** Workers could otherwise bring a whole backlog into memory. Their demand is tried again. */
@@ -165,4 +158,11 @@ export class Admission {
   #refuse(waiting: readonly WaitingCommand[], answer: Answer): void {
     for (const { requestId } of waiting) this.#parts.requests.settle(requestId, answer);
   }
+}
+
+/** Whether a command is one of the frequent ones, with nothing large beside its variables. They are not searched for texts. */
+function isPlain(command: AnyCommand): boolean {
+  if (command.valueType === 'JOB') return command.intent === 'COMPLETE' && command.value.result === job.codec.initial.result;
+  if (command.valueType === 'PROCESS_INSTANCE_CREATION') return command.value.journal.length + command.value.checkpoint.length === 0;
+  return command.valueType === 'JOB_BATCH';
 }

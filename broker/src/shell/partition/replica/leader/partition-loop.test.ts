@@ -61,7 +61,7 @@ async function openLoop(
       metrics: {},
       requests: new Requests(),
       isOnlyPartition: () => isOnlyPartition,
-      disk: { refusal: () => undefined, callRefusal: () => undefined },
+      disk: { refusal: () => undefined, allowanceRefusal: () => undefined },
       effects: { execute: () => {}, isLedHere: () => false, expectJobs: () => {} },
       owner: { eventsCommitted, fail: (reason) => expect.unreachable(reason) },
     },
