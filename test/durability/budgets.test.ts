@@ -273,7 +273,7 @@ test('large calls wait when they have used up a part of the reserve, and steps a
     return answers.map(({ kind }) => kind === 'exhausted');
   };
   expect(await refusedAt(21)).toEqual([true, false, false, false]);
-  expect(await refusedAt(25)).toEqual([true, true, false, false]);
+  expect(await refusedAt(28)).toEqual([true, true, false, false]);
   expect(await refusedAt(32)).toEqual([true, true, true, true]);
   expect(await refusedAt(21)).toEqual([true, false, false, false]);
 });

@@ -218,6 +218,22 @@ describe.each(MODES)('a run that is %s', (mode) => {
     run.end(last, 'COMPLETE');
     expect(run.leftovers()).toEqual([]);
   });
+
+  test('keeps the inputs and outcomes of a fan-out that is too large for a page', () => {
+    const run = new RunEngines(mode);
+    const inputs = [0, 1, 2, 3].map((n) => JSON.stringify({ n, text: 'x'.repeat(300_000) }));
+    run.park(run.attempt(), { ...part(4, 1), inputs });
+    for (const input of inputs) {
+      run.move();
+      const child = run.attempt('child');
+      expect(child.variables === input).toBe(true);
+      run.end(child, 'COMPLETE', { variables: input });
+    }
+    const last = run.attempt();
+    expect(textsOf(run.give('JOURNAL', 'READ', last.key, { known: 1, fanOutNumber: 1 }))).toEqual(['1', '2', '3']);
+    run.end(last, 'COMPLETE');
+    expect(run.leftovers()).toEqual([]);
+  });
 });
 
 test('the end of a fan-out starts no more children, and undoes those that run', () => {

@@ -36,7 +36,11 @@ export function queueNextChild(p: Processing, { jobKey, fanOutNumber, processIns
 /** The outcomes of a fan-out that has settled, in the order of the inputs. */
 export function* outcomesOf({ state: { journals } }: Processing, { jobKey, fanOutNumber, fanOut }: Entry, offset: number): Iterable<Entry> {
   const children = journals.of(jobKey).fanOuts.get(fanOutNumber)?.children;
-  for (let index = offset; index < fanOut.total; index++) yield journals.entries.get(children?.get(index) ?? -1)?.value as Entry;
+  const keys = Array.from({ length: Math.max(0, fanOut.total - offset) }, (_, index) => children?.get(offset + index) ?? -1);
+  for (const [index, key] of keys.entries()) {
+    journals.paged.requireFrom(keys, index);
+    yield journals.entries.get(key)?.value as Entry;
+  }
 }
 
 /** What the history keeps for a retry: the digest, then failure and value of each child. Undefined: they are too large. */

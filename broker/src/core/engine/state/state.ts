@@ -70,7 +70,7 @@ export class State {
   readonly residency = new Residency();
   readonly elements = new ElementInstances(this.undoLog, this.residency);
   readonly variables = new Variables(this.undoLog, (scopeKey) => this.elements.require(scopeKey));
-  readonly journals = new Journals(this.undoLog);
+  readonly journals: Journals = new Journals(this.undoLog, this.residency, (instanceKey) => this.pages.isResident(instanceKey));
   readonly jobLimits = new JobLimits(this.undoLog);
   readonly permitPools = new PermitPools(this.undoLog, this.jobLimits);
   readonly permitLinks = new PermitLinks(this.undoLog);
@@ -122,6 +122,7 @@ export class State {
   readonly pagedTables = [
     ...[this.creations, this.incidents, this.timers, this.messages, this.batchOperations, ...this.requestAges].map(({ paged }) => paged),
     this.jobs.pagedDelays,
+    this.journals.paged,
     this.messageSubscriptions.paged,
     this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];

@@ -38,7 +38,7 @@ export class MemoryAccount {
       if (before === undefined) this.#payloadBytes += after?.input?.length ?? 0;
     });
     state.journals.entries.watch((_key, before, after) => {
-      if (before === undefined) this.#payloadBytes += after?.value.value.length ?? 0;
+      if (before === undefined && !state.journals.paged.isMoving) this.#payloadBytes += after?.value.value.length ?? 0;
     });
     state.messages.table.watch((_key, _before, after) => {
       if (after !== undefined && !state.messages.paged.isMoving) this.#payloadBytes += after.value.variables.length;

@@ -111,7 +111,7 @@ export class MemoryBudget {
     let [indexes, rows] = [0, 0];
     for (const paged of pagedTables) {
       indexes += paged.bytes;
-      rows += paged.table.bytes;
+      rows += paged.pageableBytes;
     }
     let all = indexes;
     for (const { bytes } of tables.values()) all += bytes;
