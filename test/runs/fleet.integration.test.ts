@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Broker } from '../../broker/src/app/broker.ts';
 import { runCommand } from '../../broker/src/cli/run-command.ts';
+import { featureLevels } from '../../broker/src/core/protocol/levels.ts';
 import { partitionOfMessage } from '../../broker/src/core/protocol/partition-of-message.ts';
 import { hashPassword } from '../../broker/src/shell/api/access/password.ts';
+import { systemPlatform } from '../../broker/src/shell/platform/platform.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { connect } from '../cluster/connect.ts';
 import { Fleet } from '../cluster/fleet.ts';
@@ -111,8 +113,9 @@ describe('through a proxy', () => {
   });
 });
 
-test('ids and sequences hold when a partition is added, and a repeated request starts no second run after a cancellation', async () => {
-  const cluster = await startCluster(inProcess(), { flags: { partitions: 1 } });
+test('at feature level 4, ids and sequences hold when a partition is added, and a repeat starts no run after a cancellation', async () => {
+  const platform = { ...systemPlatform, build: { id: 'old', levels: featureLevels({ min: 1, max: 4 }) } };
+  const cluster = await startCluster(inProcess({ platform }), { flags: { partitions: 1 } });
   onTestFinished(() => cluster.stop());
   const client = connect(cluster.broker(0), { deadline: '1m' });
   const moving = (prefix: string): string[] => 'abcdefghijklmnop'.split('').filter((text) => partitionOfMessage(prefix + text, 2) === 2);

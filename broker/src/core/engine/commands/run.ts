@@ -2,14 +2,17 @@
 
 import { verdict } from '../../protocol/claim.ts';
 import { documentOfVariables } from '../../protocol/document.ts';
+import { SEQUENCE_PREFIX } from '../../protocol/job-definition.ts';
+import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
-import { creationWith, freeId, holderOf } from '../enqueue/held-ids.ts';
+import { creationWith, freeId, holderOf, isShared } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
-import { advanceLine } from '../enqueue/lines.ts';
+import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
+import { endReferral, refer, referralOf } from '../enqueue/referrals.ts';
 import { enqueueAndSend, recipientAmong, sendTo } from '../enqueue/send.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
@@ -35,14 +38,8 @@ export const runCommands: Processors<'RUN'> = {
   RETRY: withRuns((p, asked, newest, runs) => retry(p, asked, runs.findLast((run) => !waitsForTurn(run)) ?? newest)),
   SEND: send,
   GET_JOURNAL: withRuns((p, _asked, newest) => answerJournal(p, newest)),
-  FREE(p, { value }) {
-    const creation = creationWith(value, value.otherKey);
-    const refused = refuseCaller(value) ?? (holderOf(p, creation) ? redirectMessage(p, value.businessId) : notHere(p, value));
-    if (refused !== undefined) return refused;
-    freeId(p, creation);
-    p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
-    return undefined;
-  },
+  FREE: (p, { value }) => refuseCaller(value) ?? free(p, value),
+  REFER: (p, { value }) => refuseCaller(value) ?? referToHolder(p, value),
   LINK(p, { key, value }) {
     const { tenantId, bpmnProcessId, otherKey } = value;
     if (key > p.state.partition.lastKey) return NO_RUN;
@@ -61,21 +58,41 @@ function withRuns(
   act: (p: Processing, asked: Asked, newest: OpenRun, runs: readonly OpenRun[]) => Rejection | undefined,
 ): Processor<'RUN'> {
   return (p, { key, value: asked }) => {
-    if (asked.businessId === '') {
-      const run = openRun(p, key);
-      if (run === undefined || !isAllowed(asked.scopes, run.instance.tenantId, run.instance.bpmnProcessId)) return NO_RUN;
-      return asked.states.length === 0 || asked.states.includes(stateOfRun(p, run)) ? act(p, asked, run, [run]) : NO_RUN;
+    if (asked.businessId !== '') {
+      const refused = refuseCaller(asked);
+      if (refused !== undefined) return refused;
+      const runs = openRunsWith(p, asked);
+      const newest = runs.at(-1);
+      if (newest !== undefined) return act(p, asked, newest, runs);
+      if (key < 0) return referToHolder(p, asked);
+      const frozen = frozenOfLine(p, creationWith(asked));
+      if (frozen !== undefined && frozen !== wireKey(p.config.partition, key)) return refer(p, asked, frozen);
     }
-    const refused = refuseCaller(asked);
-    if (refused !== undefined) return refused;
-    const runs = openRunsWith(p, asked);
-    const newest = runs.at(-1);
-    if (newest !== undefined) return act(p, asked, newest, runs);
-    const otherKey = holderOf(p, creationWith(asked))?.runKey;
-    if (otherKey === undefined) return notHere(p, asked);
-    p.answer(p.compose('RUN', 'ANSWERED', -1, { otherKey }));
-    return undefined;
+    const run = openRun(p, key);
+    if (run === undefined || !isAllowed(asked.scopes, run.instance.tenantId, run.instance.bpmnProcessId)) return NO_RUN;
+    return asked.states.length === 0 || asked.states.includes(stateOfRun(p, run)) ? act(p, asked, run, [run]) : NO_RUN;
   };
+}
+
+function lineOf(asked: Asked, runKey = -1n): Value<'PROCESS_INSTANCE_CREATION'> {
+  return creationWith(asked, runKey, asked.isSequence ? SEQUENCE_PREFIX : asked.bpmnProcessId);
+}
+
+function referToHolder(p: Processing, asked: Asked): Rejection | undefined {
+  const line = lineOf(asked);
+  const otherKey = referralOf(p, asked) ?? frozenOfLine(p, line) ?? holderOf(p, line)?.latestKey;
+  return otherKey === undefined ? notHere(p, asked) : refer(p, asked, otherKey);
+}
+
+function free(p: Processing, asked: Asked): Rejection | undefined {
+  const holder = holderOf(p, lineOf(asked));
+  const refused = holder === undefined ? notHere(p, asked) : redirectMessage(p, asked.businessId);
+  if (!endReferral(p, asked) && refused !== undefined) return refused;
+  const line = lineOf(asked, holder?.latestKey === asked.otherKey ? holder.runKey : asked.otherKey);
+  // A run may have moved here since the gateway has looked for it.
+  if (refused === undefined && !isShared(p, line)) freeId(p, line);
+  p.answer(p.compose('RUN', 'ANSWERED', -1, {}));
+  return undefined;
 }
 
 const sendToOpen = withRuns((p, asked, _newest, runs) => {
@@ -92,7 +109,9 @@ function send(p: Processing, command: Command): Rejection | undefined {
     p.answer(p.compose('RUN', 'SENT', earlier.key, { isEnqueued: earlier.isEnqueued }));
     return undefined;
   }
-  const starts = asked.businessId !== '' && asked.orEnqueue.input !== '' && recipientAmong(p, openRunsWith(p, asked)) === undefined;
+  const isById = command.key < 0 && asked.businessId !== '';
+  if (isById && referralOf(p, asked) !== undefined) return referToHolder(p, asked);
+  const starts = isById && asked.orEnqueue.input !== '' && recipientAmong(p, openRunsWith(p, asked)) === undefined;
   return starts ? enqueueAndSend(p, asked) : sendToOpen(p, command);
 }
 

@@ -1,28 +1,27 @@
 /** What ENQUEUE does about the runs that have its id or its sequence. */
-import { namesOfRun } from '../../protocol/job-definition.ts';
-import { counterOfKey, partitionOfKey, wireKey } from '../../protocol/key.ts';
+import { LINES_LEVEL, namesOfRun } from '../../protocol/job-definition.ts';
+import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { decides } from '../lifecycle/routing.ts';
 import { endRun } from '../lifecycle/run-end.ts';
 import { replaceLocal } from '../lifecycle/variables.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { isDelayed } from '../state/jobs.ts';
-import { holderOf } from './held-ids.ts';
-import { lineOfId } from './lines.ts';
+import { type Holder, holderOf } from './held-ids.ts';
+import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
+import { hasStayed } from './referrals.ts';
 import { delayOf, runOptionsOf } from './start-job.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
-/** `answered`: no run starts. `blocked`: the new run waits for its turn. */
-export type Admission = 'answered' | 'free' | 'blocked' | Rejection;
+/** `answered`: no run starts. `blocked`: the new run waits for its turn. `replacing`: it does, and then the earlier runs end. */
+export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejection;
 
 export function admit(p: Processing, value: Creation): Admission {
   const { debounceMs, ifExists } = value.enqueued;
-  if (debounceMs > 0) return debounce(p, value);
   const holder = holderOf(p, value);
   if (holder?.requestId === value.requestId) {
     p.answer(
@@ -33,9 +32,10 @@ export function admit(p: Processing, value: Creation): Admission {
     );
     return 'answered';
   }
+  if (debounceMs > 0) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
   const { creations } = p.state;
   const running = isInSequence(value) ? creations.firstOfSequence(value) : creations.runningWith(value).at(-1);
-  const runKey = holder?.runKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
+  const runKey = holder?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
   if (holder === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
@@ -47,16 +47,18 @@ export function admit(p: Processing, value: Creation): Admission {
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
   const isKnown = running !== undefined || (!isInSequence(value) && hasStayed(p, runKey));
-  if (!isKnown || value.claim === 'IF_HELD' || !decides(p, value.businessId)) return heldElsewhere(value);
+  if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return heldElsewhere(value);
   return isInSequence(value) ? 'blocked' : succeed(p, value);
 }
 
-/** Whether a run began on this partition, and cannot have left it. */
-export function hasStayed(p: Processing, runKey: bigint): boolean {
-  return partitionOfKey(runKey) === p.config.partition && counterOfKey(runKey) > p.state.moves.lastMovedKey;
+/** Whether a debounced run with the id may be on another partition, or on its way there. */
+function isOutOfReach(p: Processing, value: Creation, holder: Holder | undefined): boolean {
+  if (p.state.partition.level < LINES_LEVEL) return false;
+  if (p.state.creations.runningWith(value).length > 0) return isAway(p, value) && frozenOfLine(p, value) !== undefined;
+  return holder !== undefined && !hasStayed(p, holder.latestKey);
 }
 
-function heldElsewhere({ businessId }: Creation): Rejection {
+export function heldElsewhere({ businessId }: Creation): Rejection {
   const { id, sequence } = namesOfRun(businessId);
   return rejection(
     'ALREADY_EXISTS',
@@ -66,6 +68,8 @@ function heldElsewhere({ businessId }: Creation): Rejection {
 }
 
 function succeed(p: Processing, value: Creation): Admission {
+  // The new run must share the hold before the last of the others gives it up.
+  if (value.enqueued.ifExists === 'REPLACE' && joinsAway(p, value)) return 'replacing';
   if (value.enqueued.ifExists === 'REPLACE') for (const { instance } of openRunsWith(p, value)) endRun(p, instance.key);
   const last = lineOfId(p, value).at(-1);
   if (last === undefined) return 'free';

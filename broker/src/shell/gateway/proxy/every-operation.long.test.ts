@@ -47,6 +47,8 @@ const PART_OF: Readonly<Record<string, string>> = {
   sendById: 'sendToRun',
   journalByKey: 'getRunJournal',
   restartRun: 'retryRun',
+  restartByKey: 'retryRun',
+  enqueueByKey: 'enqueueJob',
   moveReplicas: 'balanceReplicas',
   processMetrics: 'metrics',
   updateJobPriority: 'updateJob',

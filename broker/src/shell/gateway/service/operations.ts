@@ -110,6 +110,7 @@ const rows = {
 
   // Enqueued jobs and results. A caller who may only operate gets the results of jobs, but not those of other instances.
   enqueueJob: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
+  enqueueByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   enqueueJobs: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
   getResult: { permission: ['read', 'operate'], routing: 'key', fleet: 'proxy', askedBy: 'client' },
   // A step of it, in the name of the caller. It adds no work, so neither a rate nor a full inbox refuses it.
@@ -134,6 +135,7 @@ const rows = {
   journalByKey: { permission: ['read'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
+  restartByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
 
   // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.

@@ -4,7 +4,6 @@ import type { EnqueueJobRequest, EnqueueJobResponse, JobOptions as WireOptions }
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { tagProblem } from '../../../../core/engine/commands/process-instance-creation.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
-import { isInSequence } from '../../../../core/engine/state/creations.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
@@ -32,7 +31,7 @@ export const BOUND_MS_MIN = 31_536_000_000;
 
 type Enqueue = Extract<AnyCommand, { readonly valueType: 'PROCESS_INSTANCE_CREATION' }>;
 
-function businessIdOf({ id, sequence }: EnqueueJobRequest): string {
+export function businessIdOf({ id, sequence }: EnqueueJobRequest): string {
   return sequence === undefined ? id : SEQUENCE_PREFIX + sequence;
 }
 
@@ -43,6 +42,12 @@ export function textOf(request: EnqueueJobRequest): string {
 
 function partOf({ requestPart }: EnqueueJobRequest): number {
   return requestPart < NEWER_PARTS ? requestPart : requestPart - NEWER_PARTS;
+}
+
+/** The request id of the command. Jobs with an id go to many partitions, so each has a row of its own. */
+export function commandIdOf(request: EnqueueJobRequest): string {
+  const { requestId } = request;
+  return requestId === '' || businessIdOf(request) === '' ? requestId : `${requestId}\n${partOf(request)}`;
 }
 
 /** Completes the options with their defaults. `jobOptionsProblem` checks them. */
@@ -88,8 +93,7 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   const id = businessIdOf(request);
   const typeProblem = jobTypeProblem(type);
   if (typeProblem !== undefined) return refuse(status.INVALID_ARGUMENT, typeProblem);
-  // Jobs with an id go to many partitions, so each has a row of its own.
-  const requestId = id === '' || request.requestId === '' ? request.requestId : `${request.requestId}\n${partOf(request)}`;
+  const requestId = commandIdOf(request);
   const bpmnProcessId = jobProcessId(type);
   const enqueued = optionsOf(request, bpmnProcessId);
   const problem = jobOptionsProblem(enqueued) ?? idProblem(request) ?? runProblem(request, context) ?? queueProblem(request.queue);
@@ -156,9 +160,11 @@ export function responseOf(record: AnyRecord, partition: Partition, positions: P
   if (isProblem(creation)) return creation;
   const { intent, value } = creation;
   const repeated = intent === 'JOINED' && value.processInstanceKey < 0;
+  const { runKey } = value.enqueued;
+  // A run that was created here may share the hold of another one.
+  const isNamed = runKey >= 0n && (intent === 'JOINED' || creation.key < 0);
   return {
-    processInstanceKey:
-      value.enqueued.runKey >= 0n && !isInSequence(value) ? value.enqueued.runKey : wireKey(partition.number, value.processInstanceKey),
+    processInstanceKey: isNamed ? runKey : wireKey(partition.number, value.processInstanceKey),
     repeated,
     positions,
     stopped: value.isStopped || undefined,

@@ -15,13 +15,14 @@ import type { StoredRunOptions } from '../../../downstream/read-model/run-collec
 import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { enqueueCommand, jobOptionsToWire, responseOf, SEQUENCE_LENGTH_MAX, textOf } from '../enqueue/enqueue-command.ts';
+import { byKey, submitJob } from '../enqueue/forward-job.ts';
 import { ensureJobDefinition, lacksJobDefinition } from '../enqueue/job-definitions.ts';
 import type { ServiceContext } from '../gateway-context.ts';
 import { operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
-import { type Requester, submitCommand } from '../submit.ts';
+import type { Requester } from '../submit.ts';
 import { journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
-import { askEngine, clearHolder, isHeldElsewhere } from './run-commands.ts';
+import { askEngine } from './run-commands.ts';
 import { RunHistory, type RunVariables } from './run-history.ts';
 
 const NO_JOB = EnqueueJobRequest.create();
@@ -42,6 +43,8 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
   respond: (record, partition) => responseOf(record, partition, []),
 };
 
+export const restartByKey = byKey(restartRun, operations.restartByKey);
+
 /** Resolves with the new key. Calls for one run share a request id, so they start one run even if they overlap or are cut short. */
 export async function restart(
   run: Item<'runs'>,
@@ -58,9 +61,9 @@ export async function restart(
     );
   const request = await requestOf(run, fromStep, history);
   if (isProblem(request)) return request;
-  const send = (): Promise<EnqueueJobResponse | Refusal> => submitCommand(restartRun, request, context, requester);
+  const send = (): Promise<EnqueueJobResponse | Refusal> =>
+    submitJob([restartRun, restartByKey], request, request.job ?? NO_JOB, context, requester);
   let started = await send();
-  if (isHeldElsewhere(started)) started = (await clearHolder(started, request.job ?? NO_JOB, context, requester)) ?? (await send());
   if (lacksJobDefinition(started)) started = (await ensureJobDefinition(context, type, tenantId)) ?? (await send());
   if (isProblem(started)) return started;
   const linked = await askEngine(
