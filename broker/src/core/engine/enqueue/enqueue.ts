@@ -1,7 +1,7 @@
 /** Processes PROCESS_INSTANCE_CREATION ENQUEUE: starts a job, or answers with the run that has its id. */
 
 import { verdict } from '../../protocol/claim.ts';
-import { JOB_TASK_ID, LINES_LEVEL } from '../../protocol/job-definition.ts';
+import { LINES_LEVEL } from '../../protocol/job-definition.ts';
 import { wireKey } from '../../protocol/key.ts';
 import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
@@ -23,14 +23,11 @@ import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './lines.ts';
 import { openRun, openRunsWith } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
 import { referralOf } from './referrals.ts';
-import { jobDefinitionWithId, startJob } from './start-job.ts';
+import { jobDefinitionWithId, refuseQueue, startJob } from './start-job.ts';
 import { admit, heldElsewhere } from './taken-id.ts';
 
 type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
 type Creation = Command['value'];
-
-/** The queues in which runs of one type and tenant wait on a partition. Each activation looks at all of them. */
-const QUEUES_MAX = 100;
 
 export function enqueue(p: Processing, command: Command): Rejection | undefined {
   // A command with the key of a run was forwarded. Like one to a former owner, it begins no line.
@@ -74,10 +71,10 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
   const { businessId: id, enqueued: options } = value;
   const row = jobDefinitionWithId(p, value.tenantId, value.bpmnProcessId);
   if (isProblem(row)) return row;
-  const crowded = options.queue === '' ? undefined : refuseQueue(p, value, row.value.processDefinitionKey);
+  const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
   if (crowded !== undefined) return crowded;
   const sharedKey = sharedKeyOf(p, value);
-  const holdsId = id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || holdsDebounced(p, value));
+  const holdsId = id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || options.latestWins || holdsDebounced(p, value));
   if (holdsId && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',
@@ -127,16 +124,6 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   else startPlainRun(p, created, plain, options, run);
   if (continues) continueJournal(p, instance.processInstanceKey, value);
   return event;
-}
-
-function refuseQueue(p: Processing, { tenantId, enqueued }: Creation, definitionKey: number): Rejection | undefined {
-  const type = p.models.element(definitionKey, JOB_TASK_ID).name;
-  const used = p.state.jobs.lanes.turnsOf(tenantId, type);
-  if (used.length < QUEUES_MAX || used.some(({ queue }) => queue === enqueued.queue)) return undefined;
-  return rejection(
-    'INVALID_STATE',
-    `Expected runs of '${type}' to wait in at most ${QUEUES_MAX} queues, but there would be more: use one queue, and a limit with 'by'`,
-  );
 }
 
 /** Answers a repeated command of a job without an id, and returns true, if it is one. */

@@ -15,7 +15,7 @@ import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
 import { type BusinessId, isInSequence } from '../state/creations.ts';
 import { LEAVING } from '../state/messages.ts';
-import { notesRequest } from '../state/requests.ts';
+import { notesRequest, REQUEST_KEPT_MS } from '../state/requests.ts';
 import { isUndoing, openRun } from './open-run.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
@@ -80,8 +80,11 @@ export function keepId(p: Processing, processInstanceKey: number, isFreed = fals
   const row = p.state.creations.get(processInstanceKey);
   if (row === undefined || row.isCalled === true || row.value.enqueued.runKey < 0n || isInSequence(row.value)) return;
   if (isShared(p, row.value, processInstanceKey)) return;
-  if (isFreed || row.value.enqueued.debounceMs > 0) freeId(p, row.value);
-  else sendToHold(p, messageOf(row.value, row.value.enqueued.keepIdMs));
+  const { debounceMs, keepIdMs, latestWins } = row.value.enqueued;
+  if (isFreed || debounceMs > 0) return freeId(p, row.value);
+  // A later call may have shortened the time for which the id was to note the request of the first.
+  if (latestWins && keepIdMs < REQUEST_KEPT_MS) keepOwnRequest(p, row.value);
+  sendToHold(p, messageOf(row.value, keepIdMs));
 }
 
 /** Whether a run of this partition, other than `exceptKey`, still needs the hold in `runKey`. */
@@ -97,8 +100,12 @@ export function isShared(p: Processing, creation: Creation, exceptKey = -1): boo
 
 /** Frees the id of a creation, wherever it is held, unless another run than that of its `runKey` has it. */
 export function freeId(p: Processing, creation: Creation): void {
-  if (holderOf(p, creation)?.runKey === creation.enqueued.runKey) keepRequest(p, creation);
+  keepOwnRequest(p, creation);
   sendToHold(p, messageOf(creation, 0));
+}
+
+function keepOwnRequest(p: Processing, creation: Creation): void {
+  if (holderOf(p, creation)?.runKey === creation.enqueued.runKey) keepRequest(p, creation);
 }
 
 /** An id that ends early cannot tell a repeat of its request any more, so that gets the row which {@link notesRequest} has saved. */

@@ -3,17 +3,19 @@ import { LINES_LEVEL, namesOfRun } from '../../protocol/job-definition.ts';
 import { counterOfKey, wireKey } from '../../protocol/key.ts';
 import { type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
+import { isUntried } from '../../protocol/values/job.ts';
+import { announceJob } from '../lifecycle/jobs.ts';
 import { endRun } from '../lifecycle/run-end.ts';
 import { replaceLocal } from '../lifecycle/variables.ts';
 import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
-import { isDelayed } from '../state/jobs.ts';
+import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
 import { type Holder, holderOf } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
-import { delayOf, runOptionsOf } from './start-job.ts';
+import { delayOf, refuseQueue, runOptionsOf } from './start-job.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 
@@ -21,7 +23,7 @@ type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
 export type Admission = 'answered' | 'free' | 'blocked' | 'replacing' | Rejection;
 
 export function admit(p: Processing, value: Creation): Admission {
-  const { debounceMs, ifExists } = value.enqueued;
+  const { debounceMs, ifExists, latestWins } = value.enqueued;
   const holder = holderOf(p, value);
   if (holder?.requestId === value.requestId) {
     p.answer(
@@ -32,7 +34,7 @@ export function admit(p: Processing, value: Creation): Admission {
     );
     return 'answered';
   }
-  if (debounceMs > 0) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
+  if (debounceMs > 0 && !latestWins) return isOutOfReach(p, value, holder) ? heldElsewhere(value) : debounce(p, value);
   const { creations } = p.state;
   const running = isInSequence(value) ? creations.firstOfSequence(value) : creations.runningWith(value).at(-1);
   const runKey = holder?.latestKey ?? (running === undefined ? undefined : wireKey(p.config.partition, running));
@@ -73,6 +75,7 @@ function succeed(p: Processing, value: Creation): Admission {
   if (value.enqueued.ifExists === 'REPLACE') for (const { instance } of openRunsWith(p, value)) endRun(p, instance.key);
   const last = lineOfId(p, value).at(-1);
   if (last === undefined) return 'free';
+  if (value.enqueued.latestWins) return last.job && isPending(p, last.job, last.jobKey) ? takeOver(p, last, last.job, value) : 'blocked';
   return waitsForTurn(last) ? replaceInput(p, last, value) : 'blocked';
 }
 
@@ -80,13 +83,35 @@ function succeed(p: Processing, value: Creation): Admission {
 function debounce(p: Processing, value: Creation): Admission {
   const run = openRun(p, p.state.creations.runningWith(value).at(-1) ?? -1);
   if (run?.job === undefined || !isDelayed(run.job) || run.job.value.recurringTime <= p.nowMs) return 'free';
-  const job = run.job.value;
-  const { attempts: retries, priority, backoffFromMs, backoffToMs } = value.enqueued;
-  const isOld = job.enqueuedAt < 0;
-  const recurringTime = p.nowMs + delayOf(p, value.enqueued, isOld ? p.nowMs : job.enqueuedAt);
-  const options = isOld ? job.run : runOptionsOf(value.enqueued, value.businessId);
-  p.emit('JOB', 'DELAYED', run.jobKey, { ...job, retries, priority, backoffFromMs, backoffToMs, recurringTime, run: options });
+  p.emit('JOB', 'DELAYED', run.jobKey, renewed(p, run.job.value, value));
   return replaceInput(p, run, value);
+}
+
+/** Whether no handler has begun a run, nor the one that it continues. */
+function isPending(p: Processing, { value, state }: JobRow, jobKey: number): boolean {
+  if (!isUntried(value) || value.run.hasRestarted || p.state.journals.of(jobKey).size > 0) return false;
+  return state === 'ACTIVATABLE' || state === 'PARKED' || isDelayed({ state, value });
+}
+
+/** Gives the pending run of the id the input, the options and the time of the call. */
+function takeOver(p: Processing, run: OpenRun, row: JobRow, value: Creation): Admission {
+  const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
+  if (crowded !== undefined) return crowded;
+  const job = renewed(p, row.value, value);
+  // The queues read the options of a job when it enters them, so a waiting one leaves them for a moment.
+  p.emit('JOB', isBlocked(row) ? 'PARKED' : 'DELAYED', run.jobKey, job);
+  if (!isBlocked(row) && job.recurringTime <= p.nowMs)
+    announceJob(p, p.emit('JOB', 'RECURRED_AFTER_BACKOFF', run.jobKey, { ...job, recurringTime: -1 }).value);
+  return replaceInput(p, run, value);
+}
+
+/** A job that has not begun, with the options and the time of a later call. */
+function renewed(p: Processing, job: Value<'JOB'>, { enqueued, businessId }: Creation): Value<'JOB'> {
+  const { attempts: retries, priority, backoffFromMs, backoffToMs } = enqueued;
+  const isOld = job.enqueuedAt < 0;
+  const recurringTime = p.nowMs + delayOf(p, enqueued, isOld ? p.nowMs : job.enqueuedAt);
+  const run = isOld ? job.run : runOptionsOf(enqueued, businessId);
+  return { ...job, retries, priority, backoffFromMs, backoffToMs, recurringTime, retryBackoff: -1, run };
 }
 
 function replaceInput(p: Processing, { instance, jobKey }: OpenRun, value: Creation): Admission {

@@ -29,7 +29,7 @@ import {
   processMessageSubscriptionEvents,
 } from './message.ts';
 import { plainRunEvents } from './plain-run.ts';
-import { instanceCreated, processInstanceEvents, variableEvents } from './process-instance.ts';
+import { instanceCreated, processInstanceEvents, runJoined, variableEvents } from './process-instance.ts';
 import { scheduleEvents } from './schedule.ts';
 import { fullQueueEvents, heldCommandEvents, instanceSuspensionEvents, suspensionEvents } from './suspension.ts';
 import {
@@ -67,7 +67,7 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   VARIABLE_DOCUMENT: { UPDATED: noStateChange },
   PROCESS_INSTANCE_CREATION: {
     CREATED: instanceCreated,
-    JOINED: (state, record) => state.requests.remember(record),
+    JOINED: runJoined,
   },
   ERROR: { CREATED: (state, record) => banFaulty(state, record.value.processInstanceKey, record.value.exceptionMessage) },
   PROCESS_INSTANCE_RESULT: {

@@ -33,6 +33,8 @@ export const jobOptions = shape({
   /** A debounce ends so long after its first call. -1: never. */
   debounceMaxMs: since(4, int(-1)),
   queue: since(4, text()),
+  /** With AFTER: the id has at most one run that has not started, which gets the input, the time and the options of each call. */
+  latestWins: since(5, flag()),
 });
 
 /** The options that the job of a run keeps, so that they move and are paged out with it. */
@@ -48,12 +50,14 @@ export const runOptions = shape({
   renewedIn: int(1),
   /** The run has taken a message before one of its restarts. */
   hasReceived: flag(),
+  /** The job is not the first of its run. */
+  hasRestarted: since(5, flag()),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived'>): boolean {
+export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted'>): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&

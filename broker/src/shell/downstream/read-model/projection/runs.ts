@@ -4,6 +4,7 @@ import { markOf } from '../../../../core/protocol/entry-values.ts';
 import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
+import { isUntried } from '../../../../core/protocol/values/job.ts';
 import { hasRunDefaults, jobOptions } from '../../../../core/protocol/values/job-options.ts';
 import { HAS_RUNS } from '../meta.ts';
 import { KEEP_MS_MIN } from '../retention.ts';
@@ -69,6 +70,14 @@ export function runBegan(tables: Tables, { value }: Job): void {
 export function runDelayed(tables: Tables, { value, timestampMs }: Job): void {
   if (value.enqueuedAt >= 0 && value.run.id !== '' && (timestampMs > value.enqueuedAt || !hasRunDefaults(value.run)))
     keepOptions(tables, value);
+}
+
+/** A later call may replace the options of a run that waits for its turn. */
+export function runBlocked(tables: Tables, record: Job): void {
+  const { key, value } = record;
+  if (!isUntried(value)) return;
+  tables.jobs.change(key, { retries: value.retries, priority: value.priority });
+  runDelayed(tables, record);
 }
 
 export function runCompleted(tables: Tables, { value, timestampMs }: Job): void {

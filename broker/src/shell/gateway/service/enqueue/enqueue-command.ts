@@ -1,6 +1,6 @@
 /** Converts between the contract's request to enqueue a job and its records. */
 
-import type { EnqueueJobRequest, EnqueueJobResponse, JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
+import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
 import { tagProblem } from '../../../../core/engine/commands/process-instance-creation.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
@@ -116,10 +116,15 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.ifExists) all.ifExists = IF_EXISTS[request.ifExists - 1] ?? 'KEEP';
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
+  if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
   if (request.sequence !== undefined) Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: 0 });
   else if (id !== '') all.idScope = processId;
   else if (request.requestId !== '') all.requestPart = partOf(request) + 1;
   return all;
+}
+
+function isLatestWinning({ ifExists, debounceMs }: EnqueueJobRequest): boolean {
+  return ifExists === IfExists.IF_EXISTS_AFTER && debounceMs > 0n;
 }
 
 function idProblem(request: EnqueueJobRequest): string | undefined {
@@ -150,8 +155,8 @@ function ifExistsProblem({ id, debounceMs, ifExists }: EnqueueJobRequest): strin
   if (rule === 'KEEP') return undefined;
   if (rule === undefined || rule === 'RESTART') return "Expected a known value in 'ifExists', but it is of a newer contract";
   if (id === '') return "Expected an id to which 'ifExists' applies, but there is none";
-  return debounceMs > 0n
-    ? "Expected 'ifExists' or a debounce, but there are both: a debounce says itself what becomes of a second call"
+  return debounceMs > 0n && rule !== 'AFTER'
+    ? `Expected a debounce alone or with ifExists 'after', but it has '${rule.toLowerCase()}': a debounce says itself what becomes of a second call`
     : undefined;
 }
 
