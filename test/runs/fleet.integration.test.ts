@@ -58,6 +58,21 @@ describe('through a proxy', () => {
     for (const id of IDS) expect(await ada.runs.cancel({ job: 'sync', id })).toMatchObject({ input: { n: 2 } });
   });
 
+  test('reading runs adds nothing to any log', async () => {
+    const ada = as('ada');
+    const runs = await Promise.all(IDS.map((id) => ada.enqueue('read', { id }, { id })));
+    const records = async (): Promise<number> => {
+      const logs = await Promise.all(fleet.brokers.map((broker) => all(connect(broker, { auth: authOf('ada') }).followRecords())));
+      return logs.flat().filter(({ valueType }) => valueType === 'RUN').length;
+    };
+    const before = await records();
+    for (const [at, id] of IDS.entries())
+      for (const ref of [runs[at] ?? 0n, { job: 'read', id }]) expect(await ada.runs.get(ref)).toMatchObject({ input: { id } });
+    expect(await ada.runs.get({ job: 'read', id: 'none' })).toBeUndefined();
+    await ada.runs.cancelAll({ job: 'read' });
+    expect(await records()).toBe(before + IDS.length);
+  });
+
   test('a caller changes only what it may operate, and sees only what it may read', async () => {
     const [ada, bo] = [as('ada', 't'), as('bo', 't')];
     const [own, shown, foreign] = [
@@ -69,6 +84,7 @@ describe('through a proxy', () => {
     expect(await codeOf(bo.runs.cancel({ job: 'shown', id: 'a' }))).toBe('PERMISSION_DENIED');
     expect(await bo.runs.get(shown)).toMatchObject({ input: { n: 2 } });
     expect(await all(bo.runs.list())).toMatchObject([{ key: shown.key }]);
+    expect(await all(bo.runs.list({}, { withData: true }))).toMatchObject([{ input: { n: 2 } }]);
     expect(await bo.runs.cancel(own)).toMatchObject({ state: 'canceled', input: undefined });
     expect(await bo.runs.get(own)).toBeUndefined();
     expect(await bo.runs.retry(own)).toMatchObject({ state: 'waiting', input: undefined, tenantId: 't' });
@@ -84,17 +100,17 @@ describe('through a proxy', () => {
   });
 
   test('REST and the command have the same verbs', async () => {
-    const rest = async (path: string, body?: object): Promise<unknown> => {
+    const rest = async (path: string, body?: object, method = 'POST'): Promise<unknown> => {
       const request = {
         headers: { authorization: `Basic ${btoa('ada:secret')}` },
-        ...(body && { method: 'POST', body: JSON.stringify(body) }),
+        ...(body && { method, body: JSON.stringify(body) }),
       };
       return (await fetch(`http://${fleet.proxy.restAddress}/millrace/v1${path}`, request)).json();
     };
-    const command = async (action: string, options = {}): Promise<string> =>
+    const command = async (action: string, options = {}, json = false): Promise<string> =>
       JSON.stringify(
         await runCommand(
-          { name: 'runs', arguments: [action], options: { job: 'rest', ...options } },
+          { name: 'runs', arguments: [action], json, options: { job: 'rest', ...options } },
           { addresses: [fleet.proxy.gatewayAddress], auth: authOf('ada'), env: {} },
         ),
       );
@@ -110,6 +126,11 @@ describe('through a proxy', () => {
     expect(await rest('/runs/cancellation', ref)).toMatchObject({ run: { state: 'canceled' } });
     expect(await rest('/runs/count', { filter })).toMatchObject({ canceled: 1 });
     expect(await rest('/runs/search', { filter })).toMatchObject({ items: [ref] });
+    expect(await rest('/runs/search', { filter, withData: true })).toMatchObject({ items: [{ input: { n: 1 } }] });
+    await rest('/enqueued-jobs', { type: 'rest', variables: { city: 'Bonn' }, tags: ['Smith, Ada', '7'] });
+    expect(await command('list', { tags: '7,"Smith, Ada"', withData: true }, true)).toContain('Bonn');
+    const schedule = { id: 'tagged', jobType: 'rest', cron: '0 0 1 1 *', tags: ['a@b.org'] };
+    expect(await rest('/schedules', schedule, 'PUT')).toMatchObject({ schedule: { tags: ['a@b.org'] } });
   });
 });
 

@@ -312,7 +312,7 @@ test('options and filters that cannot work are refused', async () => {
     { sequence: '' },
     { at: 'soon' },
     { at: 1e15 },
-    { tags: ['7'] },
+    { tags: [''] },
     { tags: 'a' },
     { maxDebounce: 1 },
     { keep: { failed: -1 } },

@@ -102,6 +102,7 @@ type LaterFieldOf<T> =
   | (T extends { readonly retries: number } ? 'attempt' : never)
   | (T extends { readonly outcome: unknown; readonly scopes: unknown } ? keyof T : never)
   | (T extends { readonly ifExists: unknown } ? 'atMs' : never)
+  | (T extends { readonly pausesOnFailure: unknown } ? 'tags' : never)
   | (T extends { readonly messageNames: unknown } ? 'tags' | 'timeoutMs' | 'offset' | 'inputs' : never);
 
 /** A value as a program of that release writes it. */

@@ -53,7 +53,9 @@ function rowOf({ key, job, id, state, hasIncident, attempt, times, error = '', p
 async function list(call: CommandCall): Promise<boolean> {
   const limit = positiveNumber(call.options.text('limit'), '--limit') ?? LISTED_DEFAULT;
   const runs: RunSummary[] = [];
-  for await (const run of call.client.runs.list(filterOf(call))) if (runs.push(run) > limit) break;
+  const withData = call.options.isSet('withData');
+  if (withData && !call.json) throw new UsageError('a table has no room for inputs and results: add --json to --with-data');
+  for await (const run of call.client.runs.list(filterOf(call), { limit: limit + 1, withData })) runs.push(run);
   const shown = runs.slice(0, limit);
   if (call.json) for (const run of shown) printResult(run, true);
   else if (shown.length === 0) print('No run matches.');
@@ -136,6 +138,7 @@ export const runsCommand: ClientCommand = {
     ['--tags <list>', 'only runs with all of these tags, with commas between them'],
     ['--before <time>', 'only runs that were enqueued before, such as 2030-03-01T08:00:00Z'],
     ['--limit <n>', `most runs of a list; default ${LISTED_DEFAULT}`],
+    ['--with-data', 'of list, with --json: include inputs and results'],
     ['--from-step <name>', 'of retry: run this step and all later ones again'],
     ['--rate <n>', 'of cancel-all and retry-all: at most n runs per second'],
     ['--yes', 'of cancel-all and retry-all: do not ask'],

@@ -823,7 +823,7 @@ func (client Client) RetryRun(ctx context.Context, request RetryRunRequest) (Ret
 	return retryRunResponseFrom(c, answer), nil
 }
 
-// ListRuns lists runs without their inputs and results, the newest first.
+// ListRuns lists runs, the newest first.
 func (client Client) ListRuns(ctx context.Context, request ListRunsRequest) (ListRunsResponse, error) {
 	c := client.converter(ctx)
 	w, answer := request.toWire(c), &millracepb.ListRunsResponse{}

@@ -2256,7 +2256,8 @@ type JobOptions struct {
 type RunTags struct {
 	_ extensible
 
-	// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+	// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+	// letters, digits, '_', '-', ':' and '.', beginning with a letter.
 	Values []string
 }
 
@@ -2267,7 +2268,7 @@ type EnqueueJobRequest struct {
 	// The job type: 1 to 128 characters. Required.
 	Type string
 
-	// The input: an object. Default (empty): {}.
+	// The input: an object, at most 4,096,000 characters. Default (empty): {}.
 	Variables any
 
 	// Default: "<default>". A client that has a tenant sends it by default.
@@ -3008,10 +3009,10 @@ type Run struct {
 	// Empty if it is in none.
 	Sequence string
 
-	// An object. Absent in lists, and for a caller who may not read it.
+	// An object. Absent in lists without WithData, and for a caller who may not read it.
 	Input Variables
 
-	// An object. Only of a completed run, and not in lists.
+	// An object. Only of a completed run, and in lists only with WithData.
 	Result Variables
 
 	// The message of its last failure, unless it has completed.
@@ -3046,6 +3047,9 @@ type Run struct {
 
 	// The messages in its mailbox, if it has any. Not in lists.
 	UnreadMessages *int32
+
+	// When a worker first got it. Only from GetRun and in lists, and only with the history.
+	StartedAt time.Time
 }
 
 // GetRunResponse is the run.
@@ -3095,13 +3099,13 @@ type RetryRunResponse struct {
 type RunFilter struct {
 	_ extensible
 
-	// Any of these job types.
+	// Any of these job types, at most 1,000.
 	Types []string
 
 	// Any of these states.
 	States []RunState
 
-	// All of these tags.
+	// All of these tags, at most 10.
 	Tags []string
 
 	// Enqueued before this time.
@@ -3129,6 +3133,10 @@ type ListRunsRequest struct {
 
 	// Only runs whose ChangedAt is at least this.
 	ChangedSince time.Time
+
+	// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+	// least one run. An older gateway returns runs without an input.
+	WithData *bool
 }
 
 // ListRunsResponse is one page of runs.
@@ -3323,6 +3331,9 @@ type ScheduleSettings struct {
 
 	// Only with JobType: the queue of its runs, as in EnqueueJobRequest.
 	Queue *string
+
+	// Only with JobType: the tags of its runs. From feature level 5. Default (absent): none.
+	Tags *RunTags
 }
 
 // SetScheduleRequest is the schedule to set.

@@ -1239,6 +1239,9 @@ func (m ListRunsRequest) toWire(c converter) *millracepb.ListRunsRequest {
 	if !m.ChangedSince.IsZero() {
 		w.ChangedSinceMs = Ptr(m.ChangedSince.UnixMilli())
 	}
+	if m.WithData != nil {
+		w.WithData = Ptr(*m.WithData)
+	}
 	return w
 }
 
@@ -1311,7 +1314,11 @@ func (m ScheduleSettings) toWire(c converter) *millracepb.ScheduleSettings {
 	if m.Queue != nil {
 		w.Queue = Ptr(*m.Queue)
 	}
+	if m.Tags != nil {
+		w.Tags = m.Tags.toWire(c)
+	}
 	c.keys = append(c.keys, w.GetQueue())
+	c.keys = append(c.keys, w.GetTags().GetValues()...)
 	w.Variables = c.encode(m.Variables)
 	return w
 }
@@ -2522,6 +2529,11 @@ func jobOptionsFrom(c converter, w *millracepb.JobOptions) (m JobOptions) {
 	return m
 }
 
+func runTagsFrom(c converter, w *millracepb.RunTags) (m RunTags) {
+	m.Values = w.GetValues()
+	return m
+}
+
 func enqueueJobResponseFrom(c converter, w *millracepb.EnqueueJobResponse) (m EnqueueJobResponse) {
 	m.ProcessInstanceKey = w.GetProcessInstanceKey()
 	m.Repeated = w.GetRepeated()
@@ -2761,6 +2773,9 @@ func runFrom(c converter, w *millracepb.Run) (m Run) {
 	if has(w, "unread_messages") {
 		m.UnreadMessages = Ptr(w.GetUnreadMessages())
 	}
+	if has(w, "started_at_ms") {
+		m.StartedAt = time.UnixMilli(w.GetStartedAtMs())
+	}
 	return m
 }
 
@@ -2855,6 +2870,9 @@ func scheduleSettingsFrom(c converter, w *millracepb.ScheduleSettings) (m Schedu
 	}
 	if has(w, "queue") {
 		m.Queue = Ptr(w.GetQueue())
+	}
+	if has(w, "tags") {
+		m.Tags = Ptr(runTagsFrom(c, w.GetTags()))
 	}
 	return m
 }

@@ -76,7 +76,7 @@ const (
 	IfExistsAfter IfExists = "after"
 )
 
-// Tags are up to 10 texts by which a run can be found. Each has 1 to 100 letters, digits and "_-:.", and begins with a letter.
+// Tags are up to 10 texts by which a run can be found. Each has 1 to 100 characters, none of them a control character.
 type Tags []string
 
 // Values returns a copy of the tags, which may be nil.

@@ -258,7 +258,8 @@ func (x *JobOptions) GetKeepFailedMs() int64 {
 // The tags of a run.
 type RunTags struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+	// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+	// letters, digits, '_', '-', ':' and '.', beginning with a letter.
 	Values        []string `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -306,7 +307,7 @@ type EnqueueJobRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The job type: 1 to 128 characters. Required.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	// The input: JSON text of an object. Default (empty): `{}`.
+	// The input: JSON text of an object, at most 4,096,000 characters. Default (empty): `{}`.
 	Variables string `protobuf:"bytes,2,opt,name=variables,proto3" json:"variables,omitempty"`
 	// Default: "<default>".
 	TenantId string `protobuf:"bytes,3,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`

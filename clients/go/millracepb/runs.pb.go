@@ -193,9 +193,9 @@ type Run struct {
 	Tags []string `protobuf:"bytes,7,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Empty if it is in none.
 	Sequence string `protobuf:"bytes,8,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// JSON text of an object. Absent in lists, and for a caller who may not read it.
+	// JSON text of an object. Absent in lists without `with_data`, and for a caller who may not read it.
 	Input *string `protobuf:"bytes,9,opt,name=input,proto3,oneof" json:"input,omitempty"`
-	// JSON text of an object. Only of a completed run, and not in lists.
+	// JSON text of an object. Only of a completed run, and in lists only with `with_data`.
 	Result *string `protobuf:"bytes,10,opt,name=result,proto3,oneof" json:"result,omitempty"`
 	// The message of its last failure, unless it has completed.
 	Error *string `protobuf:"bytes,11,opt,name=error,proto3,oneof" json:"error,omitempty"`
@@ -219,8 +219,10 @@ type Run struct {
 	Undoing *bool `protobuf:"varint,20,opt,name=undoing,proto3,oneof" json:"undoing,omitempty"`
 	// The messages in its mailbox, if it has any. Not in lists.
 	UnreadMessages *int32 `protobuf:"varint,21,opt,name=unread_messages,json=unreadMessages,proto3,oneof" json:"unread_messages,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// When a worker first got it. Only from GetRun and in lists, and only with the history.
+	StartedAtMs   *int64 `protobuf:"varint,22,opt,name=started_at_ms,json=startedAtMs,proto3,oneof" json:"started_at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Run) Reset() {
@@ -400,6 +402,13 @@ func (x *Run) GetUnreadMessages() int32 {
 	return 0
 }
 
+func (x *Run) GetStartedAtMs() int64 {
+	if x != nil && x.StartedAtMs != nil {
+		return *x.StartedAtMs
+	}
+	return 0
+}
+
 // How far a handler has come.
 type RunProgress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -467,11 +476,11 @@ func (x *RunProgress) GetMessage() string {
 // Selects runs. All conditions must hold, and an empty field is none.
 type RunFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Any of these job types.
+	// Any of these job types, at most 1,000.
 	Types []string `protobuf:"bytes,1,rep,name=types,proto3" json:"types,omitempty"`
 	// Any of these states.
 	States []RunState `protobuf:"varint,2,rep,packed,name=states,proto3,enum=millrace.v1.RunState" json:"states,omitempty"`
-	// All of these tags.
+	// All of these tags, at most 10.
 	Tags []string `protobuf:"bytes,3,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Enqueued before this time, ms since the epoch.
 	BeforeMs *int64 `protobuf:"varint,4,opt,name=before_ms,json=beforeMs,proto3,oneof" json:"before_ms,omitempty"`
@@ -851,8 +860,11 @@ type ListRunsRequest struct {
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Only runs whose `changed_at_ms` is at least this.
 	ChangedSinceMs *int64 `protobuf:"varint,4,opt,name=changed_since_ms,json=changedSinceMs,proto3,oneof" json:"changed_since_ms,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has
+	// at least one run. An older gateway returns runs without an input.
+	WithData      *bool `protobuf:"varint,5,opt,name=with_data,json=withData,proto3,oneof" json:"with_data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListRunsRequest) Reset() {
@@ -911,6 +923,13 @@ func (x *ListRunsRequest) GetChangedSinceMs() int64 {
 		return *x.ChangedSinceMs
 	}
 	return 0
+}
+
+func (x *ListRunsRequest) GetWithData() bool {
+	if x != nil && x.WithData != nil {
+		return *x.WithData
+	}
+	return false
 }
 
 // One page of runs.
@@ -1636,7 +1655,7 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
-	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\xce\x06\n" +
+	"\ttenant_id\x18\x04 \x01(\tR\btenantId\"\x89\a\n" +
 	"\x03Run\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x0e\n" +
@@ -1661,7 +1680,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x05queue\x18\x13 \x01(\tH\tR\x05queue\x88\x01\x01\x12\x1d\n" +
 	"\aundoing\x18\x14 \x01(\bH\n" +
 	"R\aundoing\x88\x01\x01\x12,\n" +
-	"\x0funread_messages\x18\x15 \x01(\x05H\vR\x0eunreadMessages\x88\x01\x01B\b\n" +
+	"\x0funread_messages\x18\x15 \x01(\x05H\vR\x0eunreadMessages\x88\x01\x01\x12'\n" +
+	"\rstarted_at_ms\x18\x16 \x01(\x03H\fR\vstartedAtMs\x88\x01\x01B\b\n" +
 	"\x06_inputB\t\n" +
 	"\a_resultB\b\n" +
 	"\x06_errorB\v\n" +
@@ -1675,7 +1695,8 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x06_queueB\n" +
 	"\n" +
 	"\b_undoingB\x12\n" +
-	"\x10_unread_messages\"v\n" +
+	"\x10_unread_messagesB\x10\n" +
+	"\x0e_started_at_ms\"v\n" +
 	"\vRunProgress\x12\x17\n" +
 	"\x04done\x18\x01 \x01(\x03H\x00R\x04done\x88\x01\x01\x12\x13\n" +
 	"\x02of\x18\x02 \x01(\x03H\x01R\x02of\x88\x01\x01\x12\x1d\n" +
@@ -1708,14 +1729,17 @@ const file_millrace_v1_runs_proto_rawDesc = "" +
 	"\x03ref\x18\x01 \x01(\v2\x13.millrace.v1.RunRefR\x03ref\x12\x1b\n" +
 	"\tfrom_step\x18\x02 \x01(\tR\bfromStep\"6\n" +
 	"\x10RetryRunResponse\x12\"\n" +
-	"\x03run\x18\x01 \x01(\v2\x10.millrace.v1.RunR\x03run\"\xc1\x01\n" +
+	"\x03run\x18\x01 \x01(\v2\x10.millrace.v1.RunR\x03run\"\xf1\x01\n" +
 	"\x0fListRunsRequest\x12.\n" +
 	"\x06filter\x18\x01 \x01(\v2\x16.millrace.v1.RunFilterR\x06filter\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12-\n" +
-	"\x10changed_since_ms\x18\x04 \x01(\x03H\x00R\x0echangedSinceMs\x88\x01\x01B\x13\n" +
-	"\x11_changed_since_ms\"`\n" +
+	"\x10changed_since_ms\x18\x04 \x01(\x03H\x00R\x0echangedSinceMs\x88\x01\x01\x12 \n" +
+	"\twith_data\x18\x05 \x01(\bH\x01R\bwithData\x88\x01\x01B\x13\n" +
+	"\x11_changed_since_msB\f\n" +
+	"\n" +
+	"_with_data\"`\n" +
 	"\x10ListRunsResponse\x12$\n" +
 	"\x04runs\x18\x01 \x03(\v2\x10.millrace.v1.RunR\x04runs\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"B\n" +

@@ -51,7 +51,7 @@ type RunsClient interface {
 	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION for
 	// a called run that has ended, and when it cannot go on from `from_step`.
 	RetryRun(ctx context.Context, in *RetryRunRequest, opts ...grpc.CallOption) (*RetryRunResponse, error)
-	// Lists runs without their inputs and results, the newest first.
+	// Lists runs, the newest first.
 	ListRuns(ctx context.Context, in *ListRunsRequest, opts ...grpc.CallOption) (*ListRunsResponse, error)
 	// Counts runs by state.
 	CountRuns(ctx context.Context, in *CountRunsRequest, opts ...grpc.CallOption) (*CountRunsResponse, error)
@@ -190,7 +190,7 @@ type RunsServer interface {
 	// Errors: NOT_FOUND; ALREADY_EXISTS when another run with its id has not ended; FAILED_PRECONDITION for
 	// a called run that has ended, and when it cannot go on from `from_step`.
 	RetryRun(context.Context, *RetryRunRequest) (*RetryRunResponse, error)
-	// Lists runs without their inputs and results, the newest first.
+	// Lists runs, the newest first.
 	ListRuns(context.Context, *ListRunsRequest) (*ListRunsResponse, error)
 	// Counts runs by state.
 	CountRuns(context.Context, *CountRunsRequest) (*CountRunsResponse, error)

@@ -248,7 +248,9 @@ type ScheduleSettings struct {
 	// Pauses the schedule when a run fails for good. Default: it goes on.
 	PauseOnFailure *bool `protobuf:"varint,15,opt,name=pause_on_failure,json=pauseOnFailure,proto3,oneof" json:"pause_on_failure,omitempty"`
 	// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
-	Queue         *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	Queue *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+	Tags          *RunTags `protobuf:"bytes,17,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -393,6 +395,13 @@ func (x *ScheduleSettings) GetQueue() string {
 		return *x.Queue
 	}
 	return ""
+}
+
+func (x *ScheduleSettings) GetTags() *RunTags {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
 }
 
 // A schedule and its state.
@@ -1672,7 +1681,7 @@ var File_millrace_v1_schedules_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\n" +
-	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xb7\x05\n" +
+	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xef\x05\n" +
 	"\x10ScheduleSettings\x12\x19\n" +
 	"\bjob_type\x18\x01 \x01(\tR\ajobType\x128\n" +
 	"\vjob_options\x18\x02 \x01(\v2\x17.millrace.v1.JobOptionsR\n" +
@@ -1692,14 +1701,16 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\rstart_is_date\x18\r \x01(\bH\x02R\vstartIsDate\x88\x01\x01\x12#\n" +
 	"\vend_is_date\x18\x0e \x01(\bH\x03R\tendIsDate\x88\x01\x01\x12-\n" +
 	"\x10pause_on_failure\x18\x0f \x01(\bH\x04R\x0epauseOnFailure\x88\x01\x01\x12\x19\n" +
-	"\x05queue\x18\x10 \x01(\tH\x05R\x05queue\x88\x01\x01B\x0e\n" +
+	"\x05queue\x18\x10 \x01(\tH\x05R\x05queue\x88\x01\x01\x12-\n" +
+	"\x04tags\x18\x11 \x01(\v2\x14.millrace.v1.RunTagsH\x06R\x04tags\x88\x01\x01B\x0e\n" +
 	"\f_start_at_msB\f\n" +
 	"\n" +
 	"_end_at_msB\x10\n" +
 	"\x0e_start_is_dateB\x0e\n" +
 	"\f_end_is_dateB\x13\n" +
 	"\x11_pause_on_failureB\b\n" +
-	"\x06_queue\"\xfb\x02\n" +
+	"\x06_queueB\a\n" +
+	"\x05_tags\"\xfb\x02\n" +
 	"\bSchedule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x129\n" +
@@ -1865,42 +1876,44 @@ var file_millrace_v1_schedules_proto_goTypes = []any{
 	(*RemoveScheduleRequest)(nil),    // 21: millrace.v1.RemoveScheduleRequest
 	(*RemoveScheduleResponse)(nil),   // 22: millrace.v1.RemoveScheduleResponse
 	(*JobOptions)(nil),               // 23: millrace.v1.JobOptions
+	(*RunTags)(nil),                  // 24: millrace.v1.RunTags
 }
 var file_millrace_v1_schedules_proto_depIdxs = []int32{
 	23, // 0: millrace.v1.ScheduleSettings.job_options:type_name -> millrace.v1.JobOptions
 	0,  // 1: millrace.v1.ScheduleSettings.overlap:type_name -> millrace.v1.ScheduleOverlap
 	1,  // 2: millrace.v1.ScheduleSettings.missed:type_name -> millrace.v1.ScheduleMissed
-	3,  // 3: millrace.v1.Schedule.settings:type_name -> millrace.v1.ScheduleSettings
-	5,  // 4: millrace.v1.Schedule.last_run:type_name -> millrace.v1.ScheduleRun
-	2,  // 5: millrace.v1.ScheduleRun.state:type_name -> millrace.v1.ScheduleRunState
-	3,  // 6: millrace.v1.SetScheduleRequest.settings:type_name -> millrace.v1.ScheduleSettings
-	4,  // 7: millrace.v1.SetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	4,  // 8: millrace.v1.GetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	4,  // 9: millrace.v1.ListSchedulesResponse.schedules:type_name -> millrace.v1.Schedule
-	6,  // 10: millrace.v1.ListSchedulesResponse.start_timers:type_name -> millrace.v1.StartTimer
-	4,  // 11: millrace.v1.PauseScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	4,  // 12: millrace.v1.ResumeScheduleResponse.schedule:type_name -> millrace.v1.Schedule
-	7,  // 13: millrace.v1.Schedules.SetSchedule:input_type -> millrace.v1.SetScheduleRequest
-	9,  // 14: millrace.v1.Schedules.GetSchedule:input_type -> millrace.v1.GetScheduleRequest
-	11, // 15: millrace.v1.Schedules.ListSchedules:input_type -> millrace.v1.ListSchedulesRequest
-	13, // 16: millrace.v1.Schedules.PauseSchedule:input_type -> millrace.v1.PauseScheduleRequest
-	15, // 17: millrace.v1.Schedules.ResumeSchedule:input_type -> millrace.v1.ResumeScheduleRequest
-	17, // 18: millrace.v1.Schedules.RunSchedule:input_type -> millrace.v1.RunScheduleRequest
-	19, // 19: millrace.v1.Schedules.BackfillSchedule:input_type -> millrace.v1.BackfillScheduleRequest
-	21, // 20: millrace.v1.Schedules.RemoveSchedule:input_type -> millrace.v1.RemoveScheduleRequest
-	8,  // 21: millrace.v1.Schedules.SetSchedule:output_type -> millrace.v1.SetScheduleResponse
-	10, // 22: millrace.v1.Schedules.GetSchedule:output_type -> millrace.v1.GetScheduleResponse
-	12, // 23: millrace.v1.Schedules.ListSchedules:output_type -> millrace.v1.ListSchedulesResponse
-	14, // 24: millrace.v1.Schedules.PauseSchedule:output_type -> millrace.v1.PauseScheduleResponse
-	16, // 25: millrace.v1.Schedules.ResumeSchedule:output_type -> millrace.v1.ResumeScheduleResponse
-	18, // 26: millrace.v1.Schedules.RunSchedule:output_type -> millrace.v1.RunScheduleResponse
-	20, // 27: millrace.v1.Schedules.BackfillSchedule:output_type -> millrace.v1.BackfillScheduleResponse
-	22, // 28: millrace.v1.Schedules.RemoveSchedule:output_type -> millrace.v1.RemoveScheduleResponse
-	21, // [21:29] is the sub-list for method output_type
-	13, // [13:21] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	24, // 3: millrace.v1.ScheduleSettings.tags:type_name -> millrace.v1.RunTags
+	3,  // 4: millrace.v1.Schedule.settings:type_name -> millrace.v1.ScheduleSettings
+	5,  // 5: millrace.v1.Schedule.last_run:type_name -> millrace.v1.ScheduleRun
+	2,  // 6: millrace.v1.ScheduleRun.state:type_name -> millrace.v1.ScheduleRunState
+	3,  // 7: millrace.v1.SetScheduleRequest.settings:type_name -> millrace.v1.ScheduleSettings
+	4,  // 8: millrace.v1.SetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	4,  // 9: millrace.v1.GetScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	4,  // 10: millrace.v1.ListSchedulesResponse.schedules:type_name -> millrace.v1.Schedule
+	6,  // 11: millrace.v1.ListSchedulesResponse.start_timers:type_name -> millrace.v1.StartTimer
+	4,  // 12: millrace.v1.PauseScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	4,  // 13: millrace.v1.ResumeScheduleResponse.schedule:type_name -> millrace.v1.Schedule
+	7,  // 14: millrace.v1.Schedules.SetSchedule:input_type -> millrace.v1.SetScheduleRequest
+	9,  // 15: millrace.v1.Schedules.GetSchedule:input_type -> millrace.v1.GetScheduleRequest
+	11, // 16: millrace.v1.Schedules.ListSchedules:input_type -> millrace.v1.ListSchedulesRequest
+	13, // 17: millrace.v1.Schedules.PauseSchedule:input_type -> millrace.v1.PauseScheduleRequest
+	15, // 18: millrace.v1.Schedules.ResumeSchedule:input_type -> millrace.v1.ResumeScheduleRequest
+	17, // 19: millrace.v1.Schedules.RunSchedule:input_type -> millrace.v1.RunScheduleRequest
+	19, // 20: millrace.v1.Schedules.BackfillSchedule:input_type -> millrace.v1.BackfillScheduleRequest
+	21, // 21: millrace.v1.Schedules.RemoveSchedule:input_type -> millrace.v1.RemoveScheduleRequest
+	8,  // 22: millrace.v1.Schedules.SetSchedule:output_type -> millrace.v1.SetScheduleResponse
+	10, // 23: millrace.v1.Schedules.GetSchedule:output_type -> millrace.v1.GetScheduleResponse
+	12, // 24: millrace.v1.Schedules.ListSchedules:output_type -> millrace.v1.ListSchedulesResponse
+	14, // 25: millrace.v1.Schedules.PauseSchedule:output_type -> millrace.v1.PauseScheduleResponse
+	16, // 26: millrace.v1.Schedules.ResumeSchedule:output_type -> millrace.v1.ResumeScheduleResponse
+	18, // 27: millrace.v1.Schedules.RunSchedule:output_type -> millrace.v1.RunScheduleResponse
+	20, // 28: millrace.v1.Schedules.BackfillSchedule:output_type -> millrace.v1.BackfillScheduleResponse
+	22, // 29: millrace.v1.Schedules.RemoveSchedule:output_type -> millrace.v1.RemoveScheduleResponse
+	22, // [22:30] is the sub-list for method output_type
+	14, // [14:22] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_schedules_proto_init() }

@@ -1513,8 +1513,10 @@ class JobOptions:
 class RunTags:
     """The tags of a run."""
 
-    values: Sequence[str] = ()
-    """At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter."""
+    values: tuple[str, ...] = ()
+    """At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -1524,7 +1526,7 @@ class EnqueueJobRequest:
     type: str
     """The job type: 1 to 128 characters. Required."""
     variables: Record | None = None
-    """The input: an object. Default (empty): `{}`."""
+    """The input: an object, at most 4,096,000 characters. Default (empty): `{}`."""
     tenant_id: str | None = None
     """Default: "<default>". A client that has a tenant sends it by default."""
     request_id: str | None = None
@@ -1994,9 +1996,9 @@ class Run:
     sequence: str
     """Empty if it is in none."""
     input: dict[str, Any] | None = None
-    """An object. Absent in lists, and for a caller who may not read it."""
+    """An object. Absent in lists without `with_data`, and for a caller who may not read it."""
     result: dict[str, Any] | None = None
-    """An object. Only of a completed run, and not in lists."""
+    """An object. Only of a completed run, and in lists only with `with_data`."""
     error: str | None = None
     """The message of its last failure, unless it has completed."""
     has_incident: bool
@@ -2019,6 +2021,8 @@ class Run:
     """True: it was canceled or has failed for good, and ends when its steps are undone. Not in lists."""
     unread_messages: int | None = None
     """The messages in its mailbox, if it has any. Not in lists."""
+    started_at: datetime | None = None
+    """When a worker first got it. Only from GetRun and in lists, and only with the history."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2050,11 +2054,11 @@ class RunFilter:
     """Selects runs. All conditions must hold, and an empty field is none."""
 
     types: Sequence[str] = ()
-    """Any of these job types."""
+    """Any of these job types, at most 1,000."""
     states: Sequence[RunState] = ()
     """Any of these states."""
     tags: Sequence[str] = ()
-    """All of these tags."""
+    """All of these tags, at most 10."""
     before: datetime | None = None
     """Enqueued before this time."""
     tenant_id: str | None = None
@@ -2173,6 +2177,8 @@ class ScheduleSettings:
     """Pauses the schedule when a run fails for good. Default: it goes on."""
     queue: str | None = None
     """Only with `job_type`: the queue of its runs, as in EnqueueJobRequest."""
+    tags: RunTags | None = None
+    """Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -4640,7 +4646,7 @@ class Api:
 
         Args:
             type: The job type: 1 to 128 characters. Required.
-            variables: The input: an object. Default (empty): `{}`.
+            variables: The input: an object, at most 4,096,000 characters. Default (empty): `{}`.
             tenant_id: Default: "<default>". A client that has a tenant sends it by default.
             request_id: Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
                 and for each item of a batch.
@@ -4954,16 +4960,19 @@ class Api:
         page_size: int | None = None,
         page_token: str | None = None,
         changed_since: datetime | None = None,
+        with_data: bool | None = None,
     ) -> ListRunsResponse:
-        """Lists runs without their inputs and results, the newest first.
+        """Lists runs, the newest first.
 
         Args:
             filter: Default (absent): all of the default tenant.
             page_size: At most 500. Default (0): 100.
             page_token: The `next_page_token` of the last response. Default (empty): the first page.
             changed_since: Only runs whose `changed_at` is at least this.
+            with_data: True: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+                least one run. An older gateway returns runs without an input.
         """
-        return await self._caller.call(_CALL_LIST_RUNS, filter, page_size, page_token, changed_since)
+        return await self._caller.call(_CALL_LIST_RUNS, filter, page_size, page_token, changed_since, with_data)
 
     def iter_runs(
         self,
@@ -4971,9 +4980,10 @@ class Api:
         filter: RunFilter | None = None,
         page_size: int | None = None,
         changed_since: datetime | None = None,
+        with_data: bool | None = None,
     ) -> AsyncIterator[Run]:
         """Iterates over the `runs` of all pages of `list_runs`. Each page is fetched when it is needed."""
-        return items_of(functools.partial(self.list_runs, filter=filter, page_size=page_size, changed_since=changed_since), "runs", "page_token", "next_page_token")
+        return items_of(functools.partial(self.list_runs, filter=filter, page_size=page_size, changed_since=changed_since, with_data=with_data), "runs", "page_token", "next_page_token")
 
     async def count_runs(
         self,
@@ -6881,6 +6891,7 @@ _RUN = Shape(
     Field("queue", "queue", "scalar", "optional"),
     Field("undoing", "undoing", "scalar", "optional"),
     Field("unread_messages", "unread_messages", "scalar", "optional"),
+    Field("started_at", "started_at_ms", "time", "optional"),
 )
 _GET_RUN_RESPONSE = Shape(
     GetRunResponse,
@@ -6954,6 +6965,7 @@ _SCHEDULE_SETTINGS = Shape(
     Field("end_is_date", "end_is_date", "scalar", "optional"),
     Field("pause_on_failure", "pause_on_failure", "scalar", "optional"),
     Field("queue", "queue", "scalar", "optional"),
+    Field("tags", "tags", _RUN_TAGS, "optional"),
 )
 _SCHEDULE_RUN = Shape(
     ScheduleRun,
@@ -8341,6 +8353,7 @@ _CALL_LIST_RUNS: Call[ListRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
         Field("page_token", "page_token", "scalar", "plain"),
         Field("changed_since", "changed_since_ms", "time", "optional"),
+        Field("with_data", "with_data", "scalar", "optional"),
     ),
     _LIST_RUNS_RESPONSE,
     is_idempotent=True,

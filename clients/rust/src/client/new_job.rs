@@ -302,7 +302,7 @@ impl<Out> NewJob<Out> {
         self
     }
 
-    /// Up to 10 tags to find the run by. Each has up to 100 letters, digits, `_`, `-`, `:` and `.`, and begins with a letter.
+    /// Up to 10 tags to find the run by. Each has 1 to 100 characters, none of them a control character.
     pub fn tags<S: Into<String>>(mut self, tags: impl IntoIterator<Item = S>) -> Self {
         self.newer.tags = Some(wire::RunTags { values: tags.into_iter().map(Into::into).collect() });
         self

@@ -51,6 +51,10 @@ const NEWER_PARTS = 1_000;
 /** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
 const GROUPS_PER_CALL_MAX = 5;
 
+const YEAR_MS = 365.25 * 86_400_000;
+/** Every present time in ms since the epoch is above this. */
+const LONG_DELAY_MS = 50 * YEAR_MS;
+
 const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, at: true, tags: true, sequence: true };
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
 const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
@@ -286,11 +290,24 @@ export function requestOf(
   };
 }
 
+let hasWarnedOfDelay = false;
+
+/** It is not refused, because a program may park a job for good, until somebody retries it. */
+function warnOfLongDelay(delayMs: number): void {
+  if (hasWarnedOfDelay) return;
+  hasWarnedOfDelay = true;
+  process.emitWarning(
+    `A job is delayed by ${Math.floor(delayMs / YEAR_MS)} years. If its 'delay' is a time, such as Date.now(), pass it as 'at'. A delay given as text, such as '36500d', causes no warning.`,
+    { code: 'millrace-long-delay' },
+  );
+}
+
 /** Programs calculate a delay as the due time minus now, which can be negative, or pass that time itself. */
 function dueToWire(delay: EnqueueOptions['delay'], at: EnqueueOptions['at']): Pick<EnqueueJobRequest, 'delayMs' | 'atMs'> {
   const given: unknown = delay;
   if (given instanceof Date && at === undefined) return dueToWire(undefined, given);
   const delayMs = msOf(delay) ?? 0n;
+  if (typeof delay === 'number' && delay > LONG_DELAY_MS) warnOfLongDelay(delay);
   return { delayMs: delayMs < 0n ? 0n : delayMs, atMs: at === undefined ? undefined : timeToWire(at, 'at') };
 }
 

@@ -52,7 +52,7 @@ export interface EnqueueOptions extends JobDefaults {
   readonly id?: string | undefined;
   /** When workers get the job: a date, ms since the epoch, or ISO 8601 text with an offset. A time in the past means now. */
   readonly at?: Date | number | string | undefined;
-  /** For the filters of `client.runs`. At most 10, each of up to 100 letters, digits and `_-:.`, beginning with a letter. */
+  /** For the filters of `client.runs`. At most 10, each of 1 to 100 characters without control characters. */
   readonly tags?: readonly string[] | undefined;
   /** Runs with one value, of any job type, run one at a time in the order of their confirmation. It excludes an `id`. */
   readonly sequence?: string | undefined;

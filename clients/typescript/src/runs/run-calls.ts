@@ -8,7 +8,7 @@ import type { Api } from '../api/gen/api.ts';
 import { CALLS } from '../api/gen/calls.ts';
 import { sendCall } from '../api/send-call.ts';
 import type { Method, Transport } from '../calls/transport.ts';
-import { invalidArgument } from '../errors/errors.ts';
+import { invalidArgument, MillraceError } from '../errors/errors.ts';
 import { stateFromWire } from '../jobs/journal.ts';
 import type { CallOptions } from '../options.ts';
 import { keyFromWire, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
@@ -71,9 +71,7 @@ export function runCalls(transport: Transport, api: Api): Runs {
       const page = await read(FanOutsService.readOutcomes, { jobKey: keyToWire(jobKey), leaseToken, fanOut, offset }, options);
       return page.outcomes.map(({ value, failure }) => ({ value, failure }));
     },
-    async *list(filter = {}, options) {
-      for await (const run of pages({ filter: filterOf(filter, transport) }, options)) yield summaryOf(run);
-    },
+    list: (filter = {}, options = {}) => list(transport, api, filter, options),
     count: async (filter = {}, options) => api.countRuns({ filter: filterOf(filter, transport) }, options),
     async *watch(filter = {}, options) {
       for await (const run of watchRuns(filterOf(filter, transport), (request) => pages(request, options), options?.signal))
@@ -82,6 +80,31 @@ export function runCalls(transport: Transport, api: Api): Runs {
     cancelAll: changeAll(api.cancelRuns),
     retryAll: changeAll(api.retryRuns),
   };
+}
+
+async function* list(
+  transport: Transport,
+  api: Api,
+  filter: RunFilter,
+  given: NonNullable<Parameters<Runs['list']>[1]>,
+): ReturnType<Runs['list']> {
+  const { limit = Number.MAX_SAFE_INTEGER, withData, ...options } = given;
+  if (!Number.isSafeInteger(limit) || limit < 1) throw invalidArgument(`Expected a whole number from 1 in 'limit', but got ${limit}`);
+  if (withData !== undefined && typeof withData !== 'boolean')
+    throw invalidArgument(`Expected 'withData' to be true or false, but got ${typeof withData}`);
+  let count = 0;
+  for await (const run of api.listRunsAll(
+    { filter: filterOf(filter, transport), pageSize: Math.min(limit, PAGE_SIZE), withData },
+    options,
+  )) {
+    if (withData && run.input === undefined)
+      throw new MillraceError(
+        'UNIMPLEMENTED',
+        "Expected a gateway that knows 'withData', but it has listed a run without its input: upgrade it",
+      );
+    yield withData ? { ...summaryOf(run), input: run.input, result: run.result } : summaryOf(run);
+    if (++count === limit) return;
+  }
 }
 
 async function send(
@@ -156,7 +179,12 @@ function summaryOf(run: Api.Run): RunSummary {
     error,
     hasIncident,
     progress: progress && { done: progress.done, of: progress.of, message: progress.message },
-    times: { enqueuedAt: run.enqueuedAt?.toISOString(), dueAt: run.dueAt?.toISOString(), endedAt: run.endedAt?.toISOString() },
+    times: {
+      enqueuedAt: run.enqueuedAt?.toISOString(),
+      dueAt: run.dueAt?.toISOString(),
+      endedAt: run.endedAt?.toISOString(),
+      ...(run.startedAt && { startedAt: run.startedAt.toISOString() }),
+    },
     callerKey,
   };
 }

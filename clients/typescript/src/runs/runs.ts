@@ -41,7 +41,10 @@ export interface RunSummary<Out = Variables> {
     | { readonly done: number | undefined; readonly of: number | undefined; readonly message: string | undefined }
     | undefined;
   /** ISO 8601 in UTC. `dueAt` is when a delayed run is offered; outside of lists, also a retrying one. */
-  readonly times: Readonly<Record<'enqueuedAt' | 'dueAt' | 'endedAt', string | undefined>>;
+  readonly times: Readonly<Record<'enqueuedAt' | 'dueAt' | 'endedAt', string | undefined>> & {
+    /** When a worker first got it. Only from `get`, `list` and `watch`, and only with the history. */
+    readonly startedAt?: string | undefined;
+  };
   /** The run or process instance that has called it. */
   readonly callerKey: ProcessInstanceKey | undefined;
 }
@@ -151,12 +154,16 @@ export interface Runs {
     options?: CallOptions,
   ): Promise<readonly Pick<JournalEntry, 'value' | 'failure'>[]>;
   /**
-   * The newest first. It fetches page after page.
+   * The newest first. It fetches page after page, and ends after `limit` runs (a whole number from 1; default: all). With `withData`,
+   * they have their `input` and `result`, as from `get`.
    *
    * @example
    * for await (const run of client.runs.list({ job: 'send-mail', state: 'failed' })) console.log(run.id, run.error);
    */
-  list(filter?: RunFilter, options?: CallOptions): AsyncIterable<RunSummary>;
+  list(
+    filter?: RunFilter,
+    options?: CallOptions & { readonly limit?: number | undefined; readonly withData?: boolean | undefined },
+  ): AsyncIterable<RunSummary & Partial<Pick<Run, 'input' | 'result'>>>;
   /** The number of runs in each state. */
   count(filter?: RunFilter, options?: CallOptions): Promise<Readonly<Record<RunState, number>>>;
   /**

@@ -48,7 +48,7 @@ export function startRun(p: Processing, value: ScheduleValue, timeMs: number): n
   const instance = { processInstanceKey: p.nextKey(), processDefinitionKey, bpmnProcessId, version, tenantId };
   const variables = documentEntries(settings.variables).set('scheduledAt', `"${new Date(timeMs).toISOString()}"`);
   setLocal(p, instance, instance.processInstanceKey, documentOf(variables));
-  p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...instance, businessId: scheduleText(scheduleId) });
+  p.emit('PROCESS_INSTANCE_CREATION', 'CREATED', p.nextKey(), { ...instance, businessId: scheduleText(scheduleId), tags: settings.tags });
   if (settings.jobType === '') startProcess(p, instance);
   else startJob(p, instance, settings.jobOptions, { id: scheduleText(scheduleId) });
   return instance.processInstanceKey;

@@ -55,6 +55,7 @@ const settings = shape({
   startAtMs: since(4, int()),
   endAtMs: since(4, int()),
   pausesOnFailure: since(4, flag()),
+  tags: since(5, list(text())),
 });
 export interface ScheduleSettings extends FieldValue<typeof settings> {}
 export const scheduleSettings: Named<ScheduleSettings> = settings;

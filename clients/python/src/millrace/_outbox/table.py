@@ -79,9 +79,10 @@ def _check_run(options: dict[str, Any]) -> None:
         if name in options and not re.fullmatch(pattern, options[name]):
             raise invalid_argument(f"Expected a {name} of 1 to {most} printable characters")
     tags, most = options.get("tags", ()), _TAGS_MAX - is_known_by_tag(options)
-    fit = (isinstance(tag, str) and re.fullmatch(r"(?a)[A-Za-z][\w:.-]{0,99}", tag) for tag in tags)
+    pattern = r"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]{1,100}"
+    fit = (isinstance(tag, str) and re.fullmatch(pattern, tag) for tag in tags)
     if len(tags) > most or not all(fit):
-        expected = f"Expected up to {most} tags: a letter, then up to 99 letters, digits and '_-:.'"
+        expected = f"Expected up to {most} tags of 1 to 100 printable characters"
         raise invalid_argument(f"{expected}, but got {tags!r}")
 
 

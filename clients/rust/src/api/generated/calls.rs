@@ -551,7 +551,7 @@ impl<'a> Api<'a> {
         self.send(rpc, request).await
     }
 
-    /// Lists runs without their inputs and results, the newest first.
+    /// Lists runs, the newest first.
     pub async fn list_runs(self, request: ListRunsRequest) -> Result<ListRunsResponse, Error> {
         let rpc = rpcs::LIST_RUNS;
         self.send(rpc, request).await

@@ -2533,6 +2533,14 @@ impl IntoWire<contract::millrace::v1::latest::RunTags> for RunTags {
     }
 }
 
+impl FromWire<contract::millrace::v1::latest::RunTags> for RunTags {
+    fn from_wire(wire: contract::millrace::v1::latest::RunTags) -> Self {
+        Self {
+            values: wire.values,
+        }
+    }
+}
+
 impl Visit for RunTags {
     fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
         self.values.visit(parts);
@@ -3209,6 +3217,7 @@ impl FromWire<contract::millrace::v1::latest::Run> for Run {
             queue: wire.queue,
             undoing: wire.undoing,
             unread_messages: wire.unread_messages,
+            started_at: FromWire::from_wire(wire.started_at_ms),
         }
     }
 }
@@ -3322,6 +3331,7 @@ impl IntoWire<contract::millrace::v1::latest::ListRunsRequest> for ListRunsReque
             page_size: self.page_size,
             page_token: self.page_token,
             changed_since_ms: self.changed_since.into_wire()?,
+            with_data: self.with_data,
             ..Default::default()
         })
     }
@@ -3490,6 +3500,7 @@ impl IntoWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSett
             end_is_date: self.end_is_date,
             pause_on_failure: self.pause_on_failure,
             queue: self.queue,
+            tags: self.tags.into_wire()?,
             ..Default::default()
         })
     }
@@ -3514,6 +3525,7 @@ impl FromWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSett
             end_is_date: wire.end_is_date,
             pause_on_failure: wire.pause_on_failure,
             queue: wire.queue,
+            tags: FromWire::from_wire(wire.tags),
         }
     }
 }
@@ -3522,6 +3534,7 @@ impl Visit for ScheduleSettings {
     fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
         self.variables.visit(parts);
         self.queue.visit(parts);
+        self.tags.visit(parts);
     }
 }
 

@@ -3788,7 +3788,8 @@ impl JobOptions {
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct RunTags {
-    /// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
     pub values: Vec<String>,
 }
 
@@ -3798,7 +3799,8 @@ impl RunTags {
         Self::default()
     }
 
-    /// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
     #[must_use]
     pub fn values(mut self, values: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.values = values.into_iter().map(Into::into).collect();
@@ -3812,7 +3814,7 @@ impl RunTags {
 pub struct EnqueueJobRequest {
     /// The job type: 1 to 128 characters. Required.
     pub r#type: String,
-    /// The input: an object. Default (empty): `{}`.
+    /// The input: an object, at most 4,096,000 characters. Default (empty): `{}`.
     pub variables: Json,
     /// Default: `"<default>"`. A client that has a tenant sends it by default.
     pub tenant_id: String,
@@ -3875,7 +3877,7 @@ impl EnqueueJobRequest {
         }
     }
 
-    /// The input: an object. Default (empty): `{}`.
+    /// The input: an object, at most 4,096,000 characters. Default (empty): `{}`.
     #[must_use]
     pub fn variables(mut self, variables: &impl serde::Serialize) -> Self {
         self.variables = Json::of(variables);
@@ -5092,9 +5094,9 @@ pub struct Run {
     pub tags: Vec<String>,
     /// Empty if it is in none.
     pub sequence: String,
-    /// An object. Absent in lists, and for a caller who may not read it.
+    /// An object. Absent in lists without `with_data`, and for a caller who may not read it.
     pub input: Option<Json>,
-    /// An object. Only of a completed run, and not in lists.
+    /// An object. Only of a completed run, and in lists only with `with_data`.
     pub result: Option<Json>,
     /// The message of its last failure, unless it has completed.
     pub error: Option<String>,
@@ -5118,6 +5120,8 @@ pub struct Run {
     pub undoing: Option<bool>,
     /// The messages in its mailbox, if it has any. Not in lists.
     pub unread_messages: Option<i32>,
+    /// When a worker first got it. Only from GetRun and in lists, and only with the history.
+    pub started_at: Option<SystemTime>,
 }
 
 /// The run.
@@ -5192,11 +5196,11 @@ pub struct RetryRunResponse {
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct RunFilter {
-    /// Any of these job types.
+    /// Any of these job types, at most 1,000.
     pub types: Vec<String>,
     /// Any of these states.
     pub states: Vec<RunState>,
-    /// All of these tags.
+    /// All of these tags, at most 10.
     pub tags: Vec<String>,
     /// Enqueued before this time.
     pub before: Option<SystemTime>,
@@ -5212,7 +5216,7 @@ impl RunFilter {
         Self::default()
     }
 
-    /// Any of these job types.
+    /// Any of these job types, at most 1,000.
     #[must_use]
     pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.types = types.into_iter().map(Into::into).collect();
@@ -5226,7 +5230,7 @@ impl RunFilter {
         self
     }
 
-    /// All of these tags.
+    /// All of these tags, at most 10.
     #[must_use]
     pub fn tags(mut self, tags: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.tags = tags.into_iter().map(Into::into).collect();
@@ -5267,6 +5271,9 @@ pub struct ListRunsRequest {
     pub page_token: String,
     /// Only runs whose `changed_at` is at least this.
     pub changed_since: Option<SystemTime>,
+    /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+    /// least one run. An older gateway returns runs without an input.
+    pub with_data: Option<bool>,
 }
 
 impl ListRunsRequest {
@@ -5300,6 +5307,14 @@ impl ListRunsRequest {
     #[must_use]
     pub fn changed_since(mut self, changed_since: SystemTime) -> Self {
         self.changed_since = Some(changed_since);
+        self
+    }
+
+    /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+    /// least one run. An older gateway returns runs without an input.
+    #[must_use]
+    pub fn with_data(mut self, with_data: bool) -> Self {
+        self.with_data = Some(with_data);
         self
     }
 }
@@ -5561,6 +5576,8 @@ pub struct ScheduleSettings {
     pub pause_on_failure: Option<bool>,
     /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
     pub queue: Option<String>,
+    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    pub tags: Option<RunTags>,
 }
 
 impl ScheduleSettings {
@@ -5681,6 +5698,13 @@ impl ScheduleSettings {
     #[must_use]
     pub fn queue(mut self, queue: impl Into<String>) -> Self {
         self.queue = Some(queue.into());
+        self
+    }
+
+    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    #[must_use]
+    pub fn tags(mut self, tags: RunTags) -> Self {
+        self.tags = Some(tags);
         self
     }
 }

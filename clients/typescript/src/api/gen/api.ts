@@ -515,7 +515,7 @@ export interface Api {
    */
   readonly retryRun: (request: Api.RetryRunRequest, options?: CallOptions) => Promise<Api.RetryRunResponse>;
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Lists runs, the newest first.
    *
    * It is retried after an unknown outcome.
    */
@@ -2526,16 +2526,28 @@ export declare namespace Api {
   }
 
   /** The tags of a run. */
-  export interface RunTags {
-    /** At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter. */
+  export interface RunTagsInput {
+    /**
+     * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+     * letters, digits, '_', '-', ':' and '.', beginning with a letter.
+     */
     readonly values?: readonly string[] | undefined;
+  }
+
+  /** The tags of a run. */
+  export interface RunTags {
+    /**
+     * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+     * letters, digits, '_', '-', ':' and '.', beginning with a letter.
+     */
+    readonly values: readonly string[];
   }
 
   /** The job to enqueue. */
   export interface EnqueueJobRequest {
     /** The job type: 1 to 128 characters. Required. */
     readonly type: string;
-    /** The input: an object. Default (empty): `{}`. */
+    /** The input: an object, at most 4,096,000 characters. Default (empty): `{}`. */
     readonly variables?: object | undefined;
     /** Default: "<default>". A client that has a tenant sends it by default. */
     readonly tenantId?: string | undefined;
@@ -2572,7 +2584,7 @@ export declare namespace Api {
     /** When workers get the job. A time in the past means now. With `delay`, the later time counts. */
     readonly at?: Date | number | string | undefined;
     /** Runs can be found by them. Default (absent): none. */
-    readonly tags?: RunTags | undefined;
+    readonly tags?: RunTagsInput | undefined;
     /**
      * Runs of a tenant with the same value, of any type, run one at a time in the order of their
      * confirmation. 1 to 200 characters. It excludes an id.
@@ -3108,9 +3120,9 @@ export declare namespace Api {
     readonly tags: readonly string[];
     /** Empty if it is in none. */
     readonly sequence: string;
-    /** An object. Absent in lists, and for a caller who may not read it. */
+    /** An object. Absent in lists without `withData`, and for a caller who may not read it. */
     readonly input?: Variables | undefined;
-    /** An object. Only of a completed run, and not in lists. */
+    /** An object. Only of a completed run, and in lists only with `withData`. */
     readonly result?: Variables | undefined;
     /** The message of its last failure, unless it has completed. */
     readonly error?: string | undefined;
@@ -3134,6 +3146,8 @@ export declare namespace Api {
     readonly undoing?: boolean | undefined;
     /** The messages in its mailbox, if it has any. Not in lists. */
     readonly unreadMessages?: number | undefined;
+    /** When a worker first got it. Only from GetRun and in lists, and only with the history. */
+    readonly startedAt?: Date | undefined;
   }
 
   /** The run. */
@@ -3170,11 +3184,11 @@ export declare namespace Api {
 
   /** Selects runs. All conditions must hold, and an empty field is none. */
   export interface RunFilter {
-    /** Any of these job types. */
+    /** Any of these job types, at most 1,000. */
     readonly types?: readonly string[] | undefined;
     /** Any of these states. */
     readonly states?: readonly RunState[] | undefined;
-    /** All of these tags. */
+    /** All of these tags, at most 10. */
     readonly tags?: readonly string[] | undefined;
     /** Enqueued before this time. */
     readonly before?: Date | number | string | undefined;
@@ -3194,6 +3208,11 @@ export declare namespace Api {
     readonly pageToken?: string | undefined;
     /** Only runs whose `changedAt` is at least this. */
     readonly changedSince?: Date | number | string | undefined;
+    /**
+     * true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has at
+     * least one run. An older gateway returns runs without an input.
+     */
+    readonly withData?: boolean | undefined;
   }
 
   /** One page of runs. */
@@ -3341,6 +3360,8 @@ export declare namespace Api {
     readonly pauseOnFailure?: boolean | undefined;
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
+    /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
+    readonly tags?: RunTagsInput | undefined;
   }
 
   /**
@@ -3395,6 +3416,8 @@ export declare namespace Api {
     readonly pauseOnFailure?: boolean | undefined;
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
+    /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
+    readonly tags?: RunTags | undefined;
   }
 
   /** The schedule to set. */

@@ -959,6 +959,7 @@ const Run: MessageShape = {
   queue: { value: VALUES.string, hasPresence: true },
   undoing: { value: VALUES.bool, hasPresence: true },
   unreadMessages: { value: VALUES.int32, hasPresence: true },
+  startedAt: { value: VALUES.time, wireName: 'startedAtMs', hasPresence: true },
 };
 const GetRunResponse: MessageShape = {
   run: { message: Run, hasPresence: true },
@@ -989,6 +990,7 @@ const ListRunsRequest: MessageShape = {
   pageSize: { value: VALUES.int32 },
   pageToken: { value: VALUES.string },
   changedSince: { value: VALUES.time, wireName: 'changedSinceMs', hasPresence: true },
+  withData: { value: VALUES.bool, hasPresence: true },
 };
 const ListRunsResponse: MessageShape = {
   runs: { message: Run, isList: true },
@@ -1055,6 +1057,7 @@ const ScheduleSettings: MessageShape = {
   endIsDate: { value: VALUES.bool, hasPresence: true },
   pauseOnFailure: { value: VALUES.bool, hasPresence: true },
   queue: { value: VALUES.string, hasPresence: true },
+  tags: { message: RunTags, hasPresence: true },
 };
 const SetScheduleRequest: MessageShape = {
   id: { value: VALUES.string, isRequired: true },

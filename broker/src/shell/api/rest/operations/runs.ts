@@ -45,6 +45,7 @@ const run = object({
   hasIncident: flag,
   progress: optional(object({ done: someInteger, of: someInteger, message: someText })),
   enqueuedAt: someDate,
+  startedAt: someDate,
   dueAt: someDate,
   endedAt: someDate,
   changedAt: someDate,
@@ -110,7 +111,7 @@ function pageOf({ filter: given, keys, errorHashCode, pageToken = '' }: ReturnTy
 function runToJson(found: Run | undefined): object {
   if (found === undefined)
     throw new RequestError(404, 'NOT_FOUND', 'there is no such run: there never was one, or it has ended and was deleted');
-  const { input, result, progress, enqueuedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
+  const { input, result, progress, enqueuedAtMs, startedAtMs, dueAtMs, endedAtMs, changedAtMs, ...others } = found;
   return {
     ...others,
     id: found.id || undefined,
@@ -120,6 +121,7 @@ function runToJson(found: Run | undefined): object {
     result: result && new JsonText(result),
     progress: progress && { done: numberOf(progress.done), of: numberOf(progress.of), message: progress.message },
     enqueuedAt: dateOf(enqueuedAtMs),
+    startedAt: dateOf(startedAtMs),
     dueAt: dateOf(dueAtMs),
     endedAt: dateOf(endedAtMs),
     changedAt: dateOf(changedAtMs),
@@ -201,10 +203,10 @@ export const runOperations: readonly Operation[] = [
       summary: 'Lists one page of runs, the newest first.',
       answer: object({ items: list(run), nextPageToken: someText }).schema,
     },
-    object({ filter, pageSize: someInteger, pageToken: someText, changedSince: someDate }),
-    async ({ pageSize = 0, pageToken = '', ...body }, ...call) => {
+    object({ filter, pageSize: someInteger, pageToken: someText, changedSince: someDate, withData: optional(flag) }),
+    async ({ pageSize = 0, pageToken = '', withData, ...body }, ...call) => {
       const page = accepted(
-        await listRuns({ filter: filterOf(body.filter), pageSize, pageToken, changedSinceMs: msOf(body.changedSince) }, ...call),
+        await listRuns({ filter: filterOf(body.filter), pageSize, pageToken, withData, changedSinceMs: msOf(body.changedSince) }, ...call),
       );
       return { items: page.runs.map(runToJson), nextPageToken: page.nextPageToken || undefined };
     },

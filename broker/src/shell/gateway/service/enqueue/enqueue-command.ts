@@ -2,14 +2,15 @@
 
 import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
-import { tagProblem } from '../../../../core/engine/commands/process-instance-creation.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
 import { wireKey } from '../../../../core/protocol/key.ts';
+import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
 import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { runTagProblem, tagLevelProblem } from '../../../../core/protocol/tags.ts';
 import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
@@ -24,6 +25,8 @@ const PARTS_MAX = 100;
 /** Is added to the request part of a job with options of feature level 4, so that an older gateway refuses it. */
 export const NEWER_PARTS = 1_000;
 export const SEQUENCE_LENGTH_MAX = 200;
+/** 4,000 KiB. The job of a longer input might fit into no message, with its headers and the margin of `job-batch.ts`. */
+const INPUT_LENGTH_MAX = 4_096_000;
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999n;
 /** The year 1971 begins here. An earlier time to start or end is a duration, or a time in seconds. */
@@ -100,11 +103,25 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
   if (isProblem(variables)) return variables;
+  if (variables.length > INPUT_LENGTH_MAX)
+    return refuse(
+      status.INVALID_ARGUMENT,
+      `Expected an input of at most ${INPUT_LENGTH_MAX} characters as JSON, but it has ${variables.length}: pass a reference to large data, or use a codec with a store`,
+    );
+  const tooEarly = request.tags && tagLevelRefusal(request.tags.values, context);
+  if (tooEarly !== undefined) return tooEarly;
   const tenantId = checkedTenant('EnqueueJob', request.tenantId, context);
   if (isProblem(tenantId)) return tenantId;
   const tags = request.tags?.values ?? processInstanceCreation.codec.initial.tags;
   const value = processInstanceCreation.codec.complete({ bpmnProcessId, variables, tenantId, businessId: id, requestId, enqueued, tags });
   return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value };
+}
+
+function tagLevelRefusal(tags: readonly string[], { cluster }: GatewayContext): Refusal | undefined {
+  const level = cluster.upgrade?.level ?? FIRST_LEVEL;
+  // A new cluster names the first level until its first command. One that really is there refuses any run.
+  const problem = level > FIRST_LEVEL ? tagLevelProblem(tags, level) : undefined;
+  return problem === undefined ? undefined : refuse(status.FAILED_PRECONDITION, problem);
 }
 
 function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
@@ -147,7 +164,7 @@ function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): stri
     return `Expected a sequence of 1 to ${SEQUENCE_LENGTH_MAX} characters, but it has ${sequence.length}`;
   if (sequence !== undefined && id !== '')
     return 'Expected an id or a sequence, but there are both, and each chooses the partition: use a tag in place of the id';
-  return ifExistsProblem(request) ?? (tags && tagProblem(tags.values));
+  return ifExistsProblem(request) ?? (tags && runTagProblem(tags.values));
 }
 
 function ifExistsProblem({ id, debounceMs, ifExists }: EnqueueJobRequest): string | undefined {

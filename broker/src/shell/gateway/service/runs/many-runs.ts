@@ -2,7 +2,9 @@
 import * as wire from '@millrace/proto/v1/runs';
 import { jobProcessId, TYPE_LENGTH_MAX } from '../../../../core/protocol/job-definition.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
+import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
+import { runTagProblem } from '../../../../core/protocol/tags.ts';
 import { wellFormed } from '../../../../core/protocol/text-encoding.ts';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { Item } from '../../../downstream/read-model/collections.ts';
@@ -14,6 +16,7 @@ import { type Operation, operations } from '../operations.ts';
 import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
+import { cursorBehindRuns, dataOfPage } from './listed-data.ts';
 import { restart } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
@@ -23,6 +26,8 @@ import { supersededAmong } from './superseded-runs.ts';
 
 const LISTED_DEFAULT = 100;
 const LISTED_MAX = 500;
+/** A tenant has no more. */
+const FILTER_TYPES_MAX = 1_000;
 /** A page of a list must fit into a message. */
 const ERROR_LENGTH_MAX = 4_000;
 /** The runs of one call, and how many of them are under way together. */
@@ -62,17 +67,20 @@ export async function listRuns(
   if (isProblem<Refusal>(matching)) return matching;
   const filter = changedSinceMs === undefined ? matching : { ...matching, changeDate: { $gte: dateOf(changedSinceMs) } };
   const limit = pageSize || LISTED_DEFAULT;
-  const page = await new RunHistory(context, operations.listRuns, requester).search({
-    filter,
-    sort: NEWEST_FIRST,
-    page: { limit, after: pageToken || undefined },
-  });
+  const history = new RunHistory(context, operations.listRuns, requester);
+  const page = await history.search({ filter, sort: NEWEST_FIRST, page: { limit, after: pageToken || undefined } });
   if (isProblem<Refusal>(page)) return page;
-  const runs = page.items.map((item) => ({
+  const data = request.withData === true ? await dataOfPage(history, page.items) : page.items.map(() => ({}));
+  if (isProblem<Refusal>(data)) return data;
+  const listed = page.items.slice(0, data.length);
+  const nextPageToken = listed.length < page.items.length ? await cursorBehindRuns(history, listed) : cursorBehind(page, limit);
+  if (isProblem<Refusal>(nextPageToken)) return nextPageToken;
+  const runs = listed.map((item, index) => ({
     ...runOfItem({ ...item, errorMessage: item.errorMessage && wellFormed(item.errorMessage.slice(0, ERROR_LENGTH_MAX)) }),
     changedAtMs: BigInt(Date.parse(item.changeDate)),
+    ...data[index],
   }));
-  return { runs, nextPageToken: cursorBehind(page, limit) };
+  return { runs: runs.filter((_, index) => data[index] !== undefined), nextPageToken };
 }
 
 export async function countRuns(
@@ -269,14 +277,20 @@ function filterToChange(
   return processIds.map((id) => refusalOfScope(operation, caller, filter.tenantId, id)).find((refusal) => refusal !== undefined) ?? filter;
 }
 
+function typesProblem(types: readonly string[]): string | undefined {
+  if (types.length > FILTER_TYPES_MAX) return `Expected at most ${FILTER_TYPES_MAX} job types in a filter, but there are ${types.length}`;
+  const tooLong = types.find(({ length }) => length > TYPE_LENGTH_MAX);
+  return tooLong && `Expected job types of at most ${TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`;
+}
+
 function filterOf(given: wire.RunFilter | undefined, context: ServiceContext): (Filter<'runs'> & { readonly tenantId: string }) | Refusal {
   const { types, states, tags, queue, beforeMs, tenantId: named } = given ?? NO_FILTER;
   const [words, tenantId] = [stateWords(states), checkedTenant('Runs', named, context)];
   if (isProblem(words)) return words;
   if (isProblem(tenantId)) return tenantId;
-  const tooLong = types.find(({ length }) => length > TYPE_LENGTH_MAX);
-  if (tooLong !== undefined)
-    return refuse(status.INVALID_ARGUMENT, `Expected job types of at most ${TYPE_LENGTH_MAX} characters, but one has ${tooLong.length}`);
+  // An empty value is allowed, and matches no run.
+  const problem = typesProblem(types) ?? queueProblem(queue || undefined) ?? runTagProblem(tags.map((tag) => tag || ' '));
+  if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const hasEnded = words.length === 0 || words.some((word) => word === 'COMPLETED' || word === 'FAILED' || word === 'CANCELED');
   return {
     tenantId,

@@ -17,11 +17,11 @@ import { type Requester, submitCommand } from '../submit.ts';
 import { restart } from './restart-run.ts';
 import { askEngine, freeHolder, journalByKey, type Target } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
-import { progressOf, runOfItem } from './run-messages.ts';
+import { reportsOf, runOfItem } from './run-messages.ts';
 
 /** Most moves and retries of one run that are followed. */
 export const KEYS_MAX = 1_000;
-/** Only the history has the progress. A run is answered without it if that lags more, ms. */
+/** Only the history has the progress and the start. A run is answered without them if that lags more, ms. */
 const PROGRESS_WAIT_MS = 1_000;
 
 const NOT_OPEN = refuse(status.NOT_FOUND, 'Expected a run that has not ended, but there is none');
@@ -48,7 +48,7 @@ export async function getRun(
   // The engine also tells of a run that the caller may only operate.
   if (open?.input === undefined) return {};
   const item = open.state === wire.RunState.RUN_STATE_DELAYED ? undefined : await history.byKey(open.key, PROGRESS_WAIT_MS);
-  return { run: { ...open, progress: item === undefined || isProblem<Refusal>(item) ? undefined : progressOf(item) } };
+  return { run: { ...open, ...(item === undefined || isProblem<Refusal>(item) ? {} : reportsOf(item)) } };
 }
 
 async function withInputAndResult(ended: Item<'runs'>, history: RunHistory): Promise<wire.GetRunResponse | Refusal> {

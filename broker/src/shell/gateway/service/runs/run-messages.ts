@@ -53,7 +53,7 @@ export function runOfItem(item: Item<'runs'>): Run {
     ...common(item, caller === null ? (item.businessId ?? '') : ''),
     error: state === 'COMPLETED' ? undefined : (item.errorMessage ?? undefined),
     hasIncident: state === 'FAILED' && item.isOpen,
-    progress: progressOf(item),
+    ...reportsOf(item),
     queue: item.queue ?? undefined,
     enqueuedAtMs: msOf(item.startDate),
     dueAtMs: msOf(item.dueDate),
@@ -62,7 +62,12 @@ export function runOfItem(item: Item<'runs'>): Run {
   };
 }
 
-export function progressOf({ done, of, progressMessage }: Item<'runs'>): RunProgress | undefined {
+/** What only the history knows of a run. */
+export function reportsOf(item: Item<'runs'>): Pick<Run, 'progress' | 'startedAtMs'> {
+  return { progress: progressOf(item), startedAtMs: item.firstLeaseDate ? BigInt(Date.parse(item.firstLeaseDate)) : undefined };
+}
+
+function progressOf({ done, of, progressMessage }: Item<'runs'>): RunProgress | undefined {
   if ((done ?? of ?? progressMessage) === null) return undefined;
   return {
     done: done === null ? undefined : BigInt(done),

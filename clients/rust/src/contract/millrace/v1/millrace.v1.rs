@@ -4761,7 +4761,8 @@ pub struct JobOptions {
 /// The tags of a run.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RunTags {
-    /// At most 10, each of 1 to 100 letters, digits, '_', '-', ':' and '.', beginning with a letter.
+    /// At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
+    /// letters, digits, '_', '-', ':' and '.', beginning with a letter.
     #[prost(string, repeated, tag="1")]
     pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -4771,7 +4772,7 @@ pub struct EnqueueJobRequest {
     /// The job type: 1 to 128 characters. Required.
     #[prost(string, tag="1")]
     pub r#type: ::prost::alloc::string::String,
-    /// The input: JSON text of an object. Default (empty): `{}`.
+    /// The input: JSON text of an object, at most 4,096,000 characters. Default (empty): `{}`.
     #[prost(string, tag="2")]
     pub variables: ::prost::alloc::string::String,
     /// Default: "<default>".
@@ -5676,10 +5677,10 @@ pub struct Run {
     /// Empty if it is in none.
     #[prost(string, tag="8")]
     pub sequence: ::prost::alloc::string::String,
-    /// JSON text of an object. Absent in lists, and for a caller who may not read it.
+    /// JSON text of an object. Absent in lists without `with_data`, and for a caller who may not read it.
     #[prost(string, optional, tag="9")]
     pub input: ::core::option::Option<::prost::alloc::string::String>,
-    /// JSON text of an object. Only of a completed run, and not in lists.
+    /// JSON text of an object. Only of a completed run, and in lists only with `with_data`.
     #[prost(string, optional, tag="10")]
     pub result: ::core::option::Option<::prost::alloc::string::String>,
     /// The message of its last failure, unless it has completed.
@@ -5715,6 +5716,9 @@ pub struct Run {
     /// The messages in its mailbox, if it has any. Not in lists.
     #[prost(int32, optional, tag="21")]
     pub unread_messages: ::core::option::Option<i32>,
+    /// When a worker first got it. Only from GetRun and in lists, and only with the history.
+    #[prost(int64, optional, tag="22")]
+    pub started_at_ms: ::core::option::Option<i64>,
 }
 /// How far a handler has come.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5732,13 +5736,13 @@ pub struct RunProgress {
 /// Selects runs. All conditions must hold, and an empty field is none.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RunFilter {
-    /// Any of these job types.
+    /// Any of these job types, at most 1,000.
     #[prost(string, repeated, tag="1")]
     pub types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// Any of these states.
     #[prost(enumeration="RunState", repeated, tag="2")]
     pub states: ::prost::alloc::vec::Vec<i32>,
-    /// All of these tags.
+    /// All of these tags, at most 10.
     #[prost(string, repeated, tag="3")]
     pub tags: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// Enqueued before this time, ms since the epoch.
@@ -5811,6 +5815,10 @@ pub struct ListRunsRequest {
     /// Only runs whose `changed_at_ms` is at least this.
     #[prost(int64, optional, tag="4")]
     pub changed_since_ms: ::core::option::Option<i64>,
+    /// true: the runs have their inputs and results. A page then ends before these exceed 1 MiB, but has
+    /// at least one run. An older gateway returns runs without an input.
+    #[prost(bool, optional, tag="5")]
+    pub with_data: ::core::option::Option<bool>,
 }
 /// One page of runs.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -6071,6 +6079,9 @@ pub struct ScheduleSettings {
     /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
     #[prost(string, optional, tag="16")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
+    /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
+    #[prost(message, optional, tag="17")]
+    pub tags: ::core::option::Option<RunTags>,
 }
 /// A schedule and its state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -17,7 +17,7 @@ final class OutboxOptions {
 
   private static final int TAGS_MAX = 10;
   private static final long TIME_MS_END = Instant.parse("+10000-01-01T00:00:00Z").toEpochMilli();
-  private static final Pattern TAG = Pattern.compile("[A-Za-z][\\w\\-:.]{0,99}");
+  private static final Pattern TAG = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,100}");
   private static final Pattern SEQUENCE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,200}");
   private static final Pattern QUEUE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{1,100}");
 
@@ -103,9 +103,7 @@ final class OutboxOptions {
     var tags = job.getTags().getValuesList();
     expect(
         tags.size() <= tagsMax && tags.stream().allMatch(TAG.asMatchPredicate()),
-        "at most "
-            + tagsMax
-            + " tags of up to 100 letters, digits and '_-:.', beginning with a letter");
+        "at most " + tagsMax + " tags of 1 to 100 characters without control characters");
   }
 
   static void expect(boolean holds, String what) {

@@ -36,7 +36,7 @@ public final class EnqueueJobRequest {
     return this;
   }
 
-  /** The input: an object. Default (empty): <code>{}</code>. */
+  /** The input: an object, at most 4,096,000 characters. Default (empty): <code>{}</code>. */
   public EnqueueJobRequest variables(Object value) {
     this.variables = Payload.of(value);
     return this;

@@ -1749,7 +1749,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Lists runs, the newest first.
    *
    * @throws MillraceException if the call fails
    */
@@ -1758,7 +1758,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Lists runs, the newest first.
    *
    * @throws MillraceException if the call fails
    */
@@ -1769,7 +1769,7 @@ public final class MillraceApi {
   }
 
   /**
-   * Lists runs without their inputs and results, the newest first.
+   * Lists runs, the newest first.
    *
    * @throws MillraceException if the call fails
    */

@@ -30,6 +30,7 @@ public final class ScheduleSettings {
   private Boolean endIsDate;
   private Boolean pauseOnFailure;
   private String queue;
+  private RunTags tags;
 
   /** Makes one in which nothing is set. */
   public ScheduleSettings() {}
@@ -51,6 +52,7 @@ public final class ScheduleSettings {
     this.endIsDate = wire.hasEndIsDate() ? wire.getEndIsDate() : null;
     this.pauseOnFailure = wire.hasPauseOnFailure() ? wire.getPauseOnFailure() : null;
     this.queue = wire.hasQueue() ? wire.getQueue() : null;
+    this.tags = wire.hasTags() ? new RunTags(wire.getTags(), calls) : null;
   }
 
   /** Each run is an enqueued job of this type. */
@@ -254,6 +256,24 @@ public final class ScheduleSettings {
     return this;
   }
 
+  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  public Optional<RunTags> tags() {
+    return Optional.ofNullable(this.tags);
+  }
+
+  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  public ScheduleSettings tags(RunTags value) {
+    this.tags = value;
+    return this;
+  }
+
+  /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
+  public ScheduleSettings tags(Consumer<RunTags> settings) {
+    this.tags = new RunTags();
+    settings.accept(this.tags);
+    return this;
+  }
+
   dev.millrace.contract.v1.ScheduleSettings.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.ScheduleSettings.newBuilder();
     if (this.jobType != null) {
@@ -301,14 +321,18 @@ public final class ScheduleSettings {
     if (this.queue != null) {
       wire.setQueue(this.queue);
     }
+    if (this.tags != null) {
+      wire.setTags(this.tags.toWire(calls).build());
+    }
+    var coded = calls.withKeys(wire.getTags().getValuesList());
     if (this.variables != null) {
-      wire.setVariables(calls.writeVariables(this.variables));
+      wire.setVariables(coded.writeVariables(this.variables));
     }
     return wire;
   }
 
   private Object[] fieldValues() {
-    return new Object[] {jobType, jobOptions, processId, cron, timeZone, every, variables, overlap, missed, jitter, startAt, endAt, startIsDate, endIsDate, pauseOnFailure, queue};
+    return new Object[] {jobType, jobOptions, processId, cron, timeZone, every, variables, overlap, missed, jitter, startAt, endAt, startIsDate, endIsDate, pauseOnFailure, queue, tags};
   }
 
   @Override
@@ -323,6 +347,6 @@ public final class ScheduleSettings {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("ScheduleSettings", "jobType jobOptions processId cron timeZone every variables overlap missed jitter startAt endAt startIsDate endIsDate pauseOnFailure queue", fieldValues());
+    return ApiCalls.describe("ScheduleSettings", "jobType jobOptions processId cron timeZone every variables overlap missed jitter startAt endAt startIsDate endIsDate pauseOnFailure queue tags", fieldValues());
   }
 }
