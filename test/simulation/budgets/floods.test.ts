@@ -4,6 +4,7 @@ import { commandIntents, isRead } from '../../../broker/src/core/protocol/comman
 import type { Field } from '../../../broker/src/core/protocol/field.ts';
 import type { AnyCommand } from '../../../broker/src/core/protocol/record.ts';
 import { type Value, type ValueTypeName, valueTypes } from '../../../broker/src/core/protocol/value-types.ts';
+import { newEntry } from '../../../broker/src/core/protocol/values/journal.ts';
 import { reserveBytesFor } from '../../../broker/src/shell/partition/log/disk-budget.ts';
 import { DiskClaims } from '../../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
 import { FLOODS, type Flood, WITHOUT_FLOOD } from './floods.ts';
@@ -144,4 +145,34 @@ test.each(CASES)('%s (%s) leave the disk room for a flush and a start', { timeou
 test.each(CASES)('%s (%s) stay within the heap', { timeout: 120_000 }, async (_name, _command, flood) => {
   const { memoryBytes } = await runTrial(SMALL_MEMORY, flood, DROP_BYTES.memory);
   expect(memoryBytes).toBeLessThan(2 * SMALL_MEMORY.memoryBytes);
+});
+
+test('running jobs whose steps fill the memory give up their attempts without using them, and all end', { timeout: 120_000 }, async () => {
+  const trial = await TrialPartition.open(SMALL_MEMORY, ['work']);
+  for (let index = 0; index < TARGETS; index++) await trial.insist(enqueue('work'));
+  const written = new Map<number, number>();
+  const attempts: number[] = [];
+  let running: Held[] = [];
+  let ended = 0;
+  for (let round = 0; round < 100 && ended < TARGETS; round++) {
+    const given: Held[] = [];
+    // One by one, because a whole activation would be larger than this budget.
+    for (let next = await trial.activate('work', 1); next.length > 0; next = await trial.activate('work', 1)) given.push(...next);
+    attempts.push(...given.map(({ job }) => job.attempt));
+    running = [...running.filter(({ key }) => !given.some((one) => one.key === key)), ...given];
+    for (const held of [...running]) {
+      const { key, leaseToken } = held;
+      const count = written.get(key) ?? 0;
+      const entries = [newEntry.complete({ name: `step ${count}`, value: `"${key} ${count} ${'x'.repeat(20_000)}"`, durationMs: 0 })];
+      const answer = await trial.give(commandOf('JOURNAL', 'WRITE', { leaseToken, entries, known: count }, key), EXEMPT);
+      if (typeof answer === 'string') continue;
+      const isWritten = answer.recordType === 'EVENT';
+      if (isWritten) written.set(key, count + 1);
+      if (isWritten && count < 9) continue;
+      running = running.filter((one) => one !== held);
+      if (isWritten) await trial.complete(held).then(() => ended++);
+    }
+    await trial.pass(500);
+  }
+  expect([ended, attempts.length > TARGETS, new Set(attempts)]).toEqual([TARGETS, true, new Set([1])]);
 });

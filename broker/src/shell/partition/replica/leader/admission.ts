@@ -3,8 +3,8 @@
 import { queueName } from '../../../../core/engine/state/jobs.ts';
 import { isRead } from '../../../../core/protocol/command-intents.ts';
 import { withoutDispensable } from '../../../../core/protocol/dispensable.ts';
-import type { AnyCommand } from '../../../../core/protocol/record.ts';
-import { job } from '../../../../core/protocol/values/job.ts';
+import type { AnyCommand, CommandOf } from '../../../../core/protocol/record.ts';
+import { job, ROOM_PAUSE_MS } from '../../../../core/protocol/values/job.ts';
 import { ALLOWANCES, type CommandEffect, dataBytes, effectOf } from '../budgets/command-effect.ts';
 import { DISK_FULL_REASON } from '../disk-monitor.ts';
 import type { Answer, SubmitOptions } from '../partition.ts';
@@ -75,7 +75,8 @@ export class Admission {
     if (rejection !== undefined) return Promise.resolve({ kind: 'record', record: rejection, position: 0 });
     if (isRead(command)) return this.#read(command, options);
     const allBytes = isPlain(command) ? bytes : Math.max(bytes, dataBytes(command.value));
-    const reason = this.#exhaustion(command, allBytes, options);
+    const ofRoom = this.#roomRefusal(command, allBytes, options);
+    const reason = ofRoom ?? this.#loadRefusal(command, allBytes, options.exempt === true);
     if (reason !== undefined) {
       count(metrics, 'commandsRefused', 1);
       return Promise.resolve({ kind: 'exhausted', reason });
@@ -119,17 +120,28 @@ export class Admission {
     });
   }
 
-  #exhaustion(command: AnyCommand, bytes: number, options: SubmitOptions): string | undefined {
+  #roomRefusal(command: AnyCommand, bytes: number, options: SubmitOptions): string | undefined {
     if (this.#pacer.isPaused) return DISK_FULL_REASON;
     const { disk, pages, engine } = this.#parts;
     const { inbox } = this.#queues;
-    const exempt = options.exempt === true;
-    const ofLoad = (exempt ? this.#activationRefusal(command) : pages.refusal()) ?? inbox.refusal(bytes, exempt);
     // While there is room for new work, the effect of a command does not matter.
-    if (disk.refusal(bytes, inbox.bytes) === undefined && this.#memoryAdmits('buffers', bytes)) return ofLoad;
+    if (disk.refusal(bytes, inbox.bytes) === undefined && this.#memoryAdmits('buffers', bytes)) return undefined;
     const effect = effectOf(command, engine.state, options);
     const ofDisk = disk.allowanceRefusal(ALLOWANCES[effect].disk, bytes, inbox.bytes);
-    return ofDisk ?? (this.#memoryAdmits(effect, bytes) ? ofLoad : pages.memory?.budget.refused());
+    if (ofDisk !== undefined || pages.memory === undefined || this.#memoryAdmits(effect, bytes)) return ofDisk;
+    const { budget } = pages.memory;
+    // Running jobs cannot be paged out. If they all waited for memory, none would ever free any.
+    if (command.valueType === 'JOURNAL' && !budget.admits(effect, bytes) && budget.excessRowBytes === 0) this.#giveBack(command);
+    return budget.refused();
+  }
+
+  #giveBack({ key, value: { leaseToken } }: CommandOf<'JOURNAL'>): void {
+    const value = job.codec.complete({ leaseToken, retryBackoff: ROOM_PAUSE_MS });
+    if (leaseToken !== '') void this.#admit({ valueType: 'JOB', intent: 'YIELD', key, value }, { exempt: true });
+  }
+
+  #loadRefusal(command: AnyCommand, bytes: number, exempt: boolean): string | undefined {
+    return (exempt ? this.#activationRefusal(command) : this.#parts.pages.refusal()) ?? this.#queues.inbox.refusal(bytes, exempt);
   }
 
   #memoryAdmits(effect: CommandEffect, bytes: number): boolean {
