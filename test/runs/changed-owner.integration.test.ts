@@ -110,7 +110,7 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   await patient.enqueueAll([
     ...['chain', 'replaced', 'mailbox', 'canceled', 'ended'].map((job) => ({ job, variables: { n: 1 }, id, keepId: '300d' as const })),
     { job: 'debounced', variables: { n: 1 }, id, debounce: '300d' },
-    ...[1, 2].map((n) => ({ job: 'ordered', variables: { n }, sequence })),
+    ...[1, 2].map((n) => ({ job: 'ordered', variables: { n }, sequence, id: `event-${n}` })),
   ]);
   const [chain, debounced] = await Promise.all(['chain', 'debounced'].map((job) => client.runs.get({ job, id })));
   await workOff(client, 'ended', 1);
@@ -132,7 +132,9 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   expect(placeOf(await client.enqueue('chain', {}, { id, ifExists: 'after' }))).not.toBe(placeOf(chain ?? latest));
   expect(await client.enqueue('ended', {}, { id, ifExists: 'after' })).toMatchObject({ repeated: false });
 
-  await client.enqueue('ordered', { n: 3 }, { sequence });
+  const isDuplicate = async (n: number): Promise<boolean> =>
+    (await client.enqueue('ordered', { n }, { sequence, id: `event-${n}` })).repeated;
+  expect([await isDuplicate(2), await isDuplicate(3), await isDuplicate(3)]).toEqual([true, false, true]);
   const items = [4, 5].map((n) => ({ type: 'ordered', variables: { n }, sequence }));
   expect((await client.api.enqueueJobs({ items })).results.map(({ code }) => code)).toEqual([0, 0]);
   const dropped = await client.enqueue('ordered', { n: 7 }, { sequence });
@@ -141,6 +143,7 @@ test.each(Object.entries(WORLDS))('order, exclusion and progress hold when %s', 
   await client.runs.retry(dropped);
   expect(await workOff(client, 'ordered', 7)).toEqual([1, 2, 3, 4, 5, 6, 7]);
   expect(placeOf(await client.enqueue('ordered', {}, { sequence }))).not.toBe(placeOf(dropped));
+  expect([await isDuplicate(1), await isDuplicate(3)]).toEqual([true, true]);
 
   for (const n of [2, 3]) latest = await client.enqueue('replaced', { n }, { id, ifExists: 'replace' });
   await until(async () => (await client.enqueue('replaced', {}, { id })).key === latest.key, WAIT_MS);

@@ -54,7 +54,7 @@ export interface EnqueueOptions extends JobDefaults {
   readonly at?: Date | number | string | undefined;
   /** For the filters of `client.runs`. At most 10, each of 1 to 100 characters without control characters. */
   readonly tags?: readonly string[] | undefined;
-  /** Runs with one value, of any job type, run one at a time in the order of their confirmation. It excludes an `id`. */
+  /** Runs with one value, of any job type, run one at a time in the order of their confirmation. An `id` counts within it. */
   readonly sequence?: string | undefined;
 }
 

@@ -18,11 +18,12 @@ import { endRun } from '../lifecycle/run-end.ts';
 import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
-import { HELD_IDS, holderOf, holdId, shareHold } from './held-ids.ts';
+import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './lines.ts';
 import { openRun, openRunsWith } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
 import { referralOf } from './referrals.ts';
+import { admitId } from './sequence-ids.ts';
 import { jobDefinitionWithId, refuseQueue, startJob } from './start-job.ts';
 import { admit, heldElsewhere } from './taken-id.ts';
 
@@ -34,7 +35,7 @@ export function enqueue(p: Processing, command: Command): Rejection | undefined 
   const value: Creation = command.key < 0 ? command.value : { ...command.value, claim: 'IF_HELD' };
   const { businessId: id, enqueued: options } = value;
   if (options.requestPart > 0 ? answerPart(p, value) : answerRepeat(p, command)) return undefined;
-  const admission = id === '' ? 'free' : (refuseWay(p, value, command.key) ?? admit(p, value));
+  const admission = id === '' ? 'free' : (admitId(p, value, command.key >= 0) ?? refuseWay(p, value, command.key) ?? admit(p, value));
   if (admission === 'answered') return undefined;
   if (isProblem(admission)) return admission;
   const replaced = admission === 'replacing' ? openRunsWith(p, value) : undefined;
@@ -74,8 +75,9 @@ export function start(p: Processing, value: Creation, isBlocked: boolean): Comma
   const crowded = refuseQueue(p, value, row.value.processDefinitionKey);
   if (crowded !== undefined) return crowded;
   const sharedKey = sharedKeyOf(p, value);
-  const holdsId = id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || options.latestWins || holdsDebounced(p, value));
-  if (holdsId && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
+  const holdsId =
+    id !== '' && sharedKey === undefined && decides(p, id) && (options.debounceMs === 0 || options.latestWins || holdsDebounced(p, value));
+  if ((holdsId || options.inSequence.id !== '') && !p.state.messages.heldIds.hasRoom(HELD_IDS, value.tenantId, 1))
     return rejection(
       'INVALID_STATE',
       `Expected at most ${HELD_IDS.sharedMax} ids of jobs in partition ${p.config.partitionId}, but there would be more: use a shorter keepId, or add partitions`,
@@ -111,6 +113,10 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   created.variables = '{}';
   if (holdsId) created.enqueued = { ...options, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
   if (sharedKey !== undefined) created.enqueued = { ...options, runKey: sharedKey };
+  if (options.inSequence.id !== '') {
+    const inSequence = { ...options.inSequence, runKey: wireKey(p.config.partition, instance.processInstanceKey) };
+    created.enqueued = { ...created.enqueued, inSequence };
+  }
   // Behind a run that is being undone, it waits whatever its rule was.
   if (isBlocked) created.enqueued = { ...created.enqueued, ifExists: 'AFTER' };
   const continues = value.jobId !== '' || value.journal.length > 0;
@@ -119,6 +125,7 @@ function writeRun(p: Processing, value: Creation, definition: Value<'PROCESS'>, 
   if (holdsId) holdId(p, created);
   else if (created.enqueued.runKey >= 0n && isAway(p, value))
     shareHold(p, created, wireKey(p.config.partition, instance.processInstanceKey));
+  if (options.inSequence.id !== '') holdIdInSequence(p, created);
   const run = { id: isInSequence(value) ? '' : id, isBlocked, jobId: value.jobId };
   if (plain === undefined) startJob(p, instance, options, run);
   else startPlainRun(p, created, plain, options, run);

@@ -6,10 +6,13 @@
 import { heldIdName, isHeldId } from '../../protocol/job-definition.ts';
 import { counterOfKey, partitionOfKey } from '../../protocol/key.ts';
 import type { SharedLimit } from '../../protocol/shared-limit.ts';
+import { ownerOf } from '../../protocol/text-owner.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import { jobOptions } from '../../protocol/values/job-options.ts';
 import { message } from '../../protocol/values/message.ts';
 import { processInstanceCreation } from '../../protocol/values/process-instance.ts';
+import { clusterIdOf } from '../fleet/membership.ts';
+import { sharedList } from '../lifecycle/claims.ts';
 import { dispatchMessage } from '../lifecycle/fleet-deliveries.ts';
 import { decides } from '../lifecycle/routing.ts';
 import type { Processing } from '../processing.ts';
@@ -66,19 +69,54 @@ export function shareHold(p: Processing, creation: Creation, latestKey: bigint):
 }
 
 /** Takes the id of a new run. No process gets this message, so its list of takers can hold the request: see {@link notesRequest}. */
-export function holdId(p: Processing, creation: Creation): void {
+export function holdId(p: Processing, creation: Creation, timeToLive = runningMsOf(p, creation)): void {
   const requestIds = notesRequest(creation, p.state.partition.level) ? [creation.requestId] : [];
-  const held = messageOf(creation, Math.max(creation.enqueued.delayMs, creation.enqueued.atMs - p.nowMs) + RUNNING_MS_MAX);
+  const held = messageOf(creation, timeToLive);
   const expired = p.state.messages.keyOfId(held);
   if (expired !== undefined && (creation.enqueued.ifExists !== 'KEEP' || creation.enqueued.debounceMs > 0)) keepRequest(p, creation);
   if (expired !== undefined) p.emitWhole('MESSAGE', 'EXPIRED', expired, held);
   p.emitWhole('MESSAGE', 'PUBLISHED', p.nextKey(), { ...held, processIds: requestIds, deadline: p.nowMs + held.timeToLive });
 }
 
+function runningMsOf(p: Processing, { enqueued }: Creation): number {
+  return Math.max(enqueued.delayMs, enqueued.atMs - p.nowMs) + RUNNING_MS_MAX;
+}
+
+/** The creation of a run in a sequence, changed so that it names the hold of its id. */
+export function idInSequence(creation: Creation): Creation {
+  const { idScope, runKey } = creation.enqueued.inSequence;
+  return { ...creation, requestId: '', enqueued: { ...creation.enqueued, idScope, runKey } };
+}
+
+/** Takes the id of a new run in a sequence. If the holds are elsewhere, a brief one here keeps out duplicates until that has got there. */
+export function holdIdInSequence(p: Processing, created: Creation): void {
+  const id = idInSequence(created);
+  if (decides(p, id.businessId) && holderOf(p, created) !== undefined) return holdId(p, id);
+  holdId(p, id, REQUEST_KEPT_MS);
+  sendToOwner(p, messageOf(id, runningMsOf(p, id)), true);
+}
+
+function keepIdInSequence(p: Processing, creation: Creation, isFreed: boolean): void {
+  const kept = messageOf(idInSequence(creation), isFreed ? 0 : creation.enqueued.keepIdMs);
+  const [list, isDecided] = [sharedList(p), decides(p, creation.businessId)];
+  if (isDecided && (list === undefined || ownerOf(list, creation.businessId) === clusterIdOf(p.config))) return sendToHold(p, kept);
+  changeHold(p, isDecided ? kept : { ...kept, timeToLive: Math.min(kept.timeToLive, REQUEST_KEPT_MS) });
+  // A former owner is asked only while it has rows from before the change.
+  sendToOwner(p, kept, false);
+}
+
+function sendToOwner(p: Processing, { name, correlationKey, messageId, timeToLive, variables, tenantId }: Message, isMoved: boolean): void {
+  const { era = 0, clusters = [] } = p.state.fleet.list ?? {};
+  const asked = clusters.map(({ id }) => id);
+  dispatchMessage(p, { name, correlationKey, messageId, timeToLive, variables, tenantId, isMoved, era, asked });
+}
+
 /** Must be called before an instance ends. Its id stays taken for `keepIdMs`, wherever it is held, unless it `isFreed` or debounced. */
 export function keepId(p: Processing, processInstanceKey: number, isFreed = false): void {
   const row = p.state.creations.get(processInstanceKey);
-  if (row === undefined || row.isCalled === true || row.value.enqueued.runKey < 0n || isInSequence(row.value)) return;
+  if (row === undefined || row.isCalled === true) return;
+  if (row.value.enqueued.inSequence.id !== '') keepIdInSequence(p, row.value, isFreed);
+  if (row.value.enqueued.runKey < 0n || isInSequence(row.value)) return;
   if (isShared(p, row.value, processInstanceKey)) return;
   const { debounceMs, keepIdMs, latestWins } = row.value.enqueued;
   if (isFreed || debounceMs > 0) return freeId(p, row.value);

@@ -71,6 +71,7 @@ export function viewOfRun(p: Processing, run: OpenRun, hasInput: boolean): RunVi
       enqueuedAt: job.enqueuedAt,
       dueAt: job.recurringTime,
       queue: job.run.queue,
+      idInSequence: job.run.isInSequence ? job.run.id : '',
     }),
   });
 }

@@ -61,7 +61,11 @@ export function startJob(p: Processing, instance: NewInstance, options: JobOptio
   p.emitWhole('PROCESS_INSTANCE', 'ELEMENT_ACTIVATED', key, value);
 }
 
-export function refuseQueue(p: Processing, { tenantId, enqueued }: Value<'PROCESS_INSTANCE_CREATION'>, definitionKey: number): Rejection | undefined {
+export function refuseQueue(
+  p: Processing,
+  { tenantId, enqueued }: Value<'PROCESS_INSTANCE_CREATION'>,
+  definitionKey: number,
+): Rejection | undefined {
   if (enqueued.queue === '') return undefined;
   const type = p.models.element(definitionKey, JOB_TASK_ID).name;
   const used = p.state.jobs.lanes.turnsOf(tenantId, type);
@@ -92,9 +96,20 @@ export function membersOf(p: Processing, options: JobOptions, { id = '', jobId }
 
 /** Plain runs share one object, for which nothing is written. */
 export function runOptionsOf(options: JobOptions, id: string): RunOptions {
-  if (id === '' && hasRunDefaults(options)) return runOptions.initial;
+  const { id: inner } = options.inSequence;
+  if (id === '' && inner === '' && hasRunDefaults(options)) return runOptions.initial;
   const { attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue } = options;
-  return { ...runOptions.initial, id, attempts, failsWhenExhausted, keepIdMs, keepCompletedMs, keepFailedMs, queue };
+  return {
+    ...runOptions.initial,
+    id: id || inner,
+    isInSequence: inner !== '',
+    attempts,
+    failsWhenExhausted,
+    keepIdMs,
+    keepCompletedMs,
+    keepFailedMs,
+    queue,
+  };
 }
 
 /** Milliseconds until workers get the job. `firstCallMs`: when its debounce began. */

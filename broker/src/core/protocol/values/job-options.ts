@@ -35,6 +35,8 @@ export const jobOptions = shape({
   queue: since(4, text()),
   /** With AFTER: the id has at most one run that has not started, which gets the input, the time and the options of each call. */
   latestWins: since(5, flag()),
+  /** Of a run with an id in a sequence. The members above with these names are then those of the sequence. */
+  inSequence: since(5, shape({ id: text(), idScope: text(), ifExists: word(IF_EXISTS, 'KEEP'), runKey: remoteKey() })),
 });
 
 /** The options that the job of a run keeps, so that they move and are paged out with it. */
@@ -52,12 +54,14 @@ export const runOptions = shape({
   hasReceived: flag(),
   /** The job is not the first of its run. */
   hasRestarted: since(5, flag()),
+  /** The `id` is one within a sequence, so the business id does not tell it. */
+  isInSequence: since(5, flag()),
 });
 
 export type RunOptions = FieldValue<typeof runOptions>;
 
 /** Whether all but the id have their defaults. */
-export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted'>): boolean {
+export function hasRunDefaults(options: Omit<RunOptions, 'id' | 'renewedIn' | 'hasReceived' | 'hasRestarted' | 'isInSequence'>): boolean {
   const { attempts, keepIdMs } = runOptions.initial;
   return (
     options.attempts === attempts &&

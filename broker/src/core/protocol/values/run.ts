@@ -1,6 +1,20 @@
 /** Records of runs. `engine/enqueue/README.md` explains them. */
 
-import { type Field, type FieldValue, flag, int, key, list, longText, remoteKey, type ShapeValues, shape, text, word } from '../field.ts';
+import {
+  type Field,
+  type FieldValue,
+  flag,
+  int,
+  key,
+  list,
+  longText,
+  remoteKey,
+  type ShapeValues,
+  shape,
+  since,
+  text,
+  word,
+} from '../field.ts';
 import { LINES_LEVEL, RUNS_LEVEL } from '../job-definition.ts';
 import { valueType } from '../value-type.ts';
 import { claimFields } from './claim-fields.ts';
@@ -27,6 +41,7 @@ const view = shape({
   queue: text(),
   isUndoing: flag(),
   unreadMessages: int(),
+  idInSequence: since(5, text()),
 });
 export interface RunView extends FieldValue<typeof view> {}
 export const runView: Field<RunView> & ShapeValues<RunView> = view;

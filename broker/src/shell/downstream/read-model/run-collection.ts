@@ -11,6 +11,7 @@ export type StoredRunOptions = readonly [
   keepIdMs: number,
   keepCompletedMs: number,
   keepFailedMs: number,
+  idInSequence?: string,
 ];
 
 export const runs = {

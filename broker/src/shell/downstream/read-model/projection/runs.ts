@@ -62,8 +62,8 @@ export const runs: Projection<'RUN'> = {
 
 export function runBegan(tables: Tables, { value }: Job): void {
   const { backoffFromMs, backoffToMs } = jobOptions.initial;
-  if (value.enqueuedAt >= 0 && !(hasRunDefaults(value.run) && value.backoffFromMs === backoffFromMs && value.backoffToMs === backoffToMs))
-    keepOptions(tables, value);
+  const hasDefaults = hasRunDefaults(value.run) && value.backoffFromMs === backoffFromMs && value.backoffToMs === backoffToMs;
+  if (value.enqueuedAt >= 0 && (value.run.isInSequence || !hasDefaults)) keepOptions(tables, value);
 }
 
 /** A debounce replaces the options, also with the defaults. */
@@ -103,7 +103,14 @@ function keepOptions(tables: Tables, { processInstanceKey: key, run, backoffFrom
     run.keepCompletedMs,
     run.keepFailedMs,
   ];
-  tables.runs.create(key, { key, instance: key, expires: null, options: JSON.stringify(options), failed: 0, queue: run.queue || null });
+  tables.runs.create(key, {
+    key,
+    instance: key,
+    expires: null,
+    options: JSON.stringify(run.isInSequence ? [...options, run.id] : options),
+    failed: 0,
+    queue: run.queue || null,
+  });
 }
 
 /** The record that raised the level may be in this transaction. */

@@ -134,7 +134,10 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.atMs !== undefined) all.atMs = Math.max(0, Number(request.atMs));
   if (request.debounceMaxMs !== undefined) all.debounceMaxMs = durationMs(request.debounceMaxMs);
   if (isLatestWinning(request)) Object.assign(all, { ifExists: 'AFTER', latestWins: true });
-  if (request.sequence !== undefined) Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: 0 });
+  if (request.sequence !== undefined && id !== '')
+    all.inSequence = { id, idScope: `${processId}\n${id}`, ifExists: all.ifExists, runKey: -1n };
+  if (request.sequence !== undefined)
+    Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: id === '' ? 0 : all.keepIdMs });
   else if (id !== '') all.idScope = processId;
   else if (request.requestId !== '') all.requestPart = partOf(request) + 1;
   return all;
@@ -162,13 +165,13 @@ function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): stri
     return `Expected a debounce of at most its longest wait of ${debounceMaxMs} ms, but it is ${debounceMs > 0n ? `${debounceMs} ms` : 'missing'}`;
   if (sequence !== undefined && (sequence === '' || sequence.length > SEQUENCE_LENGTH_MAX))
     return `Expected a sequence of 1 to ${SEQUENCE_LENGTH_MAX} characters, but it has ${sequence.length}`;
-  if (sequence !== undefined && id !== '')
-    return 'Expected an id or a sequence, but there are both, and each chooses the partition: use a tag in place of the id';
   return ifExistsProblem(request) ?? (tags && runTagProblem(tags.values));
 }
 
-function ifExistsProblem({ id, debounceMs, ifExists }: EnqueueJobRequest): string | undefined {
+function ifExistsProblem({ id, debounceMs, ifExists, sequence }: EnqueueJobRequest): string | undefined {
   const rule = IF_EXISTS[(ifExists || 1) - 1];
+  if (sequence !== undefined && id !== '' && (debounceMs > 0n || rule === 'REPLACE' || rule === 'AFTER'))
+    return "Expected an id in a sequence to have ifExists 'keep' or 'fail' and no debounce, because the sequence orders its runs: leave out the option, or the sequence";
   if (rule === 'KEEP') return undefined;
   if (rule === undefined || rule === 'RESTART') return "Expected a known value in 'ifExists', but it is of a newer contract";
   if (id === '') return "Expected an id to which 'ifExists' applies, but there is none";

@@ -24,6 +24,7 @@ import type { Requester } from '../submit.ts';
 import { journalOf, keptEntryOf, wasUndone } from './kept-journal.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory, type RunVariables } from './run-history.ts';
+import { idInSequenceOf } from './run-messages.ts';
 
 const NO_JOB = EnqueueJobRequest.create();
 
@@ -37,7 +38,9 @@ export const restartRun: CommandRpc<RunToRestart, EnqueueJobResponse> = {
     const command = enqueueCommand(job, context);
     if (isProblem(command)) return command;
     const entries = journal.map(keptEntryOf);
-    const enqueued = { ...command.value.enqueued, ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER' } as const;
+    const { enqueued: given } = command.value;
+    const inSequence = given.inSequence.id === '' ? given.inSequence : ({ ...given.inSequence, ifExists: 'RESTART' } as const);
+    const enqueued = { ...given, inSequence, ifExists: job.sequence === undefined ? 'RESTART' : 'AFTER' } as const;
     return { ...command, value: { ...command.value, enqueued, journal: entries, checkpoint, jobId } };
   },
   respond: (record, partition) => responseOf(record, partition, []),
@@ -102,7 +105,7 @@ async function requestOf(run: Item<'runs'>, fromStep: string, history: RunHistor
       ...NO_JOB,
       type: run.type,
       tenantId: run.tenantId,
-      id,
+      id: id || idInSequenceOf(run),
       sequence: sequence || undefined,
       queue: run.queue ?? undefined,
       variables: data.input,
