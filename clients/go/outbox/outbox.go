@@ -88,7 +88,9 @@ func (o Outbox) Enqueue(ctx context.Context, request millrace.EnqueueRequest) (i
 	if err := checkJob(&request); err != nil {
 		return "", err
 	}
-	return o.insert(ctx, "job", request.Type, request.Variables, jobOptions(&request))
+	options := jobOptions(&request)
+	options.LatestWins = year != 0 && request.IfExists == millrace.IfExistsAfter
+	return o.insert(ctx, "job", request.Type, request.Variables, options)
 }
 
 // CreateInstance writes the start of a process, whose instance gets the tag "outbox:" + id. The request can have no

@@ -56,6 +56,7 @@ async function send(client: Commands, row: Row, options: RowOptions, untilMs: nu
     await client.enqueue(row.name, variables, {
       // The writer's edition has decided the row's options.
       ...(client.edition && { onExhausted: 'incident' }),
+      ...((options.latestWins ?? client.edition) && { [Symbol.for('millrace.latestWins')]: options.latestWins === true }),
       ...jobOptionsOf(row, options),
       ...runOptionsOf(row, options),
       ...name,

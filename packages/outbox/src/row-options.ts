@@ -18,6 +18,8 @@ export interface RowOptions extends Pick<EnqueueOptions, 'onExhausted' | 'ifExis
   readonly atMs?: number | undefined;
   readonly keepCompletedMs?: number | undefined;
   readonly keepFailedMs?: number | undefined;
+  /** With `ifExists: 'after'`: the writer had the edition. */
+  readonly latestWins?: true | undefined;
   readonly version?: number | undefined;
   readonly businessId?: string | undefined;
   readonly correlationKey?: string | undefined;
@@ -46,6 +48,7 @@ const nameOf = (lengthMax: number): Type => [
 const RUN: Readonly<Record<string, Type>> = {
   onExhausted: oneOf('incident', 'fail'),
   ifExists: oneOf('keep', 'replace', 'fail', 'after'),
+  latestWins: ['true', (value) => value === true],
   keepCompletedMs: NUMBER,
   keepFailedMs: NUMBER,
   atMs: NUMBER,

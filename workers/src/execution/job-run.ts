@@ -97,7 +97,10 @@ export class JobRun implements AttemptScope {
 
   get enqueue(): AttemptScope['enqueue'] {
     const client = clients.get(this.gateway);
-    return client?.enqueue.bind(client);
+    if (client === undefined || this.stepRules.edition === undefined) return client?.enqueue.bind(client);
+    // The worker's edition decides, also if its client has none.
+    const ofEdition = { [Symbol.for('millrace.latestWins')]: true };
+    return (job, variables, options) => client.enqueue(job, variables, { ...options, ...ofEdition });
   }
 
   get stepRules(): StepRules {

@@ -12,6 +12,9 @@ import (
 // ReplayEachStep is a key in the context of a worker's Run. With any value, handlers are replayed between two steps.
 type ReplayEachStep struct{}
 
+// Edition is a key in the context of a step that enqueues. Its value is the edition of the worker, which may not be that of its client.
+type Edition struct{}
+
 // Workers has a [Worker] as the value for each one that runs in this process. The test kit waits for them.
 var Workers sync.Map
 

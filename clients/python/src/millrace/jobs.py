@@ -103,7 +103,7 @@ class NewJob(JobOptions):
     tags: Sequence[str] = field(default=(), kw_only=True)
     """Up to 10, for the filters of `Client.runs`: a letter, then letters, digits and `_-:.`."""
     sequence: str | None = field(default=None, kw_only=True)
-    """Runs with one value, of any job type, run one at a time and in order. It excludes an `id`."""
+    """Runs with one value, of any job type, run one at a time and in order."""
 
 
 class EnqueueOptions(TypedDict, total=False):
@@ -353,6 +353,12 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
         raise invalid_argument(f"Expected an id that is a text and not empty: {new.id!r}")
     rule = new.if_exists if new.id is None else job.if_exists
     check_word("if_exists", IfExists, rule)
+    debounce_max = (job if job.debounce else new).max_debounce
+    # The broker has one pending run for "after" with a debounce, which may take no time.
+    if edition and job.debounce and rule in (None, "keep"):
+        rule = "after"
+    elif edition and rule == "after" and not job.debounce and debounce_max is None:
+        debounce_max = timedelta(0)
     is_ancient = new.at is not None and epoch_ms("at", new.at) < 0
     return api.EnqueueJobRequest(
         type=job.type,
@@ -367,7 +373,7 @@ def request_of(new: NewJob, edition: Edition | None = None) -> api.EnqueueJobReq
         at=datetime.fromtimestamp(0, timezone.utc) if is_ancient else new.at,
         tags=api.RunTags(values=new.tags) if new.tags else None,
         sequence=new.sequence,
-        debounce_max=checked_delta("max_debounce", (job if job.debounce else new).max_debounce),
+        debounce_max=checked_delta("max_debounce", debounce_max),
         queue=job.queue,
     )
 

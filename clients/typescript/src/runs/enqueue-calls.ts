@@ -59,6 +59,8 @@ const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, at:
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
 const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
 const NO_OPTIONS: EnqueueOptions = {};
+/** An option by which a worker or a relay says whether the edition counts for `after` and `debounce`, whatever its client has. */
+const LATEST_WINS = Symbol.for('millrace.latestWins');
 
 type Job = EnqueueItem['job'];
 type Run = JobRun<never>;
@@ -270,7 +272,7 @@ export function requestOf(
     throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
   const { delayMs, atMs } = dueToWire(own.delay ?? (own.at === undefined ? defaults.delay : undefined), own.at);
   const debounceMs = msOf(own.debounce ?? defaults.debounce) ?? 0n;
-  return {
+  const request = {
     type,
     variables: encodeVariablesLeniently(variables),
     tenantId: own.tenantId ?? defaults.tenantId ?? tenantId,
@@ -288,6 +290,13 @@ export function requestOf(
     queue: checkedQueue(own.queue ?? defaults.queue),
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
+  return (Reflect.get(own, LATEST_WINS) ?? edition) ? withLatestWinning(request) : request;
+}
+
+/** The broker has one pending run for AFTER with a debounce. A longest wait of 0 stands for a debounce that takes no time. */
+function withLatestWinning(request: EnqueueJobRequest): EnqueueJobRequest {
+  if (request.debounceMs > 0n) return overridesId(request) ? request : { ...request, ifExists: IfExists.IF_EXISTS_AFTER };
+  return request.ifExists === IfExists.IF_EXISTS_AFTER ? { ...request, debounceMaxMs: request.debounceMaxMs ?? 0n } : request;
 }
 
 let hasWarnedOfDelay = false;

@@ -134,6 +134,7 @@ async def _command_of(
         tags=jobs.RunTags(values=tags) if tags else None,
         sequence=options.get("sequence"),
         queue=options.get("queue"),
+        debounce_max_ms=0 if options.get("latestWins") else None,
         delay_ms=max(0, options.get("delayMs", 0) - max(0, round(row.age_ms))),
         options=jobs.JobOptions(
             attempts=options.get("attempts"),

@@ -17,6 +17,7 @@ _RUN: dict[str, type] = {
     **dict.fromkeys(("onExhausted", "ifExists", "sequence", "queue"), str),
     **dict.fromkeys(("atMs", "keepCompletedMs", "keepFailedMs"), int),
     "tags": list,
+    "latestWins": bool,
 }
 _TAGS_MAX = 10
 _NAME_LENGTHS_MAX = {"sequence": 200, "queue": 100}
@@ -49,7 +50,7 @@ def checked_options(kind: str, options: object) -> dict[str, Any]:
         wanted = _TYPES[kind].get(name)
         if wanted is None:
             raise invalid_argument(f"Expected options of the {kind}, but got {name!r}")
-        if not isinstance(value, wanted) or isinstance(value, bool):
+        if not isinstance(value, wanted) or isinstance(value, bool) != (wanted is bool):
             raise invalid_argument(f"Expected {name} to be {wanted.__name__}, but got {value!r}")
     if options.get("id") == "":
         raise invalid_argument("Expected an id that is not empty, or none")

@@ -134,9 +134,10 @@ def once(job: NewJob, step_id: str, tenant_id: str, edition: Edition | None) -> 
     )
 
 
-async def enqueue_for(held: HeldJob, job: NewJob) -> int:
+async def enqueue_for(held: HeldJob, job: NewJob, edition: Edition | None) -> int:
     """Enqueue with the connection and the codec of a job in hand. Return the key of the run."""
     commands = JobCommands()
+    commands._edition = edition
     commands._caller = Caller(held.runner._connection, held.job_type.read_number, None)
     try:
         if held.codec is not None:

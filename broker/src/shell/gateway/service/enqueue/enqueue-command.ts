@@ -143,8 +143,9 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   return all;
 }
 
-function isLatestWinning({ ifExists, debounceMs }: EnqueueJobRequest): boolean {
-  return ifExists === IfExists.IF_EXISTS_AFTER && debounceMs > 0n;
+/** AFTER with a debounce. A longest wait of 0 stands for one that takes no time, which is how the edition sends a plain `after`. */
+function isLatestWinning({ ifExists, debounceMs, debounceMaxMs }: EnqueueJobRequest): boolean {
+  return ifExists === IfExists.IF_EXISTS_AFTER && (debounceMs > 0n || debounceMaxMs === 0n);
 }
 
 function idProblem(request: EnqueueJobRequest): string | undefined {
@@ -161,7 +162,7 @@ function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): stri
   // Zero is a common way to say "now", and the clock of a test may start there.
   if (atMs > 0n && atMs < BOUND_MS_MIN && clock.nowMs() >= BOUND_MS_MIN)
     return `Expected a time in ms since the epoch, but ${atMs} is in 1970: multiply seconds by 1000, and pass a duration as the delay`;
-  if (debounceMaxMs !== undefined && (debounceMs <= 0n || debounceMaxMs < debounceMs))
+  if (debounceMaxMs !== undefined && ((debounceMs <= 0n && !isLatestWinning(request)) || debounceMaxMs < debounceMs))
     return `Expected a debounce of at most its longest wait of ${debounceMaxMs} ms, but it is ${debounceMs > 0n ? `${debounceMs} ms` : 'missing'}`;
   if (sequence !== undefined && (sequence === '' || sequence.length > SEQUENCE_LENGTH_MAX))
     return `Expected a sequence of 1 to ${SEQUENCE_LENGTH_MAX} characters, but it has ${sequence.length}`;
