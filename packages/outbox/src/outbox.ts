@@ -13,10 +13,11 @@ import {
   parseJson,
   resolveEdition,
 } from '@millrace/client';
+import { insertSql } from './gen/sql.ts';
 import { asQueryable, type Database } from './libraries.ts';
 import { checkedOptions, type RowOptions } from './row-options.ts';
 import { markStoredValues } from './stored-values.ts';
-import { insertSql, invalid, type TableOptions, tableOf } from './table.ts';
+import { invalid, type TableOptions, tableOf } from './table.ts';
 import { insertChecked, requirementOf } from './transaction.ts';
 
 export interface OutboxOptions extends TableOptions {

@@ -22,16 +22,9 @@ from millrace._json import dump_variables
 from millrace._names import names
 from millrace._outbox.deliver import deliver
 from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
+from millrace._outbox.sql import claim_sql, insert_sql, settle_sql
 from millrace._outbox.stored_values import mark_stored_values
-from millrace._outbox.table import (
-    TABLE,
-    Row,
-    checked_options,
-    claim_sql,
-    insert_sql,
-    outbox_schema,
-    settle_sql,
-)
+from millrace._outbox.table import TABLE, Row, checked_options, outbox_schema, quoted
 from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
 from millrace._time import backoff_ms, checked_ms, epoch_ms, optional_ms
 from millrace.errors import invalid_argument
@@ -194,7 +187,7 @@ def outbox(
     """
     if is_async(connection) or not _is_connection(connection):
         _refuse(connection, "a DB-API connection", "async_outbox")
-    sql = insert_sql(table)
+    sql = insert_sql(quoted(table))
 
     def insert(values: list[str]) -> str:
         if require_transaction is not False:
@@ -221,7 +214,7 @@ def async_outbox(
     """
     if not is_async(connection) or not _is_connection(connection):
         _refuse(connection, "an asynchronous connection", "outbox")
-    sql = insert_sql(table)
+    sql = insert_sql(quoted(table))
 
     async def insert(values: list[str]) -> str:
         if require_transaction is not False:
@@ -257,7 +250,8 @@ async def relay_outbox(
         raise invalid_argument(f"Expected a batch_size from 1 to {_BATCH_SIZE_MAX}")
     if not _LEASE_MS_MIN <= lease_ms <= _LEASE_MS_MAX or pause == 0:
         raise invalid_argument("Expected a lease from 1 to 60 seconds, and a poll_interval above 0")
-    claim, settle = claim_sql(table, batch_size, lease_ms), settle_sql(table)
+    claim = claim_sql(quoted(table), str(batch_size), str(lease_ms))
+    settle = settle_sql(quoted(table))
     database = OwnConnection(connect, lease_ms / 1_000)
 
     async def relay_batch() -> bool:

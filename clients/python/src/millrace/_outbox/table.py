@@ -1,10 +1,11 @@
-"""The table and its statements. `@millrace/outbox` has the same ones."""
+"""The table, and what its rows may hold."""
 
 from __future__ import annotations
 
 import re
 from typing import Any, NamedTuple
 
+from millrace._outbox.sql import schema_sql
 from millrace.errors import invalid_argument
 from millrace.jobs import IfExists, OnExhausted, check_word
 
@@ -97,55 +98,4 @@ def quoted(table: str) -> str:
 
 def outbox_schema(table: str = TABLE) -> str:
     """Return the SQL that creates the table if it is missing. It needs PostgreSQL 13."""
-    name, index = quoted(table), f'"{table.rpartition(".")[2]}_due"'
-    return f"""CREATE TABLE IF NOT EXISTS {name} (
-  id uuid PRIMARY KEY DEFAULT gen_random_uuid(),
-  kind text NOT NULL CHECK (kind IN ('job', 'instance', 'message')),
-  name text NOT NULL,
-  variables json NOT NULL DEFAULT '{{}}',
-  options json NOT NULL DEFAULT '{{}}',
-  created_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-  due_at timestamptz NOT NULL DEFAULT clock_timestamp(),
-  tries integer NOT NULL DEFAULT 0,
-  unsure_since timestamptz,
-  error text,
-  failed_at timestamptz
-);
-CREATE INDEX IF NOT EXISTS {index} ON {name} (due_at) WHERE failed_at IS NULL;
-"""
-
-
-def insert_sql(table: str) -> str:
-    """All parameters are texts, so that the JSON adapters of a driver do not matter."""
-    return f"""INSERT INTO {quoted(table)} (id, kind, name, variables, options)
-    VALUES ($1::text::uuid, $2, $3, $4::text::json, $5::text::json)"""
-
-
-def claim_sql(table: str, rows_max: int, lease_ms: int) -> str:
-    """Claim rows. Commit before sending, so that the next relay knows of the try."""
-    return f"""WITH due AS MATERIALIZED (
-      SELECT id, unsure_since FROM {quoted(table)} WHERE failed_at IS NULL AND due_at <= now()
-      ORDER BY due_at LIMIT {rows_max} FOR UPDATE SKIP LOCKED
-    ), claimed AS (
-      UPDATE {quoted(table)} AS t
-      SET tries = t.tries + 1, due_at = now() + {lease_ms} * interval '1 ms',
-        unsure_since = coalesce(t.unsure_since, now())
-      FROM due WHERE t.id = due.id RETURNING t.*, due.unsure_since AS earlier
-    )
-    SELECT id::text, kind, name, variables::text, options::text, tries,
-      (extract(epoch FROM now() - created_at) * 1000)::float8 AS age_ms,
-      (extract(epoch FROM now() - earlier) * 1000)::float8 AS unsure_ms
-    FROM claimed ORDER BY created_at"""
-
-
-def settle_sql(table: str) -> str:
-    """Delete rows, and note failures. `tries` tells whether another relay has claimed one since."""
-    return f"""WITH done AS (DELETE FROM {quoted(table)} WHERE id = ANY ($1::text::uuid[]))
-    UPDATE {quoted(table)} AS t SET error = f.error, due_at = now() + f.wait_ms * interval '1 ms',
-      failed_at = CASE WHEN f.is_final THEN now() END,
-      unsure_since = CASE WHEN NOT f.is_unwritten THEN t.unsure_since END
-    FROM json_to_recordset($2::text::json)
-      AS f (
-        id uuid, tries integer, error text, is_final boolean, is_unwritten boolean, wait_ms float8
-      )
-    WHERE t.id = f.id AND t.tries = f.tries"""
+    return schema_sql(quoted(table), f'"{table.rpartition(".")[2]}_due"')
