@@ -344,9 +344,12 @@ type EnqueueJobRequest struct {
 	DebounceMaxMs *int64 `protobuf:"varint,15,opt,name=debounce_max_ms,json=debounceMaxMs,proto3,oneof" json:"debounce_max_ms,omitempty"`
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
 	// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
-	Queue         *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Queue *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
+	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
+	// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
+	LastingRequest *bool `protobuf:"varint,17,opt,name=lasting_request,json=lastingRequest,proto3,oneof" json:"lasting_request,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EnqueueJobRequest) Reset() {
@@ -489,6 +492,13 @@ func (x *EnqueueJobRequest) GetQueue() string {
 		return *x.Queue
 	}
 	return ""
+}
+
+func (x *EnqueueJobRequest) GetLastingRequest() bool {
+	if x != nil && x.LastingRequest != nil {
+		return *x.LastingRequest
+	}
+	return false
 }
 
 // The run of the job.
@@ -1009,7 +1019,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x12_keep_completed_msB\x11\n" +
 	"\x0f_keep_failed_ms\"!\n" +
 	"\aRunTags\x12\x16\n" +
-	"\x06values\x18\x01 \x03(\tR\x06values\"\x8c\x05\n" +
+	"\x06values\x18\x01 \x03(\tR\x06values\"\xce\x05\n" +
 	"\x11EnqueueJobRequest\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\x12\x1b\n" +
@@ -1030,7 +1040,8 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x04tags\x18\r \x01(\v2\x14.millrace.v1.RunTagsH\x03R\x04tags\x88\x01\x01\x12\x1f\n" +
 	"\bsequence\x18\x0e \x01(\tH\x04R\bsequence\x88\x01\x01\x12+\n" +
 	"\x0fdebounce_max_ms\x18\x0f \x01(\x03H\x05R\rdebounceMaxMs\x88\x01\x01\x12\x19\n" +
-	"\x05queue\x18\x10 \x01(\tH\x06R\x05queue\x88\x01\x01B\r\n" +
+	"\x05queue\x18\x10 \x01(\tH\x06R\x05queue\x88\x01\x01\x12,\n" +
+	"\x0flasting_request\x18\x11 \x01(\bH\aR\x0elastingRequest\x88\x01\x01B\r\n" +
 	"\v_keep_id_msB\f\n" +
 	"\n" +
 	"_if_existsB\b\n" +
@@ -1038,7 +1049,8 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x05_tagsB\v\n" +
 	"\t_sequenceB\x12\n" +
 	"\x10_debounce_max_msB\b\n" +
-	"\x06_queue\"\xc7\x01\n" +
+	"\x06_queueB\x12\n" +
+	"\x10_lasting_request\"\xc7\x01\n" +
 	"\x12EnqueueJobResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x1a\n" +
 	"\brepeated\x18\x02 \x01(\bR\brepeated\x128\n" +

@@ -1,6 +1,6 @@
 /** The table. Its statements are in ../outbox.sql, and docs/guide/outbox.md describes it. */
 import { checkNames, MillraceError } from '@millrace/client';
-import { claimSql, schemaSql, settleSql } from './gen/sql.ts';
+import { claimSql, schemaSql, settleSql, unmarkSql } from './gen/sql.ts';
 
 /** What runs SQL with `$1` parameters, as the clients and pools of `pg` do. */
 export interface Queryable {
@@ -24,6 +24,8 @@ export interface Row {
   readonly age_ms: number;
   /** For how long an earlier try may have taken effect; null if none has. */
   readonly unsure_ms: number | null;
+  /** 1: the table notes that this try, and all that may have taken effect, are ones of a job with a lasting request id. */
+  readonly lasting?: number;
 }
 
 /** How a try has failed. */
@@ -62,6 +64,10 @@ export async function claim(pool: Queryable, table: string, rowsMax: number, lea
   const text = claimSql(table, String(rowsMax), String(leaseMs));
   const rows = (await pool.query(text, [])).rows as readonly (Omit<Row, `${string}_ms`> & { age: number; unsure: number | null })[];
   return rows.map(({ age, unsure, ...row }) => ({ ...row, age_ms: age, unsure_ms: unsure }));
+}
+
+export async function unmark(pool: Queryable, table: string, rows: readonly Row[]): Promise<void> {
+  await pool.query(unmarkSql(table), [`{${rows.map(({ id }) => id).join(',')}}`]);
 }
 
 export async function settle(pool: Queryable, table: string, done: readonly string[], failures: readonly Failure[]): Promise<void> {

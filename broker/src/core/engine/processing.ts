@@ -111,6 +111,8 @@ export class Processing {
   #evaluationSteps = 0;
   readonly queue: AnyCommand[] = [];
   readonly answers: EngineAnswer[] = [];
+  /** The latest answer to a command, also if nobody waits for it, as after a change of the leader. */
+  lastAnswer: unknown;
   readonly effects: Effect[] = [];
   /** The command of the log that started this step. */
   readonly command: AnyRecord;
@@ -253,6 +255,7 @@ export class Processing {
 
   /** Answers the client that sent the current command, if there is one. The client of the step may wait for another answer. */
   answer<T extends ValueTypeName>(record: RecordOf<T>): void {
+    this.lastAnswer = record;
     this.answerTo(this.#requestId, record);
   }
 

@@ -16,6 +16,7 @@ import { job, jobBatch, jobGiveBack, userTask } from './values/job.ts';
 import { jobLimit, jobLimitKey, jobLimitUse, jobPermit } from './values/job-limit.ts';
 import { jobProgress } from './values/job-progress.ts';
 import { journal, journalEntry } from './values/journal.ts';
+import { lastingRequest } from './values/lasting-request.ts';
 import { fleetDelivery, linkedCluster } from './values/linked-cluster.ts';
 import {
   forwardedCommand,
@@ -118,6 +119,7 @@ export const valueTypes = {
   LINKED_CLUSTER: linkedCluster,
   FLEET_DELIVERY: fleetDelivery,
   REQUEST_BATCH: requestBatch,
+  LASTING_REQUEST: lastingRequest,
   TIMELINE: timeline,
   JOURNAL: journal,
   JOURNAL_ENTRY: journalEntry,

@@ -20,9 +20,9 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar
 from millrace._edition import Edition, resolve_edition
 from millrace._json import dump_variables
 from millrace._names import names
-from millrace._outbox.deliver import deliver
+from millrace._outbox.deliver import Failure, deliver
 from millrace._outbox.drivers import OwnConnection, is_async, is_sqlalchemy, run, run_async
-from millrace._outbox.sql import claim_sql, insert_sql, settle_sql
+from millrace._outbox.sql import claim_sql, insert_sql, settle_sql, unmark_sql
 from millrace._outbox.stored_values import mark_stored_values
 from millrace._outbox.table import TABLE, Row, checked_options, outbox_schema, quoted
 from millrace._outbox.transaction import TRANSACTION_ID, refuse_or_warn
@@ -251,16 +251,25 @@ async def relay_outbox(
     if not _LEASE_MS_MIN <= lease_ms <= _LEASE_MS_MAX or pause == 0:
         raise invalid_argument("Expected a lease from 1 to 60 seconds, and a poll_interval above 0")
     claim = claim_sql(quoted(table), str(batch_size), str(lease_ms))
-    settle = settle_sql(quoted(table))
+    settle, unmark = settle_sql(quoted(table)), unmark_sql(quoted(table))
     database = OwnConnection(connect, lease_ms / 1_000)
+
+    async def deliver_all(rows: list[Row], until: float) -> list[Failure | None]:
+        sending = (deliver(client._connection, row, until, client._codec) for row in rows)
+        outcomes = await asyncio.gather(*sending)
+        refused = [row for row, one in zip(rows, outcomes, strict=True) if isinstance(one, str)]
+        again = []
+        if refused:
+            await database.run(unmark, "{" + ",".join(row.id for row in refused) + "}")
+            again = await deliver_all([row._replace(lasting=0) for row in refused], until)
+        return [again.pop(0) if isinstance(one, str) else one for one in outcomes]
 
     async def relay_batch() -> bool:
         until = time.time() + lease_ms / 2_000
         rows = [Row(*values) for values in await database.run(claim)]
         if not rows:
             return False
-        sending = (deliver(client._connection, row, until, client._codec) for row in rows)
-        outcomes = await asyncio.gather(*sending)
+        outcomes = await deliver_all(rows, until)
         done = [row.id for row, failure in zip(rows, outcomes, strict=True) if failure is None]
         failures = [failure for failure in outcomes if failure is not None]
         await database.run(settle, "{" + ",".join(done) + "}", json.dumps(failures))

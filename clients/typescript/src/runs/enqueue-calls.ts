@@ -48,6 +48,8 @@ const ENQUEUE_MANY = withFastWire(CALLS.enqueueJobs, EnqueueJobsRequest, Enqueue
 const IF_EXISTS = ['keep', 'replace', 'fail', 'after'];
 /** Is added to the request part of a job with options of feature level 4. An older gateway then refuses it, and does not ignore them. */
 const NEWER_PARTS = 1_000;
+/** The same for options of level 5. */
+const LEVEL_5_PARTS = 2_000;
 /** Groups of up to 100 jobs in one call of a list. Each call waits for a commit. */
 const GROUPS_PER_CALL_MAX = 5;
 
@@ -55,7 +57,7 @@ const YEAR_MS = 365.25 * 86_400_000;
 /** Every present time in ms since the epoch is above this. */
 const LONG_DELAY_MS = 50 * YEAR_MS;
 
-const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, at: true, tags: true, sequence: true };
+const OWN_NAMES: NamesOf<EnqueueOptions> = { ...JOB_DEFAULT_NAMES, id: true, requestId: true, at: true, tags: true, sequence: true };
 const OPTION_NAMES = { ...OWN_NAMES, ...CALL_OPTION_NAMES };
 const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
 const NO_OPTIONS: EnqueueOptions = {};
@@ -172,8 +174,7 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
   for (const group of groups) {
     const requestId = randomUUID();
     group.forEach(({ request }, part) => {
-      request.requestId = requestId;
-      request.requestPart = firstPartOf(request) + part;
+      identify(request, requestId, part);
       items.push(request);
     });
   }
@@ -207,7 +208,7 @@ async function sendGroups(transport: Transport, groups: readonly (readonly Waiti
 
 /** While no try can have been written, each has a new request id: that leads past a partition or a cluster that is down. */
 async function sendAlone(transport: Transport, request: EnqueueJobRequest, options?: CallOptions, isUnwritten = true): Promise<Run> {
-  const renew = (): void => void (isUnwritten && Object.assign(request, { requestId: randomUUID(), requestPart: firstPartOf(request) }));
+  const renew = (): void => void (isUnwritten && identify(request, randomUUID(), 0));
   const failed = (error: MillraceError): void => {
     isUnwritten &&= mayRetry(error, false);
     renew();
@@ -221,15 +222,22 @@ async function sendAlone(transport: Transport, request: EnqueueJobRequest, optio
   }
 }
 
-/** A new call of the program has a new request id. So only an id makes it harmless after an unknown outcome. */
+/** A job with a request id of the program keeps it, and is its only part. */
+function identify(request: EnqueueJobRequest, requestId: string, part: number): void {
+  if (request.lastingRequest !== true) request.requestId = requestId;
+  request.requestPart = firstPartOf(request) + (request.lastingRequest === true ? 0 : part);
+}
+
+/** A new call of the program has a new request id. So only an id, or a request id of its own, makes it harmless after an unknown outcome. */
 function finalError(thrown: unknown, request: EnqueueJobRequest, isUnwritten: boolean): MillraceError {
   const error = MillraceError.from(thrown);
-  return isUnwritten || (request.id !== '' && !overridesId(request)) || !error.retryable
+  return isUnwritten || request.lastingRequest === true || (request.id !== '' && !overridesId(request)) || !error.retryable
     ? error
     : withRetryable(error, false, { maybeWritten: true });
 }
 
 function firstPartOf(request: EnqueueJobRequest): number {
+  if (request.lastingRequest === true) return LEVEL_5_PARTS;
   const { options, atMs, tags, sequence, queue, debounceMaxMs } = request;
   const newer =
     atMs ?? tags ?? sequence ?? queue ?? debounceMaxMs ?? options?.failWhenExhausted ?? options?.keepCompletedMs ?? options?.keepFailedMs;
@@ -267,7 +275,9 @@ export function requestOf(
   const { id = '' } = own;
   if (typeof id !== 'string' || own.id === '')
     throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
-  const { sequence } = own;
+  const { sequence, requestId = '' } = own;
+  if (typeof requestId !== 'string' || own.requestId === '')
+    throw invalidArgument(`Expected a requestId that is a text and not empty, but got ${requestId === '' ? "''" : typeof requestId}`);
   if (sequence !== undefined && typeof sequence !== 'string')
     throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
   const { delayMs, atMs } = dueToWire(own.delay ?? (own.at === undefined ? defaults.delay : undefined), own.at);
@@ -276,7 +286,8 @@ export function requestOf(
     type,
     variables: encodeVariablesLeniently(variables),
     tenantId: own.tenantId ?? defaults.tenantId ?? tenantId,
-    requestId: '',
+    requestId,
+    lastingRequest: requestId === '' ? undefined : true,
     requestPart: 0,
     id,
     keepIdMs: msOf(own.keepId ?? defaults.keepId),

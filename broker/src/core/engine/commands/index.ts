@@ -5,6 +5,7 @@
 import { compileLookup } from '../../protocol/compile-lookup.ts';
 import { type AnyRecord, type Rejection, rejection } from '../../protocol/record.ts';
 import type { ValueTypeName } from '../../protocol/value-types.ts';
+import { lastingRequestCommands } from '../enqueue/lasting-requests.ts';
 import { instanceWatchCommands } from '../enqueue/watches.ts';
 import { keyLookupCommands } from '../move/old-keys.ts';
 import type { Processing, Processors } from '../processing.ts';
@@ -117,6 +118,7 @@ const processors: { readonly [T in ValueTypeName]: Processors<T> } = {
   LINKED_CLUSTER: linkedClusterCommands,
   FLEET_DELIVERY: fleetDeliveryCommands,
   REQUEST_BATCH: requestBatchCommands,
+  LASTING_REQUEST: lastingRequestCommands,
   TIMELINE: timelineCommands,
   JOB_LIMIT: jobLimitCommands,
   JOB_LIMIT_KEY: {},

@@ -19,6 +19,7 @@ import { setLocal } from '../lifecycle/variables.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { HELD_IDS, holderOf, holdId, holdIdInSequence, shareHold } from './held-ids.ts';
+import { enqueueOnce } from './lasting-requests.ts';
 import { frozenOfLine, isAway, joinsAway, sharedKeyOf } from './lines.ts';
 import { openRun, openRunsWith } from './open-run.ts';
 import { plainInput, startPlainRun } from './plain-run.ts';
@@ -31,6 +32,7 @@ type Command = RecordOf<'PROCESS_INSTANCE_CREATION'>;
 type Creation = Command['value'];
 
 export function enqueue(p: Processing, command: Command): Rejection | undefined {
+  if (command.value.lastingDigest !== '') return enqueueOnce(p, command, enqueue);
   // A command with the key of a run was forwarded. Like one to a former owner, it begins no line.
   const value: Creation = command.key < 0 ? command.value : { ...command.value, claim: 'IF_HELD' };
   const { businessId: id, enqueued: options } = value;

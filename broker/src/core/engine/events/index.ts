@@ -190,6 +190,10 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
   FORWARDED_COMMAND: {},
   LINKED_CLUSTER: linkedClusterEvents,
   FLEET_DELIVERY: fleetDeliveryEvents,
+  LASTING_REQUEST: {
+    REMEMBERED: (state, { key, value }) => state.lastingRequests.table.put(key, value.answer),
+    FORGOTTEN: (state, { value }) => state.lastingRequests.forget(value.keys),
+  },
   REQUEST_BATCH: {
     EXPIRED(state, { value }) {
       for (const ages of state.requestAges) ages.expireMany(value.atMs);

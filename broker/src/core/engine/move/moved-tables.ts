@@ -38,6 +38,7 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   'banned-instances': 'stays',
   'create-requests': 'stays',
   'enqueue-requests': 'stays',
+  'lasting-requests': 'stays',
   erasures: 'stays',
   configuration: 'stays',
   messages: 'stays',

@@ -81,6 +81,7 @@ export const ROW_PAYLOADS: Readonly<Record<TableName, ((row: never) => Payload) 
   'released-moves': undefined,
   'delayed-jobs': undefined,
   'enqueue-requests': undefined,
+  'lasting-requests': undefined,
   'journal-calls': undefined,
   fleet: undefined,
   'start-schedule': undefined,

@@ -17,6 +17,7 @@ import { JobLanes } from './job-lanes.ts';
 import { JobLimits } from './job-limits.ts';
 import { Incidents, Jobs, UserTasks } from './jobs.ts';
 import { Journals } from './journals.ts';
+import { LastingRequests } from './lasting-requests.ts';
 import { FleetDeliveries, LinkedClusters } from './linked-clusters.ts';
 import {
   MessageStartSubscriptions,
@@ -98,7 +99,8 @@ export class State {
   readonly handledRequests = new HandledRequests(this.undoLog);
   readonly requests = new Requests(this.undoLog, this.residency);
   readonly enqueueRequests = new EnqueueRequests(this.undoLog, this.residency);
-  /** All requests that are remembered for a while. */
+  readonly lastingRequests = new LastingRequests(this.undoLog, this.residency);
+  /** All requests that are remembered for a short while. */
   readonly requestAges = [this.requests.createsByAge, this.requests.byAge, this.enqueueRequests.byAge];
   readonly erasures = new Erasures(this.undoLog, this.requestAges);
   readonly signals = new Deliveries(this.undoLog, 'signal-deliveries', 'SIGNAL');
@@ -123,6 +125,7 @@ export class State {
     ...[this.creations, this.incidents, this.timers, this.messages, this.batchOperations, ...this.requestAges].map(({ paged }) => paged),
     this.jobs.pagedDelays,
     this.journals.paged,
+    this.lastingRequests.paged,
     this.messageSubscriptions.paged,
     this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];
@@ -152,6 +155,7 @@ export class State {
     this.jobs.lanes.returns,
     this.permitPools.schedule,
     this.messages.deadlines,
+    this.lastingRequests.deadlines,
     this.routing.settling,
     ...this.repeatIndexes,
     ...this.requestAges,

@@ -75,6 +75,7 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   jobs: keeping('JOB'),
   'delayed-jobs': undefined,
   'enqueue-requests': undefined,
+  'lasting-requests': undefined,
   erasures: undefined,
   'journal-entries': keeping('JOURNAL_ENTRY'),
   'journal-calls': undefined,

@@ -66,6 +66,7 @@ export const TABLES = {
   'released-moves': 114,
   'delayed-jobs': 120,
   'enqueue-requests': 121,
+  'lasting-requests': 124,
   'journal-entries': 127,
   'journal-calls': 128,
   fleet: 80,

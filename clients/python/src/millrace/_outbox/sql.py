@@ -31,19 +31,25 @@ def claim_sql(table: str, rows_max: str, lease_ms: str) -> str:
     ELSE substring(options::text FROM '"sequence"\s*:\s*"[^"]*') END, id::text) COLLATE "C" AS line
   FROM {table} WHERE failed_at IS NULL AND options::text ~ '"(sequence|ifExists)"'
 ), due AS MATERIALIZED (
-  SELECT id, unsure_since FROM {table}
+  SELECT id, unsure_since,
+    kind = 'job' AND (unsure_since IS NULL OR right(options::text, 32) = translate(tries::bit(32)::text, '01', E' \t')) AS marked
+  FROM {table}
   WHERE failed_at IS NULL AND due_at <= now() AND (options::text !~ '"(sequence|ifExists)"'
     OR id IN (SELECT DISTINCT ON (line) id FROM ordered ORDER BY line, created_at, id))
   ORDER BY due_at LIMIT {rows_max} FOR UPDATE SKIP LOCKED
 ), claimed AS (
   UPDATE {table} AS t
-  SET tries = t.tries + 1, due_at = now() + {lease_ms} * interval '1 ms', unsure_since = coalesce(t.unsure_since, now())
-  FROM due WHERE t.id = due.id RETURNING t.*, due.unsure_since AS earlier
+  SET tries = t.tries + 1, due_at = now() + {lease_ms} * interval '1 ms', unsure_since = coalesce(t.unsure_since, now()),
+    options = (rtrim(t.options::text, E' \t') || CASE WHEN marked THEN translate((t.tries + 1)::bit(32)::text, '01', E' \t') ELSE '' END)::json
+  FROM due WHERE t.id = due.id RETURNING t.*, due.unsure_since AS earlier, due.marked AS lasting
 )
 SELECT id::text, kind, name, variables::text, options::text, tries,
   (extract(epoch FROM now() - created_at) * 1000)::float8 AS age,
-  (extract(epoch FROM now() - earlier) * 1000)::float8 AS unsure
+  (extract(epoch FROM now() - earlier) * 1000)::float8 AS unsure, lasting::integer
 FROM claimed ORDER BY created_at"""
+
+def unmark_sql(table: str) -> str:
+    return rf"""UPDATE {table} SET options = rtrim(options::text, E' \t')::json WHERE id = ANY ($1::text::uuid[])"""
 
 def settle_sql(table: str) -> str:
     return rf"""WITH done AS (DELETE FROM {table} WHERE id = ANY ($1::text::uuid[]))

@@ -41,6 +41,8 @@ class Row(NamedTuple):
     age_ms: float
     unsure_ms: float | None
     """For how long an earlier try may have taken effect; None if none has."""
+    lasting: int = 0
+    """1: the table notes that this try, and all unsure ones, have a lasting request id."""
 
 
 def checked_options(kind: str, options: object) -> dict[str, Any]:

@@ -125,7 +125,8 @@ def once(job: NewJob, step_id: str, tenant_id: str, edition: Edition | None) -> 
     """Return the job that a step enqueues. The step may run twice, so the job needs an id."""
     chosen = definition_of(job.job, job, edition)
     job = replace(job, tenant_id=chosen.tenant_id or tenant_id, on_exhausted=chosen.on_exhausted)
-    if any(one is not None for one in (job.id, job.sequence, job.if_exists, chosen.debounce)):
+    naming = (job.id, job.request_id, job.sequence, job.if_exists, chosen.debounce)
+    if any(one is not None for one in naming):
         return job
     # A hash has a fixed length, and does not show the step's key.
     digest = base64.urlsafe_b64encode(hashlib.sha256(step_id.encode()).digest())

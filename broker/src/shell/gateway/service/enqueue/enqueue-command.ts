@@ -1,10 +1,11 @@
 /** Converts between the contract's request to enqueue a job and its records. */
 
+import { createHash } from 'node:crypto';
 import { type EnqueueJobRequest, type EnqueueJobResponse, IfExists, type JobOptions as WireOptions } from '@millrace/proto/v1/jobs';
 import type { PositionToken } from '@millrace/proto/v1/position';
+import { answeredRun } from '../../../../core/engine/enqueue/lasting-requests.ts';
 import { BUSINESS_ID_MAX } from '../../../../core/engine/lifecycle/start.ts';
 import { jobProcessId, jobTypeProblem, SEQUENCE_PREFIX } from '../../../../core/protocol/job-definition.ts';
-import { wireKey } from '../../../../core/protocol/key.ts';
 import { FIRST_LEVEL } from '../../../../core/protocol/levels.ts';
 import { isProblem } from '../../../../core/protocol/problem.ts';
 import type { AnyCommand, AnyRecord } from '../../../../core/protocol/record.ts';
@@ -12,6 +13,7 @@ import { queueProblem } from '../../../../core/protocol/run-queue.ts';
 import { status } from '../../../../core/protocol/status.ts';
 import { runTagProblem, tagLevelProblem } from '../../../../core/protocol/tags.ts';
 import { IF_EXISTS, type JobOptions, jobOptions, jobOptionsProblem } from '../../../../core/protocol/values/job-options.ts';
+import { LASTING_PART } from '../../../../core/protocol/values/lasting-request.ts';
 import { processInstanceCreation } from '../../../../core/protocol/values/process-instance.ts';
 import type { Partition } from '../../../partition/replica/partition.ts';
 import { expectRecord } from '../command-rpc.ts';
@@ -24,6 +26,9 @@ import { checkedTenant, checkedVariables, durationMs } from '../request-fields.t
 const PARTS_MAX = 100;
 /** Is added to the request part of a job with options of feature level 4, so that an older gateway refuses it. */
 export const NEWER_PARTS = 1_000;
+/** Is added in its place for options of level 5. */
+const LEVEL_5_PARTS = 2_000;
+const DIGEST_BYTES = 18;
 export const SEQUENCE_LENGTH_MAX = 200;
 /** 4,000 KiB. The job of a longer input might fit into no message, with its headers and the margin of `job-batch.ts`. */
 const INPUT_LENGTH_MAX = 4_096_000;
@@ -44,13 +49,14 @@ export function textOf(request: EnqueueJobRequest): string {
 }
 
 function partOf({ requestPart }: EnqueueJobRequest): number {
-  return requestPart < NEWER_PARTS ? requestPart : requestPart - NEWER_PARTS;
+  return requestPart < LEVEL_5_PARTS + NEWER_PARTS ? requestPart % NEWER_PARTS : requestPart;
 }
 
 /** The request id of the command. Jobs with an id go to many partitions, so each has a row of its own. */
 export function commandIdOf(request: EnqueueJobRequest): string {
   const { requestId } = request;
-  return requestId === '' || businessIdOf(request) === '' ? requestId : `${requestId}\n${partOf(request)}`;
+  if (requestId === '' || businessIdOf(request) === '') return requestId;
+  return request.lastingRequest === true ? digestOf(request) + LASTING_PART : `${requestId}\n${partOf(request)}`;
 }
 
 /** Completes the options with their defaults. `jobOptionsProblem` checks them. */
@@ -114,7 +120,15 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   if (isProblem(tenantId)) return tenantId;
   const tags = request.tags?.values ?? processInstanceCreation.codec.initial.tags;
   const value = processInstanceCreation.codec.complete({ bpmnProcessId, variables, tenantId, businessId: id, requestId, enqueued, tags });
-  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value };
+  const lasting = request.lastingRequest === true && { ...value, lastingDigest: digestOf(request) };
+  return { valueType: 'PROCESS_INSTANCE_CREATION', intent: 'ENQUEUE', key: -1, value: lasting || value };
+}
+
+/** The id and the sequence choose the partition. They count, so that no answer depends on the number of partitions. */
+function digestOf(request: EnqueueJobRequest): string {
+  const { tenantId, type, id, sequence = '', requestId } = request;
+  const name = JSON.stringify([tenantId || processInstanceCreation.codec.initial.tenantId, type, id, sequence, requestId, partOf(request)]);
+  return createHash('sha256').update(name).digest().toString('base64', 0, DIGEST_BYTES);
 }
 
 function tagLevelRefusal(tags: readonly string[], { cluster }: GatewayContext): Refusal | undefined {
@@ -139,7 +153,7 @@ function optionsOf(request: EnqueueJobRequest, processId: string): JobOptions {
   if (request.sequence !== undefined)
     Object.assign(all, { idScope: SEQUENCE_PREFIX, ifExists: 'AFTER', keepIdMs: id === '' ? 0 : all.keepIdMs });
   else if (id !== '') all.idScope = processId;
-  else if (request.requestId !== '') all.requestPart = partOf(request) + 1;
+  else if (request.requestId !== '' && request.lastingRequest !== true) all.requestPart = partOf(request) + 1;
   return all;
 }
 
@@ -152,6 +166,7 @@ function idProblem(request: EnqueueJobRequest): string | undefined {
   const { id, debounceMs, requestPart } = request;
   if (requestPart < 0 || partOf(request) >= PARTS_MAX)
     return `Expected a request part from 0 to ${PARTS_MAX - 1}, but it is ${requestPart}`;
+  if (request.lastingRequest === true && request.requestId === '') return 'Expected a request id that can last, but there is none';
   if (id.length > BUSINESS_ID_MAX) return `Expected an id of at most ${BUSINESS_ID_MAX} characters, but it has ${id.length}`;
   return id === '' && debounceMs > 0n ? 'Expected an id that says which calls the debounce joins, but there is none' : undefined;
 }
@@ -184,15 +199,6 @@ function ifExistsProblem({ id, debounceMs, ifExists, sequence }: EnqueueJobReque
 export function responseOf(record: AnyRecord, partition: Partition, positions: PositionToken[]): EnqueueJobResponse | Refusal {
   const creation = expectRecord(record, 'PROCESS_INSTANCE_CREATION');
   if (isProblem(creation)) return creation;
-  const { intent, value } = creation;
-  const repeated = intent === 'JOINED' && value.processInstanceKey < 0;
-  const { runKey } = value.enqueued;
-  // A run that was created here may share the hold of another one.
-  const isNamed = runKey >= 0n && (intent === 'JOINED' || creation.key < 0);
-  return {
-    processInstanceKey: isNamed ? runKey : wireKey(partition.number, value.processInstanceKey),
-    repeated,
-    positions,
-    stopped: value.isStopped || undefined,
-  };
+  const { runKey, isRepeated, isStopped } = answeredRun(creation, partition.number);
+  return { processInstanceKey: runKey, repeated: isRepeated, positions, stopped: isStopped || undefined };
 }

@@ -29,7 +29,7 @@ const NO_RUN = refuse(
   status.NOT_FOUND,
   "Expected a run to send the message to, but there is none, or it has ended or is ending: 'orEnqueue' starts one",
 );
-const IGNORED = { requestId: '', requestPart: 0, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
+const IGNORED = { requestId: '', requestPart: 0, lastingRequest: undefined, ifExists: undefined, debounceMs: 0n, debounceMaxMs: undefined };
 
 /** It has the key of `ref` under the name that follows moves. If that is above 0, the id has led to it, and starts no run. */
 type Sending = SendToRunRequest & { readonly processInstanceKey: bigint };

@@ -26,6 +26,7 @@ public final class EnqueueJobRequest {
   private String sequence;
   private Duration debounceMax;
   private String queue;
+  private Boolean lastingRequest;
 
   /** Makes one in which nothing is set. */
   public EnqueueJobRequest() {}
@@ -160,6 +161,16 @@ public final class EnqueueJobRequest {
     return this;
   }
 
+  /**
+   * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+   * sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+   * and not 1000.
+   */
+  public EnqueueJobRequest lastingRequest(boolean value) {
+    this.lastingRequest = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.EnqueueJobRequest.Builder toWire(ApiCalls outer) {
     var calls = outer.forTenant(this.tenantId);
     var wire = dev.millrace.contract.v1.EnqueueJobRequest.newBuilder();
@@ -205,6 +216,9 @@ public final class EnqueueJobRequest {
     if (this.queue != null) {
       wire.setQueue(this.queue);
     }
+    if (this.lastingRequest != null) {
+      wire.setLastingRequest(this.lastingRequest);
+    }
     var coded = calls.withKeys(wire.getRequestId(), wire.getId(), wire.getTags().getValuesList(), wire.getSequence());
     if (this.variables != null) {
       wire.setVariables(coded.writeVariables(this.variables));
@@ -213,7 +227,7 @@ public final class EnqueueJobRequest {
   }
 
   private Object[] fieldValues() {
-    return new Object[] {type, variables, tenantId, requestId, id, keepId, delay, debounce, options, requestPart, ifExists, at, tags, sequence, debounceMax, queue};
+    return new Object[] {type, variables, tenantId, requestId, id, keepId, delay, debounce, options, requestPart, ifExists, at, tags, sequence, debounceMax, queue, lastingRequest};
   }
 
   @Override
@@ -228,6 +242,6 @@ public final class EnqueueJobRequest {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("EnqueueJobRequest", "type variables tenantId requestId id keepId delay debounce options requestPart ifExists at tags sequence debounceMax queue", fieldValues());
+    return ApiCalls.describe("EnqueueJobRequest", "type variables tenantId requestId id keepId delay debounce options requestPart ifExists at tags sequence debounceMax queue lastingRequest", fieldValues());
   }
 }
