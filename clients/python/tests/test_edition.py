@@ -37,6 +37,8 @@ async def test_the_callers_edition_decides(broker):
     worker.task("parent")(parent)
     async with worker, Client(broker.address, edition=2027) as client:
         await client.schedules.set("nightly", job=BAD, every=86_400)
+        stored = (await client.api.get_schedule("nightly")).schedule.settings
+        assert stored.wait_when_suspended is True
         runs = [
             await client.enqueue(BAD, {}),
             *await client.enqueue_all([NewJob("bad", attempts=1)]),

@@ -115,6 +115,7 @@ function newerSettings(settings = wire.ScheduleSettings.create()): readonly stri
     onExhausted: jobOptions?.failWhenExhausted,
     keep,
     tags: settings.tags?.values.length,
+    'the edition': settings.waitWhenSuspended,
   };
   return Object.entries(all).flatMap(([name, value]) => (value ? name : []));
 }
@@ -160,6 +161,7 @@ function settingsToWire(given: ScheduleSettings, edition: Edition | undefined): 
     pauseOnFailure,
     queue: checkedQueue(given.queue ?? defaults.queue),
     ...(given.tags !== undefined && { tags: { values: textsOf('tags', given.tags) } }),
+    waitWhenSuspended: edition && jobType !== '' ? true : undefined,
   };
 }
 
