@@ -9,7 +9,7 @@ import { stopProgram } from '../exporters/target.ts';
 import { runWithTools } from '../releases/programs/tool-chain.ts';
 
 /** `once`: one batch. `die`: the same, but the relay ends before it notes the answers. `start`: one more relay that runs until `stop`. */
-export type Order = 'once' | 'die' | 'start' | 'stop';
+type Order = 'once' | 'die' | 'start' | 'stop';
 
 export interface Relays {
   /** `address`: of the broker. */

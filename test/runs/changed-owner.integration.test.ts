@@ -20,6 +20,8 @@ interface World {
   readonly id: string;
   readonly sequence: string;
   readonly change: () => Promise<void>;
+  /** Moves the clock beyond the time of ordinary request ids, and that in which a change settles. */
+  readonly passHours?: () => Promise<unknown>;
 }
 
 const placeOf = ({ key }: { readonly key: string }): bigint => BigInt(key) >> 51n;
@@ -32,6 +34,7 @@ async function partitions(from: number, to: number, isSettled: boolean): Promise
   const client = connect(cluster.broker(0), { deadline: '1m' });
   const probe = (): Promise<{ key: string }> =>
     client.enqueue('probe', {}, { id, keepId: 0 }).then((run) => client.runs.cancel(run).then(() => run));
+  const passHours = () => fetch(`http://${cluster.broker(0).managementAddress}/clock`, { method: 'POST', body: '{"advance":"PT3H"}' });
   const change = async (): Promise<void> => {
     if (isSettled) await client.enqueue('witness', {}, { id });
     if (to > from) await client.addPartitions({ partitionCount: to });
@@ -43,7 +46,7 @@ async function partitions(from: number, to: number, isSettled: boolean): Promise
       return (await client.enqueue('witness', {}, { id })).positions[0]?.partitionId === to;
     }, WAIT_MS);
   };
-  return { connect: (options) => connect(cluster.broker(0), { deadline: '1m', ...options }), id, sequence, change };
+  return { connect: (options) => connect(cluster.broker(0), { deadline: '1m', ...options }), id, sequence, change, passHours };
 }
 
 async function clusters(change: 'join' | 'drain'): Promise<World> {
@@ -199,4 +202,20 @@ test('a sequence goes on while its partition is removed, and a repeated message 
   expect(await client.runs.get({ job: 'mailbox', id })).toMatchObject({ unreadMessages: sent });
   await client.enqueue('ordered', { n: 3 }, { sequence });
   expect(await workOff(client, 'ordered', 3)).toEqual([1, 2, 3]);
+});
+
+test.each(Object.entries(WORLDS))('a lasting request id gets its first answer when %s', { timeout: 240_000 }, async (_name, open) => {
+  const { connect, id, sequence, change, passHours } = await open();
+  const client = connect();
+  const calls = async (n: number): Promise<string[]> => [
+    (await client.enqueue('ordered', { n }, { sequence, requestId: `call-${n}` })).key,
+    (await client.enqueue('replaced', { n }, { id, ifExists: 'replace', keepId: 0, requestId: `call-${n}` })).key,
+  ];
+  const before = await calls(1);
+  await change();
+  const forwarded = await calls(2);
+  expect([await workOff(client, 'ordered', 2), await workOff(client, 'replaced', 1)]).toEqual([[1, 2], [2]]);
+  await passHours?.();
+  expect([await calls(1), await calls(2)]).toEqual([before, forwarded]);
+  expect([await offered(client, 'ordered'), await offered(client, 'replaced')]).toEqual([[], []]);
 });
