@@ -2320,6 +2320,11 @@ type EnqueueJobRequest struct {
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
 	// millrace:queue:<name>. 1 to 100 characters. Default (absent): none.
 	Queue *string
+
+	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+	// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+	// and not 1000.
+	LastingRequest *bool
 }
 
 // EnqueueJobResponse is the run of the job.
@@ -3334,6 +3339,10 @@ type ScheduleSettings struct {
 
 	// Only with JobType: the tags of its runs. From feature level 5. Default (absent): none.
 	Tags *RunTags
+
+	// Only with JobType. true: while that type or its queue is suspended, a run starts and waits like
+	// an enqueued one. From feature level 5. Default: the time is dropped.
+	WaitWhenSuspended *bool
 }
 
 // SetScheduleRequest is the schedule to set.

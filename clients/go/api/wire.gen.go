@@ -996,6 +996,9 @@ func (m EnqueueJobRequest) toWire(c converter) *millracepb.EnqueueJobRequest {
 	if m.Queue != nil {
 		w.Queue = Ptr(*m.Queue)
 	}
+	if m.LastingRequest != nil {
+		w.LastingRequest = Ptr(*m.LastingRequest)
+	}
 	c.tenantID = w.GetTenantId()
 	c.keys = append(c.keys, w.GetRequestId())
 	c.keys = append(c.keys, w.GetId())
@@ -1316,6 +1319,9 @@ func (m ScheduleSettings) toWire(c converter) *millracepb.ScheduleSettings {
 	}
 	if m.Tags != nil {
 		w.Tags = m.Tags.toWire(c)
+	}
+	if m.WaitWhenSuspended != nil {
+		w.WaitWhenSuspended = Ptr(*m.WaitWhenSuspended)
 	}
 	c.keys = append(c.keys, w.GetQueue())
 	c.keys = append(c.keys, w.GetTags().GetValues()...)
@@ -2873,6 +2879,9 @@ func scheduleSettingsFrom(c converter, w *millracepb.ScheduleSettings) (m Schedu
 	}
 	if has(w, "tags") {
 		m.Tags = Ptr(runTagsFrom(c, w.GetTags()))
+	}
+	if has(w, "wait_when_suspended") {
+		m.WaitWhenSuspended = Ptr(w.GetWaitWhenSuspended())
 	}
 	return m
 }

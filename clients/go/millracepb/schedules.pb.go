@@ -250,9 +250,12 @@ type ScheduleSettings struct {
 	// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
 	Queue *string `protobuf:"bytes,16,opt,name=queue,proto3,oneof" json:"queue,omitempty"`
 	// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
-	Tags          *RunTags `protobuf:"bytes,17,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Tags *RunTags `protobuf:"bytes,17,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
+	// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like an enqueued
+	// one. From feature level 5. Default: the time is dropped.
+	WaitWhenSuspended *bool `protobuf:"varint,18,opt,name=wait_when_suspended,json=waitWhenSuspended,proto3,oneof" json:"wait_when_suspended,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ScheduleSettings) Reset() {
@@ -402,6 +405,13 @@ func (x *ScheduleSettings) GetTags() *RunTags {
 		return x.Tags
 	}
 	return nil
+}
+
+func (x *ScheduleSettings) GetWaitWhenSuspended() bool {
+	if x != nil && x.WaitWhenSuspended != nil {
+		return *x.WaitWhenSuspended
+	}
+	return false
 }
 
 // A schedule and its state.
@@ -1681,7 +1691,7 @@ var File_millrace_v1_schedules_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\n" +
-	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xef\x05\n" +
+	"\x1bmillrace/v1/schedules.proto\x12\vmillrace.v1\x1a\x16millrace/v1/jobs.proto\"\xbc\x06\n" +
 	"\x10ScheduleSettings\x12\x19\n" +
 	"\bjob_type\x18\x01 \x01(\tR\ajobType\x128\n" +
 	"\vjob_options\x18\x02 \x01(\v2\x17.millrace.v1.JobOptionsR\n" +
@@ -1702,7 +1712,8 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\vend_is_date\x18\x0e \x01(\bH\x03R\tendIsDate\x88\x01\x01\x12-\n" +
 	"\x10pause_on_failure\x18\x0f \x01(\bH\x04R\x0epauseOnFailure\x88\x01\x01\x12\x19\n" +
 	"\x05queue\x18\x10 \x01(\tH\x05R\x05queue\x88\x01\x01\x12-\n" +
-	"\x04tags\x18\x11 \x01(\v2\x14.millrace.v1.RunTagsH\x06R\x04tags\x88\x01\x01B\x0e\n" +
+	"\x04tags\x18\x11 \x01(\v2\x14.millrace.v1.RunTagsH\x06R\x04tags\x88\x01\x01\x123\n" +
+	"\x13wait_when_suspended\x18\x12 \x01(\bH\aR\x11waitWhenSuspended\x88\x01\x01B\x0e\n" +
 	"\f_start_at_msB\f\n" +
 	"\n" +
 	"_end_at_msB\x10\n" +
@@ -1710,7 +1721,8 @@ const file_millrace_v1_schedules_proto_rawDesc = "" +
 	"\f_end_is_dateB\x13\n" +
 	"\x11_pause_on_failureB\b\n" +
 	"\x06_queueB\a\n" +
-	"\x05_tags\"\xfb\x02\n" +
+	"\x05_tagsB\x16\n" +
+	"\x14_wait_when_suspended\"\xfb\x02\n" +
 	"\bSchedule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\ttenant_id\x18\x02 \x01(\tR\btenantId\x129\n" +

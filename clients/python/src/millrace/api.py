@@ -1569,6 +1569,11 @@ class EnqueueJobRequest:
     """The runs of a queue share a limit and a suspension, which are set as those of the job type
     `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
     """
+    lasting_request: bool | None = None
+    """True: the cluster remembers the request id for 24 hours, together with the type, the id and the
+    sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+    and not 1000.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -2179,6 +2184,10 @@ class ScheduleSettings:
     """Only with `job_type`: the queue of its runs, as in EnqueueJobRequest."""
     tags: RunTags | None = None
     """Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none."""
+    wait_when_suspended: bool | None = None
+    """Only with `job_type`. True: while that type or its queue is suspended, a run starts and waits like
+    an enqueued one. From feature level 5. Default: the time is dropped.
+    """
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -4636,6 +4645,7 @@ class Api:
         sequence: str | None = None,
         debounce_max: Duration | None = None,
         queue: str | None = None,
+        lasting_request: bool | None = None,
     ) -> EnqueueJobResponse:
         """Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 
@@ -4669,8 +4679,11 @@ class Api:
             debounce_max: Needs a debounce. Further calls delay the job until at most so long after the first.
             queue: The runs of a queue share a limit and a suspension, which are set as those of the job type
                 `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
+            lasting_request: True: the cluster remembers the request id for 24 hours, together with the type, the id and the
+                sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+                and not 1000.
         """
-        return await self._caller.call(_CALL_ENQUEUE_JOB, type, variables, tenant_id, request_id, id, keep_id, delay, debounce, options, request_part, if_exists, at, tags, sequence, debounce_max, queue)
+        return await self._caller.call(_CALL_ENQUEUE_JOB, type, variables, tenant_id, request_id, id, keep_id, delay, debounce, options, request_part, if_exists, at, tags, sequence, debounce_max, queue, lasting_request)
 
     async def enqueue_jobs(
         self,
@@ -6673,6 +6686,7 @@ _ENQUEUE_JOB_REQUEST = Shape(
     Field("sequence", "sequence", "scalar", "optional"),
     Field("debounce_max", "debounce_max_ms", "duration", "optional"),
     Field("queue", "queue", "scalar", "optional"),
+    Field("lasting_request", "lasting_request", "scalar", "optional"),
 )
 _ENQUEUE_JOB_RESPONSE = Shape(
     EnqueueJobResponse,
@@ -6966,6 +6980,7 @@ _SCHEDULE_SETTINGS = Shape(
     Field("pause_on_failure", "pause_on_failure", "scalar", "optional"),
     Field("queue", "queue", "scalar", "optional"),
     Field("tags", "tags", _RUN_TAGS, "optional"),
+    Field("wait_when_suspended", "wait_when_suspended", "scalar", "optional"),
 )
 _SCHEDULE_RUN = Shape(
     ScheduleRun,
@@ -8201,6 +8216,7 @@ _CALL_ENQUEUE_JOB: Call[EnqueueJobResponse] = Call(
         Field("sequence", "sequence", "scalar", "optional"),
         Field("debounce_max", "debounce_max_ms", "duration", "optional"),
         Field("queue", "queue", "scalar", "optional"),
+        Field("lasting_request", "lasting_request", "scalar", "optional"),
     ),
     _ENQUEUE_JOB_RESPONSE,
     is_idempotent=True,

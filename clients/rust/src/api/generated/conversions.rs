@@ -2566,6 +2566,7 @@ impl IntoWire<contract::millrace::v1::latest::EnqueueJobRequest> for EnqueueJobR
             sequence: self.sequence,
             debounce_max_ms: self.debounce_max.into_wire()?,
             queue: self.queue,
+            lasting_request: self.lasting_request,
             ..Default::default()
         })
     }
@@ -3501,6 +3502,7 @@ impl IntoWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSett
             pause_on_failure: self.pause_on_failure,
             queue: self.queue,
             tags: self.tags.into_wire()?,
+            wait_when_suspended: self.wait_when_suspended,
             ..Default::default()
         })
     }
@@ -3526,6 +3528,7 @@ impl FromWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSett
             pause_on_failure: wire.pause_on_failure,
             queue: wire.queue,
             tags: FromWire::from_wire(wire.tags),
+            wait_when_suspended: wire.wait_when_suspended,
         }
     }
 }

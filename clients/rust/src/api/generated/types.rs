@@ -3852,6 +3852,10 @@ pub struct EnqueueJobRequest {
     /// The runs of a queue share a limit and a suspension, which are set as those of the job type
     /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
     pub queue: Option<String>,
+    /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+    /// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+    /// and not 1000.
+    pub lasting_request: Option<bool>,
 }
 
 impl EnqueueJobRequest {
@@ -3874,6 +3878,7 @@ impl EnqueueJobRequest {
             sequence: Default::default(),
             debounce_max: Default::default(),
             queue: Default::default(),
+            lasting_request: Default::default(),
         }
     }
 
@@ -3987,6 +3992,15 @@ impl EnqueueJobRequest {
     #[must_use]
     pub fn queue(mut self, queue: impl Into<String>) -> Self {
         self.queue = Some(queue.into());
+        self
+    }
+
+    /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+    /// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+    /// and not 1000.
+    #[must_use]
+    pub fn lasting_request(mut self, lasting_request: bool) -> Self {
+        self.lasting_request = Some(lasting_request);
         self
     }
 }
@@ -5578,6 +5592,9 @@ pub struct ScheduleSettings {
     pub queue: Option<String>,
     /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
     pub tags: Option<RunTags>,
+    /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like
+    /// an enqueued one. From feature level 5. Default: the time is dropped.
+    pub wait_when_suspended: Option<bool>,
 }
 
 impl ScheduleSettings {
@@ -5705,6 +5722,14 @@ impl ScheduleSettings {
     #[must_use]
     pub fn tags(mut self, tags: RunTags) -> Self {
         self.tags = Some(tags);
+        self
+    }
+
+    /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like
+    /// an enqueued one. From feature level 5. Default: the time is dropped.
+    #[must_use]
+    pub fn wait_when_suspended(mut self, wait_when_suspended: bool) -> Self {
+        self.wait_when_suspended = Some(wait_when_suspended);
         self
     }
 }

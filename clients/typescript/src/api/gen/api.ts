@@ -2597,6 +2597,12 @@ export declare namespace Api {
      * `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
      */
     readonly queue?: string | undefined;
+    /**
+     * true: the cluster remembers the request id for 24 hours, together with the type, the id and the
+     * sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
+     * and not 1000.
+     */
+    readonly lastingRequest?: boolean | undefined;
   }
 
   /** The run of the job. */
@@ -3362,6 +3368,11 @@ export declare namespace Api {
     readonly queue?: string | undefined;
     /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
     readonly tags?: RunTagsInput | undefined;
+    /**
+     * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
+     * an enqueued one. From feature level 5. Default: the time is dropped.
+     */
+    readonly waitWhenSuspended?: boolean | undefined;
   }
 
   /**
@@ -3418,6 +3429,11 @@ export declare namespace Api {
     readonly queue?: string | undefined;
     /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
     readonly tags?: RunTags | undefined;
+    /**
+     * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
+     * an enqueued one. From feature level 5. Default: the time is dropped.
+     */
+    readonly waitWhenSuspended?: boolean | undefined;
   }
 
   /** The schedule to set. */

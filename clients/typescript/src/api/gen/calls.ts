@@ -708,6 +708,7 @@ const EnqueueJobRequest: MessageShape = {
   sequence: { value: VALUES.string, hasPresence: true },
   debounceMax: { value: VALUES.duration, wireName: 'debounceMaxMs', hasPresence: true },
   queue: { value: VALUES.string, hasPresence: true },
+  lastingRequest: { value: VALUES.bool, hasPresence: true },
 };
 const EnqueueJobResponse: MessageShape = {
   processInstanceKey: { value: VALUES.key },
@@ -1058,6 +1059,7 @@ const ScheduleSettings: MessageShape = {
   pauseOnFailure: { value: VALUES.bool, hasPresence: true },
   queue: { value: VALUES.string, hasPresence: true },
   tags: { message: RunTags, hasPresence: true },
+  waitWhenSuspended: { value: VALUES.bool, hasPresence: true },
 };
 const SetScheduleRequest: MessageShape = {
   id: { value: VALUES.string, isRequired: true },

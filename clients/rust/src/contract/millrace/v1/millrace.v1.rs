@@ -4825,6 +4825,10 @@ pub struct EnqueueJobRequest {
     /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
     #[prost(string, optional, tag="16")]
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
+    /// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
+    /// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
+    #[prost(bool, optional, tag="17")]
+    pub lasting_request: ::core::option::Option<bool>,
 }
 /// The run of the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -6082,6 +6086,10 @@ pub struct ScheduleSettings {
     /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
     #[prost(message, optional, tag="17")]
     pub tags: ::core::option::Option<RunTags>,
+    /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like an enqueued
+    /// one. From feature level 5. Default: the time is dropped.
+    #[prost(bool, optional, tag="18")]
+    pub wait_when_suspended: ::core::option::Option<bool>,
 }
 /// A schedule and its state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

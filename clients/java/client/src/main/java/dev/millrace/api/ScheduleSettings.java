@@ -31,6 +31,7 @@ public final class ScheduleSettings {
   private Boolean pauseOnFailure;
   private String queue;
   private RunTags tags;
+  private Boolean waitWhenSuspended;
 
   /** Makes one in which nothing is set. */
   public ScheduleSettings() {}
@@ -53,6 +54,7 @@ public final class ScheduleSettings {
     this.pauseOnFailure = wire.hasPauseOnFailure() ? wire.getPauseOnFailure() : null;
     this.queue = wire.hasQueue() ? wire.getQueue() : null;
     this.tags = wire.hasTags() ? new RunTags(wire.getTags(), calls) : null;
+    this.waitWhenSuspended = wire.hasWaitWhenSuspended() ? wire.getWaitWhenSuspended() : null;
   }
 
   /** Each run is an enqueued job of this type. */
@@ -274,6 +276,23 @@ public final class ScheduleSettings {
     return this;
   }
 
+  /**
+   * Only with {@code jobType}. true: while that type or its queue is suspended, a run starts and waits like
+   * an enqueued one. From feature level 5. Default: the time is dropped.
+   */
+  public Optional<Boolean> waitWhenSuspended() {
+    return Optional.ofNullable(this.waitWhenSuspended);
+  }
+
+  /**
+   * Only with {@code jobType}. true: while that type or its queue is suspended, a run starts and waits like
+   * an enqueued one. From feature level 5. Default: the time is dropped.
+   */
+  public ScheduleSettings waitWhenSuspended(boolean value) {
+    this.waitWhenSuspended = value;
+    return this;
+  }
+
   dev.millrace.contract.v1.ScheduleSettings.Builder toWire(ApiCalls calls) {
     var wire = dev.millrace.contract.v1.ScheduleSettings.newBuilder();
     if (this.jobType != null) {
@@ -324,6 +343,9 @@ public final class ScheduleSettings {
     if (this.tags != null) {
       wire.setTags(this.tags.toWire(calls).build());
     }
+    if (this.waitWhenSuspended != null) {
+      wire.setWaitWhenSuspended(this.waitWhenSuspended);
+    }
     var coded = calls.withKeys(wire.getTags().getValuesList());
     if (this.variables != null) {
       wire.setVariables(coded.writeVariables(this.variables));
@@ -332,7 +354,7 @@ public final class ScheduleSettings {
   }
 
   private Object[] fieldValues() {
-    return new Object[] {jobType, jobOptions, processId, cron, timeZone, every, variables, overlap, missed, jitter, startAt, endAt, startIsDate, endIsDate, pauseOnFailure, queue, tags};
+    return new Object[] {jobType, jobOptions, processId, cron, timeZone, every, variables, overlap, missed, jitter, startAt, endAt, startIsDate, endIsDate, pauseOnFailure, queue, tags, waitWhenSuspended};
   }
 
   @Override
@@ -347,6 +369,6 @@ public final class ScheduleSettings {
 
   @Override
   public String toString() {
-    return ApiCalls.describe("ScheduleSettings", "jobType jobOptions processId cron timeZone every variables overlap missed jitter startAt endAt startIsDate endIsDate pauseOnFailure queue tags", fieldValues());
+    return ApiCalls.describe("ScheduleSettings", "jobType jobOptions processId cron timeZone every variables overlap missed jitter startAt endAt startIsDate endIsDate pauseOnFailure queue tags waitWhenSuspended", fieldValues());
   }
 }
