@@ -151,10 +151,17 @@ export function withCopies(logger: Logger, onLine: JobReporter['addLine']): Logg
 }
 
 const warnedLoggers = new WeakSet<Logger>();
+const fieldsOfSdk = new WeakSet<LogFields>();
+
+/** Marks fields that the SDK has written, so that nobody is warned of them. */
+export function sdkFields(fields: LogFields): LogFields {
+  fieldsOfSdk.add(fields);
+  return fields;
+}
 
 /** Warns once for each worker. */
-export function warnOfSentFields(log: Logger, type: string): void {
-  if (warnedLoggers.has(log)) return;
+export function warnOfSentFields(log: Logger, type: string, fields: LogFields): void {
+  if (warnedLoggers.has(log) || fieldsOfSdk.has(fields)) return;
   warnedLoggers.add(log);
   log.warn("fields of ctx.log are stored in the broker's history without your logger's redaction: set sendLogs to true or false", {
     code: 'worker-log-fields-sent',

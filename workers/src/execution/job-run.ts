@@ -193,7 +193,7 @@ export class JobRun implements AttemptScope {
     if (level === 'INFO' && !(this.latestRun.isPastJournal ?? !hasJournal(headersJson))) return;
     const reporter = this.#openReporter();
     reporter?.addLine(level, message, fields);
-    if (reporter && fields && task.warnsOfLogFields) warnOfSentFields(this.#worker.log, this.#raw.type);
+    if (reporter && fields && task.warnsOfLogFields) warnOfSentFields(this.#worker.log, this.#raw.type, fields);
   }
 
   /** Undefined if the broker would take no report. */

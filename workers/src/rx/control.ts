@@ -1,6 +1,10 @@
 /** The workers of one source of jobs, and how a program pauses them and asks for their health. */
 import type { Observable, Subscriber } from 'rxjs';
+import { messageOf } from '../job/errors.ts';
 import type { WorkerHealth } from '../lifecycle/health.ts';
+import { adapted } from '../telemetry/library-loggers.ts';
+import { consoleLogger, guarded } from '../telemetry/log.ts';
+import { realTiming } from '../time/timing.ts';
 import { type PipelinePlan, PipelineWorker } from './pipeline-worker.ts';
 
 /** Controls all subscriptions of a source, also later ones. Its methods can be passed on without the object. */
@@ -27,18 +31,25 @@ export function controlOf(source: Observable<unknown>): PipelineControl {
   throw new TypeError('Expected controlOf to get a source of jobs: pass what fromStream, fromPoll or mergeClusters returns, before pipe()');
 }
 
+/** Wait before a further subscription hears that the worker cannot start, in milliseconds. */
+const REFUSAL_DELAY_MS = 1_000;
+
 export class SourceWorkers {
   readonly #plan: PipelinePlan;
   /** Those that do not drain. */
   readonly #workers = new Set<PipelineWorker>();
   #isPaused = false;
+  /** Why the last subscription got no worker. */
+  #refusal: { readonly problem: string; readonly isLogged: boolean } | undefined;
 
   readonly control: PipelineControl = {
     pause: () => this.#setPaused(true),
     resume: () => this.#setPaused(false),
     health: () => {
       const all = [...this.#workers].filter(({ isSubscribed }) => isSubscribed).map((one) => one.health());
-      return all.find(({ ready }) => !ready) ?? all[0] ?? { ready: false, problem: 'the pipeline has no subscriber' };
+      return (
+        all.find(({ ready }) => !ready) ?? all[0] ?? { ready: false, problem: this.#refusal?.problem ?? 'the pipeline has no subscriber' }
+      );
     },
   };
 
@@ -49,10 +60,27 @@ export class SourceWorkers {
   /** A subscriber takes over the worker that another has left, so that `retry` stays within one `max`. */
   subscribe(subscriber: Subscriber<object>): void {
     const left = [...this.#workers].find(({ isSubscribed }) => !isSubscribed);
-    const worker: PipelineWorker = left ?? new PipelineWorker(this.#plan, () => this.#workers.delete(worker));
+    let worker: PipelineWorker;
+    try {
+      worker = left ?? new PipelineWorker(this.#plan, () => this.#workers.delete(worker));
+    } catch (error) {
+      return this.#refuse(subscriber, error);
+    }
+    this.#refusal = undefined;
     this.#workers.add(worker);
     worker.attach(subscriber);
     worker.setPaused(this.#isPaused);
+  }
+
+  /** `retry()` would hide the error, and subscribe again until the stack overflows. */
+  #refuse(subscriber: Subscriber<object>, error: unknown): void {
+    const { log = consoleLogger, timing = realTiming } = this.#plan.worker;
+    const earlier = this.#refusal;
+    this.#refusal = { problem: `the pipeline cannot start: ${messageOf(error)}`, isLogged: earlier !== undefined };
+    if (!earlier) return subscriber.error(error);
+    if (!earlier.isLogged)
+      guarded(adapted(log)).error('the pipeline cannot start', { code: 'worker-pipeline-refused', type: this.#plan.type, error });
+    subscriber.add(timing.after(REFUSAL_DELAY_MS, () => subscriber.error(error)));
   }
 
   #setPaused(isPaused: boolean): void {

@@ -3,11 +3,12 @@ import { exponentialBackoffMs } from '@millrace/client';
 import type { Subscriber } from 'rxjs';
 import { clockOf } from '../execution/attempt-clock.ts';
 import { peekSignal } from '../execution/handler-context.ts';
+import { sdkFields } from '../execution/job-reporter.ts';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
 import { LeaseLost } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
-import { type Outcome, outcome } from '../job/outcome.ts';
+import { type Outcome, outcome, outcomeOfError } from '../job/outcome.ts';
 import { pipelineRunOf } from '../steps/handler-run.ts';
 import type { Cancel, Timing } from '../time/timing.ts';
 import { type LeasedJob, noticingReads, type Watch, watchKey } from './leased-job.ts';
@@ -21,8 +22,9 @@ const CLOSING_MS_MAX = 400;
 const BACKOFF_MS_MAX = 600_000;
 
 const DROPPED =
-  'An operator such as filter, debounceTime or switchMap dropped the job. Settle jobs before you drop them, as filterJobs does, ' +
-  'or use holdJobs if a buffer or code outside of operators keeps them for longer than a lease';
+  'Nothing called settle, or an operator such as filter, debounceTime or switchMap dropped the job. Settle jobs before you drop them, ' +
+  'as filterJobs does, or use holdJobs if a buffer, zip or code outside of operators keeps them for longer than a lease';
+const CAUGHT = 'An operator caught the error of the job, and nothing called settle. Call settle(outcome.fail(message)) in catchError';
 const INTERRUPTED = 'Errors that belong to no job keep interrupting this one. Throw the error of a job in the operator that works on it';
 
 export interface EmissionOwner {
@@ -147,8 +149,11 @@ export class Emission implements Watch, Traveller {
     const { attempt } = this.#ctx;
     this.#cancelDrop ??= timing.after(leaseMs, () => {
       owner.dropped(this);
+      if (this.#isOver) return;
+      // Given back, a bad job would never run out of attempts.
+      if (this.trail.innerError) return this.#endUnsettled(outcomeOfError(this.trail.innerError.error), CAUGHT);
       // A job returns to the head of its queue. Dropped again and again, it would block those behind it.
-      if (!this.#isOver) this.#drop(attempt > 1 ? exponentialBackoffMs({ firstMs: leaseMs, maxMs: BACKOFF_MS_MAX }, attempt - 1) : 0);
+      this.#drop(attempt > 1 ? exponentialBackoffMs({ firstMs: leaseMs, maxMs: BACKOFF_MS_MAX }, attempt - 1) : 0);
     });
   }
 
@@ -158,11 +163,12 @@ export class Emission implements Watch, Traveller {
   }
 
   #drop(backoffMs: number, problem = DROPPED): void {
-    this.#ctx.log.warn('job not settled by the pipeline', {
-      code: 'worker-job-unsettled',
-      problem,
-    });
-    this.end(backoffMs > 0 ? { ...outcome.giveBack(), backoff: backoffMs } : outcome.giveBack());
+    this.#endUnsettled(backoffMs > 0 ? { ...outcome.giveBack(), backoff: backoffMs } : outcome.giveBack(), problem);
+  }
+
+  #endUnsettled(end: Outcome, problem: string): void {
+    this.#ctx.log.warn('job not settled by the pipeline', sdkFields({ code: 'worker-job-unsettled', problem }));
+    this.end(end);
   }
 
   readonly #onAbort = (): void => {

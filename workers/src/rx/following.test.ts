@@ -7,7 +7,7 @@ import { drainPipelines } from '../lifecycle/pipelines.ts';
 import { silentLogger } from '../telemetry/log.ts';
 import { createMemoryGateway } from '../testing/memory-gateway.ts';
 import { pause, type Timing } from '../time/timing.ts';
-import { batchJobs, controlOf, type FromOptions, fromStream, type LeasedJob, mergeJobs } from './index.ts';
+import { batchJobs, controlOf, type FromOptions, filterJobs, fromStream, groupByKey, type LeasedJob, mergeJobs } from './index.ts';
 
 type Leased = LeasedJob<{ n: number }>;
 type Work = (leased: Leased) => Promise<unknown>;
@@ -297,4 +297,67 @@ test('a source can be paused before its subscription, and tells its health', asy
   await advance(1_000);
   expect([stories(), control.health()]).toEqual([expected([]), { ready: true }]);
   expect(() => controlOf(jobs$.pipe(rx.take(1)))).toThrow('before pipe()');
+});
+
+test.each<[string, Shape]>([
+  ['EMPTY', (work) => rx.mergeMap((one) => rx.from(work(one)).pipe(rx.catchError(() => rx.EMPTY)))],
+  [
+    'a value that is filtered out',
+    (work) =>
+      rx.pipe(
+        rx.concatMap((one) =>
+          rx
+            .defer(() => work(one))
+            .pipe(
+              rx.map(Boolean),
+              rx.catchError(() => rx.of(false)),
+            ),
+        ),
+        rx.filter(Boolean),
+      ),
+  ],
+])('a bad job whose error is replaced by %s ends after its attempts', async (_, shape) => {
+  const warn = vi.fn<(message: string, fields?: object) => void>();
+  const { jobs$, work, stories, runs } = setUp({ log: { ...silentLogger, warn }, logFailures: false });
+  jobs$.pipe(shape(work(() => 100, [2]))).subscribe();
+  await advance(5 * LEASE_MS);
+  expect([stories(), runs.length]).toEqual([expected([2]), JOBS + 2]);
+  const warning = [expect.any(String), { code: 'worker-job-unsettled', problem: expect.stringContaining('catchError') }];
+  expect(warn.mock.calls).toMatchObject([warning, warning, warning]);
+});
+
+test('a job that is settled some time after its error was caught keeps that outcome', async () => {
+  const { jobs$, work, stories } = setUp();
+  const settleLater = (one: Leased) => {
+    void pause(timing, LEASE_MS / 2).then(() => one.settle(outcome.complete()));
+    return rx.EMPTY;
+  };
+  jobs$.pipe(rx.mergeMap((one) => rx.from(work(() => 100, [2])(one)).pipe(rx.catchError(() => settleLater(one))))).subscribe();
+  await advance(2 * LEASE_MS);
+  expect(stories()).toEqual(expected([]));
+});
+
+test('retry does not hide an invalid option', async () => {
+  const error = vi.fn<(message: string, fields?: object) => void>();
+  const { jobs$ } = setUp({ concurrency: 3, log: { ...silentLogger, error } } as FromOptions);
+  const errors: unknown[] = [];
+  const subscription = jobs$.pipe(rx.tap({ error: (thrown) => errors.push(thrown) }), rx.retry()).subscribe();
+  expect(errors).toMatchObject([{ message: expect.stringContaining('concurrency') }]);
+  await advance(3_500);
+  subscription.unsubscribe();
+  expect(errors).toHaveLength(4);
+  expect(error.mock.calls).toMatchObject([[expect.any(String), { code: 'worker-pipeline-refused', error: errors[0] }]]);
+  expect(controlOf(jobs$).health()).toEqual({ ready: false, problem: expect.stringContaining('concurrency') });
+});
+
+test.each<[string, (handler: () => object) => rx.OperatorFunction<Leased, unknown>]>([
+  ['filterJobs', (handler) => rx.pipe(filterJobs((async () => false) as never, outcome.complete()), mergeJobs(handler))],
+  ['groupByKey', (handler) => groupByKey((() => Promise.reject(new Error('no key'))) as never, handler)],
+])('%s fails a job for which its function returns a promise', async (name, shape) => {
+  const { jobs$, stories } = setUp();
+  const handler = vi.fn<() => object>(() => ({}));
+  jobs$.pipe(shape(handler)).subscribe();
+  await advance(500);
+  expect(stories()).toEqual(numbers.map(() => expect.stringContaining(`${name} returned a promise`)));
+  expect(handler).not.toHaveBeenCalled();
 });

@@ -7,7 +7,7 @@ import { peekSignal } from '../execution/handler-context.ts';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
 import { messageOf } from '../job/errors.ts';
-import { type AcceptedHandler, type Handler, settle } from '../job/handler.ts';
+import { type AcceptedHandler, type Handler, isThenable, settle } from '../job/handler.ts';
 import type { Job, Variables } from '../job/job.ts';
 import { isOutcome, type Outcome, outcome, outcomeOfError, outcomeOfValue } from '../job/outcome.ts';
 import { pipelineRunOf } from '../steps/handler-run.ts';
@@ -121,6 +121,14 @@ export function holdJobs<T extends { readonly settle: object }>(): MonoTypeOpera
   });
 }
 
+/** A promise would count as true, and as a key that no other job has. */
+function synchronous<T>(value: T, operator: string): T {
+  if (!isThenable(value)) return value;
+  // The job fails anyway, and a rejection must not end the process.
+  value.then(undefined, () => {});
+  throw new TypeError(`the first function of ${operator} returned a promise. Await its value in an earlier operator, such as concatMap`);
+}
+
 /**
  * Like `filter`, but settles the jobs that it drops, so their credits are free at once. A job for which
  * `isWanted` throws fails.
@@ -139,7 +147,7 @@ export function filterJobs<V = Variables, C extends object = JobContext, O = unk
     const watch = watchOf(leased);
     let ending = otherwise;
     try {
-      if (isWanted(job)) {
+      if (synchronous(isWanted(job), 'filterJobs')) {
         if (watch?.emitted === leased) watch.wait();
         return true;
       }
@@ -177,7 +185,7 @@ export function groupByKey<V = Variables, C extends object = JobContext, O = unk
         const watch = watchOf(leased);
         let turn = watch?.ended && turnsByJob.get(watch.ended);
         try {
-          turn ??= turns.join(keyOf(leased.job));
+          turn ??= turns.join(synchronous(keyOf(leased.job), 'groupByKey'));
         } catch (error) {
           return leased.settle(outcome.fail(`Expected a key for the job, but ${messageOf(error)}`, { cause: error }));
         }

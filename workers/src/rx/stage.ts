@@ -225,6 +225,7 @@ class Stage implements Place {
     const trails = outer?.isAssigned ? [] : this.#causeOfError();
     const failure = { error, trails };
     for (const trail of trails) trail.fail(failure);
+    if (trails.length === 0 && !outer?.isAssigned && !this.#isClosed) for (const trail of this.#within) trail.innerError = failure;
     this.#end();
     // What `retry` or `catchError` subscribes to next is no work on a value.
     if (this.#next && this.#next.#previous === this) this.#next.#previous = undefined;
@@ -260,7 +261,9 @@ class Stage implements Place {
         trail.discard();
       }
     if (failing) {
-      for (const trail of [...this.resting.keys(), ...(this.#work ?? [])]) trail.discard();
+      // Work that has caught its own error and ended, as with `catchError(() => EMPTY)`, was not interrupted.
+      const interrupted = this.#work?.filter(({ innerError }) => !(this.#hasEnded && innerError)) ?? [];
+      for (const trail of [...this.resting.keys(), ...interrupted]) trail.discard();
       if (!this.#hasEnded && !this.#hasTeardown && this.#within.length > 0) this.#awaitProducer();
     }
     if (!this.isEnd) for (const trail of this.resting.keys()) trail.leave(this);

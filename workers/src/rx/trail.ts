@@ -27,6 +27,8 @@ export interface Traveller {
 
 export class Trail {
   readonly job: Traveller;
+  /** The last error inside the job's inner Observable, which an operator there may have caught. */
+  innerError: { readonly error: unknown } | undefined;
   readonly #places = new Set<Place>();
   #holds = 0;
   #isReviewDue = false;
@@ -100,6 +102,7 @@ export class Trail {
   /** The job is about to be emitted. */
   reset(): void {
     this.recover();
+    this.innerError = undefined;
     for (const place of this.#places) this.leave(place);
   }
 
