@@ -11,7 +11,9 @@ const managementPage = 'docs/reference/management.md';
 
 /** Flags of other people's commands that our pages show. */
 const foreignFlags: ReadonlySet<string> = new Set(
-  'save-dev no-save save-exact import test experimental-vm-modules dev features path ruby grpc preload workers'.split(' '),
+  'save-dev no-save save-exact import test experimental-vm-modules dev features path ruby grpc preload workers repo env allow-publish'.split(
+    ' ',
+  ),
 );
 
 /**
