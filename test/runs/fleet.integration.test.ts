@@ -92,11 +92,15 @@ describe('through a proxy', () => {
     const forbidden = [{ job: 'shown' }, { job: ['mail', 'shown'] }, { state: 'waiting' }, { job: 'mail', tenantId: 'u' }] as const;
     for (const filter of forbidden)
       for (const change of [bo.runs.cancelAll, bo.runs.retryAll]) expect(await codeOf(change(filter))).toBe('PERMISSION_DENIED');
+    for (const filter of forbidden.filter((one) => 'job' in one)) expect(await codeOf(bo.runs.deleteAll(filter))).toBe('PERMISSION_DENIED');
     const instances = { processDefinitionId: 'job.shown' };
     expect(await codeOf(bo.batchOperations.start({ type: 'CANCEL_PROCESS_INSTANCE', instances }))).toBe('PERMISSION_DENIED');
     expect(await bo.runs.cancelAll({ job: 'mail' })).toEqual({ count: 0, skipped: 0 });
     await ada.runs.cancel(shown);
     expect(await codeOf(bo.runs.retry(shown))).toBe('NOT_FOUND');
+    expect(await codeOf(bo.runs.delete(shown))).toBe('PERMISSION_DENIED');
+    await as('ada').runs.cancel(foreign);
+    expect([await bo.runs.delete(foreign), await bo.runs.delete(own), await ada.runs.get(own)]).toEqual([false, true, undefined]);
   });
 
   test('REST and the command have the same verbs', async () => {

@@ -3100,6 +3100,48 @@ type RetryRunResponse struct {
 	Run Run
 }
 
+// RetryRunWithRequest is the run to retry, and how.
+type RetryRunWithRequest struct {
+	_ extensible
+
+	// Required.
+	Ref RunRef
+
+	// As in RetryRunRequest.
+	FromStep string
+
+	// An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+	// input stays.
+	Input any
+
+	// The run must be in one of these states. Default (empty): in any.
+	IfStates []RunState
+}
+
+// RetryRunWithResponse is the retried run.
+type RetryRunWithResponse struct {
+	_ extensible
+
+	// As it is after the retry.
+	Run Run
+}
+
+// DeleteRunRequest is the run to delete.
+type DeleteRunRequest struct {
+	_ extensible
+
+	// Required.
+	Ref RunRef
+}
+
+// DeleteRunResponse: whether there was a run.
+type DeleteRunResponse struct {
+	_ extensible
+
+	// false: there was none, or it was deleted before.
+	Deleted bool
+}
+
 // RunFilter: selects runs. All conditions must hold, and an empty field is none.
 type RunFilter struct {
 	_ extensible
@@ -3243,6 +3285,35 @@ type RetryRunsResponse struct {
 	Count int32
 
 	// Runs that had changed meanwhile, or that RetryRun would refuse or leave as they are.
+	Skipped int32
+
+	// Empty after the last page.
+	NextPageToken string
+}
+
+// DeleteRunsRequest is the runs to delete.
+type DeleteRunsRequest struct {
+	_ extensible
+
+	// It must have a condition.
+	// Required.
+	Filter RunFilter
+
+	// The NextPageToken of the last response. Default (empty): the first page.
+	PageToken string
+
+	// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+	PageSize uint32
+}
+
+// DeleteRunsResponse: what became of one page.
+type DeleteRunsResponse struct {
+	_ extensible
+
+	// Runs that were deleted.
+	Count int32
+
+	// Runs with a child that has not ended.
 	Skipped int32
 
 	// Empty after the last page.

@@ -1217,6 +1217,27 @@ func (m RetryRunRequest) toWire(c converter) *millracepb.RetryRunRequest {
 	return w
 }
 
+func (m RetryRunWithRequest) toWire(c converter) *millracepb.RetryRunWithRequest {
+	w := &millracepb.RetryRunWithRequest{}
+	w.Ref = m.Ref.toWire(c)
+	w.FromStep = m.FromStep
+	for _, item := range m.IfStates {
+		w.IfStates = append(w.IfStates, runStateNames.toWire(c, item))
+	}
+	c.keys = append(c.keys, w.GetRef().GetId())
+	c.tenantID = w.GetRef().GetTenantId()
+	if m.Input != nil {
+		w.Input = Ptr(c.encode(m.Input))
+	}
+	return w
+}
+
+func (m DeleteRunRequest) toWire(c converter) *millracepb.DeleteRunRequest {
+	w := &millracepb.DeleteRunRequest{}
+	w.Ref = m.Ref.toWire(c)
+	return w
+}
+
 func (m RunFilter) toWire(c converter) *millracepb.RunFilter {
 	w := &millracepb.RunFilter{}
 	w.Types = m.Types
@@ -1264,6 +1285,14 @@ func (m CancelRunsRequest) toWire(c converter) *millracepb.CancelRunsRequest {
 
 func (m RetryRunsRequest) toWire(c converter) *millracepb.RetryRunsRequest {
 	w := &millracepb.RetryRunsRequest{}
+	w.Filter = m.Filter.toWire(c)
+	w.PageToken = m.PageToken
+	w.PageSize = m.PageSize
+	return w
+}
+
+func (m DeleteRunsRequest) toWire(c converter) *millracepb.DeleteRunsRequest {
+	w := &millracepb.DeleteRunsRequest{}
 	w.Filter = m.Filter.toWire(c)
 	w.PageToken = m.PageToken
 	w.PageSize = m.PageSize
@@ -2804,6 +2833,16 @@ func retryRunResponseFrom(c converter, w *millracepb.RetryRunResponse) (m RetryR
 	return m
 }
 
+func retryRunWithResponseFrom(c converter, w *millracepb.RetryRunWithResponse) (m RetryRunWithResponse) {
+	m.Run = runFrom(c, w.GetRun())
+	return m
+}
+
+func deleteRunResponseFrom(c converter, w *millracepb.DeleteRunResponse) (m DeleteRunResponse) {
+	m.Deleted = w.GetDeleted()
+	return m
+}
+
 func listRunsResponseFrom(c converter, w *millracepb.ListRunsResponse) (m ListRunsResponse) {
 	for _, item := range w.GetRuns() {
 		m.Runs = append(m.Runs, runFrom(c, item))
@@ -2832,6 +2871,13 @@ func cancelRunsResponseFrom(c converter, w *millracepb.CancelRunsResponse) (m Ca
 }
 
 func retryRunsResponseFrom(c converter, w *millracepb.RetryRunsResponse) (m RetryRunsResponse) {
+	m.Count = w.GetCount()
+	m.Skipped = w.GetSkipped()
+	m.NextPageToken = w.GetNextPageToken()
+	return m
+}
+
+func deleteRunsResponseFrom(c converter, w *millracepb.DeleteRunsResponse) (m DeleteRunsResponse) {
 	m.Count = w.GetCount()
 	m.Skipped = w.GetSkipped()
 	m.NextPageToken = w.GetNextPageToken()

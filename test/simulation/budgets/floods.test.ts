@@ -92,6 +92,8 @@ async function besideKeys(trial: TrialPartition): Promise<Map<number, number>> {
 /** Returns the cures for what the flood has stored. */
 async function pour(trial: TrialPartition, flood: Flood, dropBytes: number): Promise<AnyCommand[]> {
   const targets = await startTargets(trial, flood);
+  for (const { key, leaseToken } of flood.needsIncident ? targets : [])
+    await trial.insist(commandOf('JOB', 'FAIL', { leaseToken, retries: 0 }, key), EXEMPT);
   const beside = await besideKeys(trial);
   const cures = targets.map(({ job }) => commandOf('PROCESS_INSTANCE', 'CANCEL', {}, job.processInstanceKey));
   for (let index = 0; index < DROPS; index++) {

@@ -30,6 +30,8 @@ export interface Flood {
   readonly options?: SubmitOptions;
   /** A command ends the attempt of its job, so each needs another. */
   readonly endsAttempt?: true;
+  /** Each job gets an incident before the flood. */
+  readonly needsIncident?: true;
   command(drop: Drop): AnyCommand;
   /** For what ends neither with the jobs nor with time. */
   cure?(answer: AnyRecord, index: number): AnyCommand;
@@ -65,6 +67,12 @@ export const FLOODS: readonly Flood[] = [
     name: 'retries of ended runs',
     options: { allowance: 'continues' },
     command: ({ variables }) => commandOf('PROCESS_INSTANCE_CREATION', 'ENQUEUE', { bpmnProcessId: 'job.idle', checkpoint: variables }),
+  },
+  {
+    name: 'new inputs of retries',
+    endsAttempt: true,
+    needsIncident: true,
+    command: ({ held: { job }, variables }) => commandOf('RUN', 'RETRY', { newInput: variables }, job.processInstanceKey),
   },
   { name: 'instances', model: TASK, command: (drop) => create('CREATE', drop) },
   {
@@ -209,7 +217,8 @@ export const WITHOUT_FLOOD: readonly (readonly [reason: string, names: readonly 
   [IGNORES_DATA, ['JOB TIME_OUT', 'JOB UPDATE_RETRIES', 'JOB CANCEL', 'JOB RECUR_AFTER_BACKOFF', 'JOB YIELD', 'JOB UPDATE_TIMEOUT']],
   [IGNORES_DATA, ['JOB UPDATE', 'JOB HAND_OVER', 'JOB_BATCH ACTIVATE', 'JOURNAL READ', 'JOURNAL END_STAY']],
   [IGNORES_DATA, ['MESSAGE EXPIRE', 'MESSAGE ACKNOWLEDGE', 'MESSAGE RETRY', 'SIGNAL ACKNOWLEDGE', 'SIGNAL RETRY']],
-  [IGNORES_DATA, ['RUN GET', 'RUN CANCEL', 'RUN RETRY', 'RUN FREE', 'RUN LINK', 'RUN ADVANCE', 'RUN REFER', 'RUN GET_JOURNAL']],
+  [IGNORES_DATA, ['RUN GET', 'RUN CANCEL', 'RUN DELETE', 'RUN FREE', 'RUN LINK', 'RUN ADVANCE', 'RUN REFER', 'RUN GET_JOURNAL']],
+  [IGNORES_DATA, ['FAILED_RUN']],
   [IGNORES_DATA, ['SCHEDULE GET', 'SCHEDULE PAUSE', 'SCHEDULE RESUME', 'SCHEDULE RUN', 'SCHEDULE BACKFILL', 'SCHEDULE REMOVE']],
   [IGNORES_DATA, ['SCHEDULE TRIGGER', 'SCHEDULE_LIST LIST', 'DECISION_EVALUATION EVALUATE']],
   ['it is CREATE with a later answer', ['PROCESS_INSTANCE_CREATION CREATE_WITH_AWAITING_RESULT']],

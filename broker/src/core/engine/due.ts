@@ -43,6 +43,7 @@ export function dueCommands(
     commands.push(dueCommand('JOB_PERMIT', 'SETTLE', -1));
   for (const index of state.repeatIndexes) commands.push(...index.commands(nowMs, max, lostBeforeMs));
   if (state.routing.settling.due(untilMs, 1).length > 0) commands.push(dueCommand('ROUTING', 'SETTLE', -1));
+  if ((state.failedRuns.expiries.next() ?? Number.POSITIVE_INFINITY) <= untilMs) commands.push(dueCommand('FAILED_RUN', 'EXPIRE', -1));
   if (state.requestAges.some((ages) => (ages.next() ?? Number.POSITIVE_INFINITY) <= untilMs))
     commands.push({ valueType: 'REQUEST_BATCH', intent: 'EXPIRE', key: -1, value: { atMs: nowMs } });
   return commands;

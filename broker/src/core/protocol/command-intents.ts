@@ -33,7 +33,7 @@ export const commandIntents = {
   VARIABLE_DOCUMENT: ['UPDATE'],
   PROCESS_INSTANCE_CREATION: ['CREATE', 'CREATE_WITH_AWAITING_RESULT', 'ENQUEUE'],
   INSTANCE_WATCH: ['WATCH', 'GET'],
-  RUN: ['GET', 'CANCEL', 'RETRY', 'FREE', 'LINK', 'ADVANCE', 'SEND', 'GET_JOURNAL', 'REFER'],
+  RUN: ['GET', 'CANCEL', 'RETRY', 'FREE', 'LINK', 'ADVANCE', 'SEND', 'GET_JOURNAL', 'REFER', 'DELETE'],
   ERROR: [],
   PROCESS_INSTANCE_RESULT: [],
   PROCESS: [],
@@ -43,6 +43,7 @@ export const commandIntents = {
   DECISION_EVALUATION: ['EVALUATE'],
   PROCESS_INSTANCE_MODIFICATION: ['MODIFY'],
   ESCALATION: [],
+  FAILED_RUN: ['EXPIRE', 'GET'],
   OBJECT_REFERENCE: [],
   PLAIN_RUN: [],
   SIGNAL_SUBSCRIPTION: [],
@@ -122,5 +123,5 @@ export type EventIntent<T extends ValueTypeName> = Exclude<Intent<T>, CommandInt
 
 /** Whether a command changes nothing, so that the leader answers it without the log. Older leaders write it all the same. */
 export function isRead({ valueType, intent }: { readonly valueType: string; readonly intent: string }): boolean {
-  return valueType === 'RUN' ? intent === 'GET' || intent === 'GET_JOURNAL' : valueType === 'KEY_LOOKUP';
+  return valueType === 'RUN' || valueType === 'FAILED_RUN' ? intent === 'GET' || intent === 'GET_JOURNAL' : valueType === 'KEY_LOOKUP';
 }

@@ -7,6 +7,7 @@ import type { Field, FieldValue } from './field.ts';
 import { batchOperation } from './values/batch-operation.ts';
 import { decision, decisionEvaluation, decisionRequirements } from './values/decision.ts';
 import { deployment, form, process, resource, resourceDeletion } from './values/deployment.ts';
+import { failedRun } from './values/failed-run.ts';
 import { fleet, fleetCopy } from './values/fleet.ts';
 import { historyDeletion } from './values/history-deletion.ts';
 import { error, incident } from './values/incident.ts';
@@ -101,6 +102,7 @@ export const valueTypes = {
   KEY_LOOKUP: keyLookup,
   INSTANCE_WATCH: instanceWatch,
   RUN: run,
+  FAILED_RUN: failedRun,
   PLAIN_RUN: plainRun,
   OBJECT_REFERENCE: objectReference,
   RESOURCE: resource,

@@ -82,6 +82,8 @@ __all__ = [
     "DecisionRequirementsInfo",
     "DecisionRequirementsMetadata",
     "DeleteResourceResponse",
+    "DeleteRunResponse",
+    "DeleteRunsResponse",
     "DeployResourceResponse",
     "Deployment",
     "DeploymentWarning",
@@ -197,6 +199,7 @@ __all__ = [
     "ResumeProcessResponse",
     "ResumeScheduleResponse",
     "RetryRunResponse",
+    "RetryRunWithResponse",
     "RetryRunsResponse",
     "Run",
     "RunFilter",
@@ -2055,6 +2058,22 @@ class RetryRunResponse:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class RetryRunWithResponse:
+    """The retried run."""
+
+    run: Run
+    """As it is after the retry."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DeleteRunResponse:
+    """Whether there was a run."""
+
+    deleted: bool
+    """False: there was none, or it was deleted before."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class RunFilter:
     """Selects runs. All conditions must hold, and an empty field is none."""
 
@@ -2124,6 +2143,18 @@ class RetryRunsResponse:
     """Runs that were retried."""
     skipped: int
     """Runs that had changed meanwhile, or that RetryRun would refuse or leave as they are."""
+    next_page_token: str
+    """Empty after the last page."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class DeleteRunsResponse:
+    """What became of one page."""
+
+    count: int
+    """Runs that were deleted."""
+    skipped: int
+    """Runs with a child that has not ended."""
     next_page_token: str
     """Empty after the last page."""
 
@@ -4966,6 +4997,43 @@ class Api:
         """
         return await self._caller.call(_CALL_RETRY_RUN, ref, from_step)
 
+    async def retry_run_with(
+        self,
+        ref: RunRef,
+        *,
+        from_step: str | None = None,
+        input: Record | None = None,
+        if_states: Sequence[RunState] = (),
+    ) -> RetryRunWithResponse:
+        """Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+        own so that an older gateway refuses it.
+
+        Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+        run is waiting, running, sleeping or being undone.
+
+        Args:
+            ref: Required.
+            from_step: As in RetryRunRequest.
+            input: An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+                input stays.
+            if_states: The run must be in one of these states. Default (empty): in any.
+        """
+        return await self._caller.call(_CALL_RETRY_RUN_WITH, ref, from_step, input, if_states)
+
+    async def delete_run(
+        self,
+        ref: RunRef,
+    ) -> DeleteRunResponse:
+        """Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+        stays taken as long as it would have. From feature level 5.
+
+        Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+
+        Args:
+            ref: Required.
+        """
+        return await self._caller.call(_CALL_DELETE_RUN, ref)
+
     async def list_runs(
         self,
         *,
@@ -5043,6 +5111,25 @@ class Api:
             page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
         """
         return await self._caller.call(_CALL_RETRY_RUNS, filter, page_token, page_size)
+
+    async def delete_runs(
+        self,
+        filter: RunFilter,
+        *,
+        page_token: str | None = None,
+        page_size: int | None = None,
+    ) -> DeleteRunsResponse:
+        """Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+        next page. From feature level 5.
+
+        Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+
+        Args:
+            filter: It must have a condition.
+            page_token: The `next_page_token` of the last response. Default (empty): the first page.
+            page_size: The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+        """
+        return await self._caller.call(_CALL_DELETE_RUNS, filter, page_token, page_size)
 
     async def send_to_run(
         self,
@@ -6919,6 +7006,14 @@ _RETRY_RUN_RESPONSE = Shape(
     RetryRunResponse,
     Field("run", "run", _RUN, "required"),
 )
+_RETRY_RUN_WITH_RESPONSE = Shape(
+    RetryRunWithResponse,
+    Field("run", "run", _RUN, "required"),
+)
+_DELETE_RUN_RESPONSE = Shape(
+    DeleteRunResponse,
+    Field("deleted", "deleted", "scalar", "plain"),
+)
 _RUN_FILTER = Shape(
     RunFilter,
     Field("types", "types", "scalar", "list"),
@@ -6952,6 +7047,12 @@ _CANCEL_RUNS_RESPONSE = Shape(
 )
 _RETRY_RUNS_RESPONSE = Shape(
     RetryRunsResponse,
+    Field("count", "count", "scalar", "plain"),
+    Field("skipped", "skipped", "scalar", "plain"),
+    Field("next_page_token", "next_page_token", "scalar", "plain"),
+)
+_DELETE_RUNS_RESPONSE = Shape(
+    DeleteRunsResponse,
     Field("count", "count", "scalar", "plain"),
     Field("skipped", "skipped", "scalar", "plain"),
     Field("next_page_token", "next_page_token", "scalar", "plain"),
@@ -8362,6 +8463,23 @@ _CALL_RETRY_RUN: Call[RetryRunResponse] = Call(
     ),
     _RETRY_RUN_RESPONSE,
 )
+_CALL_RETRY_RUN_WITH: Call[RetryRunWithResponse] = Call(
+    Method(runs_pb2, "Runs", "RetryRunWith", runs_pb2.RetryRunWithRequest, runs_pb2.RetryRunWithResponse),
+    (
+        Field("ref", "ref", _RUN_REF, "required"),
+        Field("from_step", "from_step", "scalar", "plain"),
+        Field("input", "input", "variables", "optional"),
+        Field("if_states", "if_states", _RUN_STATE, "list"),
+    ),
+    _RETRY_RUN_WITH_RESPONSE,
+)
+_CALL_DELETE_RUN: Call[DeleteRunResponse] = Call(
+    Method(runs_pb2, "Runs", "DeleteRun", runs_pb2.DeleteRunRequest, runs_pb2.DeleteRunResponse),
+    (
+        Field("ref", "ref", _RUN_REF, "required"),
+    ),
+    _DELETE_RUN_RESPONSE,
+)
 _CALL_LIST_RUNS: Call[ListRunsResponse] = Call(
     Method(runs_pb2, "Runs", "ListRuns", runs_pb2.ListRunsRequest, runs_pb2.ListRunsResponse),
     (
@@ -8399,6 +8517,15 @@ _CALL_RETRY_RUNS: Call[RetryRunsResponse] = Call(
         Field("page_size", "page_size", "scalar", "plain"),
     ),
     _RETRY_RUNS_RESPONSE,
+)
+_CALL_DELETE_RUNS: Call[DeleteRunsResponse] = Call(
+    Method(runs_pb2, "Runs", "DeleteRuns", runs_pb2.DeleteRunsRequest, runs_pb2.DeleteRunsResponse),
+    (
+        Field("filter", "filter", _RUN_FILTER, "required"),
+        Field("page_token", "page_token", "scalar", "plain"),
+        Field("page_size", "page_size", "scalar", "plain"),
+    ),
+    _DELETE_RUNS_RESPONSE,
 )
 _CALL_SEND_TO_RUN: Call[SendToRunResponse] = Call(
     Method(runs_pb2, "Runs", "SendToRun", runs_pb2.SendToRunRequest, runs_pb2.SendToRunResponse),

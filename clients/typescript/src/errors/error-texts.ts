@@ -65,6 +65,8 @@ const NEEDS_LEVEL_5 =
 
 /** Adds the cure if a gateway lacks the calls of jobs, runs, steps or schedules; returns all other texts as they are. */
 export function explainMissingMethod(details: string): string {
+  if (/method.*millrace\.v1\.Runs\/(?:RetryRunWith|DeleteRun)/i.test(details))
+    return NEEDS_RUNS.replace('Runs and their options', 'Deleting runs, and the options input and ifState,').replace('level 4', 'level 5');
   if (/method.*millrace\.v1\.Runs\/|^Expected a request part from 0 to 99, but it is 10\d\d$/i.test(details)) return NEEDS_RUNS;
   if (/^Expected 'ifExists' or a debounce|longest wait of 0 ms, but it is missing$/.test(details))
     return `${details}. With 'after' or the edition, it needs feature level 5: upgrade all brokers, gateways and proxies, then run 'millrace admin finalize'`;

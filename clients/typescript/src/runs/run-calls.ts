@@ -14,7 +14,7 @@ import type { CallOptions } from '../options.ts';
 import { keyFromWire, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
-import { encodeVariables } from '../values/variables.ts';
+import { encodeVariables, type Variables } from '../values/variables.ts';
 import { numberOf, textsOf } from '../values/wire-values.ts';
 import { checkInput, requestOf } from './enqueue-calls.ts';
 import type { EnqueueItem } from './job-definition.ts';
@@ -57,11 +57,19 @@ export function runCalls(transport: Transport, api: Api): Runs {
   return {
     get: async (ref, options) => runOf(await api.getRun({ ref: refToWire(ref, transport) }, options)) as never,
     cancel: async (ref, options) => runOf(await api.cancelRun({ ref: refToWire(ref, transport) }, options)) as never,
-    async retry(ref, { fromStep, ...options } = {}) {
+    async retry(ref, { fromStep, input, ifState, ...options } = {}) {
       if (fromStep !== undefined && (typeof fromStep !== 'string' || fromStep === ''))
         throw invalidArgument("Expected the name of a step in 'fromStep'");
-      return runOf(await api.retryRun({ ref: refToWire(ref, transport), fromStep }, options)) as never;
+      const request = { ref: refToWire(ref, transport), fromStep };
+      if (input === undefined && ifState === undefined) return runOf(await api.retryRun(request, options)) as never;
+      const ifStates = ifState === undefined ? [] : statesOf('ifState', ifState);
+      if (ifState !== undefined && ifStates.length === 0)
+        throw invalidArgument("Expected at least one value in 'ifState', but the list is empty");
+      if (input === null) throw invalidArgument("Expected an object in 'input', but got null");
+      if (input !== undefined && typeof ref === 'object' && 'job' in ref) await checkInput(ref.job, encodeVariables(input as object));
+      return runOf(await api.retryRunWith({ ...request, input: input as Variables | undefined, ifStates }, options)) as never;
     },
+    delete: async (ref, options) => (await api.deleteRun({ ref: refToWire(ref, transport) }, options)).deleted,
     send: (ref, name, data, options) => send(transport, ref, name, data, options),
     async journal(ref, options) {
       const { jobKey, variables, journal } = await read(service.getRunJournal, { ref: refToWire(ref, transport) }, options);
@@ -79,6 +87,7 @@ export function runCalls(transport: Transport, api: Api): Runs {
     },
     cancelAll: changeAll(api.cancelRuns),
     retryAll: changeAll(api.retryRuns),
+    deleteAll: changeAll(api.deleteRuns),
   };
 }
 
@@ -156,12 +165,16 @@ function filterOf(filter: RunFilter, transport: Transport): Api.RunFilter & Pick
       'job',
       jobs.map((one) => (typeof one === 'string' ? one : one?.type)),
     ),
-    states: [state].flat().map((one) => STATES[numberOf('state', STATES, one) - 1] ?? 'unspecified'),
+    states: statesOf('state', state),
     tags: textsOf('tags', tags),
     queue: checkedQueue(filter.queue),
     before,
     tenantId,
   };
+}
+
+function statesOf(name: string, given: RunState | readonly RunState[]): Api.RunState[] {
+  return [given].flat().map((one) => STATES[numberOf(name, STATES, one) - 1] ?? 'unspecified');
 }
 
 function summaryOf(run: Api.Run): RunSummary {

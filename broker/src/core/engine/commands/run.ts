@@ -8,13 +8,17 @@ import { isProblem } from '../../protocol/problem.ts';
 import { type RecordOf, type Rejection, rejection } from '../../protocol/record.ts';
 import type { Value } from '../../protocol/value-types.ts';
 import type { RunView } from '../../protocol/values/run.ts';
+import { dropFailedRun, linkFailedRun } from '../enqueue/failed-runs.ts';
 import { creationWith, freeId, holderOf, isShared } from '../enqueue/held-ids.ts';
 import { entriesBefore, withoutFinalFailures } from '../enqueue/kept-entries.ts';
 import { advanceLine, frozenOfLine } from '../enqueue/lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, stateOfRun, viewOfRun, waitsForTurn } from '../enqueue/open-run.ts';
 import { endReferral, refer, referralOf } from '../enqueue/referrals.ts';
+import { refuseRetry } from '../enqueue/retry-conditions.ts';
 import { enqueueAndSend, recipientAmong, sendTo } from '../enqueue/send.ts';
+import { setInput } from '../enqueue/set-input.ts';
 import { refuseEra } from '../lifecycle/claims.ts';
+import { bytesProblem } from '../lifecycle/instance-limits.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { withdrawEntries } from '../lifecycle/journal.ts';
 import { journalHeader, openEntriesOf } from '../lifecycle/journal-header.ts';
@@ -44,8 +48,21 @@ export const runCommands: Processors<'RUN'> = {
     const { tenantId, bpmnProcessId, otherKey } = value;
     if (key > p.state.partition.lastKey) return NO_RUN;
     const refused = refuseCaller(value);
-    if (refused === undefined) p.answer(p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey }));
-    return refused;
+    if (refused !== undefined) return refused;
+    linkFailedRun(p, key, otherKey);
+    p.answer(p.emit('RUN', 'LINKED', key, { processInstanceKey: key, tenantId, bpmnProcessId, otherKey }));
+    return undefined;
+  },
+  DELETE(p, { key, value }) {
+    const { tenantId, bpmnProcessId } = value;
+    const refused = refuseCaller(value);
+    if (refused !== undefined) return refused;
+    if (p.state.elements.get(key) !== undefined)
+      return rejection('INVALID_STATE', 'Expected to delete a run that has ended, but it has not: cancel it, or wait for its end');
+    dropFailedRun(p, key);
+    p.answer(p.emit('RUN', 'DELETED', key, { processInstanceKey: key, tenantId, bpmnProcessId }));
+    p.emit('HISTORY_DELETION', 'DELETED', p.nextKey(), { processInstanceKey: key });
+    return undefined;
   },
   ADVANCE(p, { value }) {
     advanceLine(p, value);
@@ -161,6 +178,8 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
   if (p.state.partition.isBanned(instance.key))
     return rejection('INVALID_STATE', 'Expected to retry a run, but it is banned after an error of the engine: cancel it first');
   const state = stateOfRun(p, run);
+  const unfit = refuseRetry(state, asked.ifStates) ?? (asked.newInput === '' ? undefined : changeInput(p, run, asked.newInput));
+  if (unfit !== undefined) return unfit;
   if (asked.fromStep !== '' && isUndoing(p, run))
     return rejection('INVALID_STATE', 'Expected to repeat steps of a run, but they are being undone: retry it without a step');
   if (asked.fromStep !== '' && state !== 'FAILED')
@@ -175,6 +194,21 @@ function retry(p: Processing, asked: Asked, run: OpenRun): Rejection | undefined
   } else if (job?.state === 'FAILED')
     announceJob(p, p.emit('JOB', 'RECURRED_AFTER_BACKOFF', jobKey, { ...job.value, recurringTime: -1 }).value);
   return answer(p, run, viewFor(p, asked, { ...run, job: p.state.jobs.get(jobKey) }));
+}
+
+/** A handler that runs, sleeps or undoes its steps has begun with the old input. */
+function changeInput(p: Processing, run: OpenRun, input: string): Rejection | undefined {
+  const state = isUndoing(p, run) ? 'being undone' : stateOfRun(p, run).toLowerCase();
+  if (!['delayed', 'retrying', 'failed'].includes(state))
+    return rejection(
+      'INVALID_STATE',
+      `Expected a delayed, retrying, failed or ended run for a new input, but it is ${state}: wait, or cancel it first`,
+    );
+  const { key } = run.instance;
+  const before = p.state.sizes.of(key).bytes;
+  setInput(p, run, input);
+  const tooLarge = p.state.sizes.of(key).bytes > before ? bytesProblem(p, key, 0) : undefined;
+  return tooLarge && rejection('INVALID_STATE', tooLarge.problem);
 }
 
 function resolve(p: Processing, jobKey: number, job: Value<'JOB'>): void {

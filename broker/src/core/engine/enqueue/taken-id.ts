@@ -6,8 +6,6 @@ import type { Value } from '../../protocol/value-types.ts';
 import { isUntried } from '../../protocol/values/job.ts';
 import { announceJob } from '../lifecycle/jobs.ts';
 import { endRun } from '../lifecycle/run-end.ts';
-import { replaceLocal } from '../lifecycle/variables.ts';
-import { assignBuckets } from '../limits/job-keys.ts';
 import type { Processing } from '../processing.ts';
 import { isInSequence } from '../state/creations.ts';
 import { isBlocked, isDelayed, type JobRow } from '../state/jobs.ts';
@@ -15,6 +13,7 @@ import { type Holder, holderOf } from './held-ids.ts';
 import { frozenOfLine, isAway, joinsAway, lineOfId } from './lines.ts';
 import { isUndoing, type OpenRun, openRun, openRunsWith, waitsForTurn } from './open-run.ts';
 import { hasStayed } from './referrals.ts';
+import { setInput } from './set-input.ts';
 import { delayOf, refuseQueue, runOptionsOf } from './start-job.ts';
 
 type Creation = Value<'PROCESS_INSTANCE_CREATION'>;
@@ -114,13 +113,9 @@ function renewed(p: Processing, job: Value<'JOB'>, { enqueued, businessId }: Cre
   return { ...job, retries, priority, backoffFromMs, backoffToMs, recurringTime, retryBackoff: -1, run };
 }
 
-function replaceInput(p: Processing, { instance, jobKey }: OpenRun, value: Creation): Admission {
-  replaceLocal(p, instance, instance.key, value.variables);
-  // The key of a limit may depend on the input.
-  const job = p.state.jobs.get(jobKey)?.value;
-  const limit = job && p.state.jobLimits.ofJob(job.type, job.run.queue);
-  if (limit !== undefined) assignBuckets(p, limit, [jobKey]);
-  p.answer(p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), joined(value, wireKey(p.config.partition, instance.key))));
+function replaceInput(p: Processing, run: OpenRun, value: Creation): Admission {
+  setInput(p, run, value.variables);
+  p.answer(p.emit('PROCESS_INSTANCE_CREATION', 'JOINED', p.nextKey(), joined(value, wireKey(p.config.partition, run.instance.key))));
   return 'answered';
 }
 

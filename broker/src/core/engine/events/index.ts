@@ -14,6 +14,7 @@ import {
   processEvents,
   resourceEvents,
 } from './deployment.ts';
+import { failedRunEvents } from './failed-run.ts';
 import { fleetEvents } from './fleet.ts';
 import { instanceMoveEvents } from './instance-move.ts';
 import { incidentEvents, jobBatchEvents, jobEvents, userTaskEvents } from './job.ts';
@@ -111,9 +112,11 @@ const appliers: { readonly [T in ValueTypeName]: Appliers<T> } = {
     LINKED: noStateChange,
     FAILED: noStateChange,
     INHERITED: inheritMailbox,
+    DELETED: noStateChange,
     RESTARTED: noStateChange,
     SENT: (state, record) => state.enqueueRequests.rememberSent(record),
   },
+  FAILED_RUN: failedRunEvents,
   PLAIN_RUN: plainRunEvents(applyEvent),
   OBJECT_REFERENCE: { RELEASED: noStateChange },
   CLOCK: { PINNED: noStateChange, RESETTED: noStateChange, ADVANCED: noStateChange },

@@ -82,6 +82,7 @@ function newRow(state: State, record: Record): ElementInstanceRow {
 /** Applies PROCESS_INSTANCE_CREATION CREATED. */
 export function instanceCreated(state: State, record: RequestEvent<'PROCESS_INSTANCE_CREATION'>): void {
   const { value } = record;
+  if (!value.isCalled) state.failedRuns.supersede(value);
   if (notesRequest(value, state.partition.level)) return state.creations.add(value.processInstanceKey, { ...value, requestId: '' });
   state.creations.add(value.processInstanceKey, value);
   (value.enqueued.requestPart > 0 ? state.enqueueRequests : state.requests).remember(record);

@@ -40,6 +40,8 @@ export const MOVED_TABLES: Readonly<Record<TableName, keyof InstanceRows | 'stay
   'enqueue-requests': 'stays',
   'lasting-requests': 'stays',
   erasures: 'stays',
+  'failed-runs': 'stays',
+  'failed-run-totals': 'stays',
   configuration: 'stays',
   messages: 'stays',
   'message-subscriptions': 'stays',

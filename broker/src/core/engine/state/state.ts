@@ -9,6 +9,7 @@ import { Distributions } from './distributions.ts';
 import { ElementInstances } from './element-instances.ts';
 import { EnqueueRequests } from './enqueue-requests.ts';
 import { Erasures } from './erasures.ts';
+import { FailedRuns } from './failed-runs.ts';
 import { FleetState } from './fleet.ts';
 import { FullQueues } from './full-queues.ts';
 import { InstancePages } from './instance-pages.ts';
@@ -89,6 +90,7 @@ export class State {
   readonly moves = new Moves(this.undoLog, this.partition, this.elements);
   readonly schedules = new Schedules(this.undoLog, this.moves);
   readonly creations = new Creations(this.undoLog, this.residency);
+  readonly failedRuns = new FailedRuns(this.undoLog, this.residency);
   readonly messages = new Messages(this.undoLog, this.residency);
   readonly messageSubscriptions = new MessageSubscriptions(this.undoLog, this.residency);
   readonly settledSubscriptions = new SettledSubscriptions(this.undoLog);
@@ -126,6 +128,7 @@ export class State {
     this.jobs.pagedDelays,
     this.journals.paged,
     this.lastingRequests.paged,
+    this.failedRuns.paged,
     this.messageSubscriptions.paged,
     this.processMessageSubscriptions.paged,
   ] as unknown as readonly PagedRows[];
@@ -156,6 +159,7 @@ export class State {
     this.permitPools.schedule,
     this.messages.deadlines,
     this.lastingRequests.deadlines,
+    this.failedRuns.expiries,
     this.routing.settling,
     ...this.repeatIndexes,
     ...this.requestAges,

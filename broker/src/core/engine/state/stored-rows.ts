@@ -77,6 +77,8 @@ const COMPLETIONS: Readonly<Record<TableName, Complete | undefined>> = {
   'enqueue-requests': undefined,
   'lasting-requests': undefined,
   erasures: undefined,
+  'failed-runs': keeping('FAILED_RUN'),
+  'failed-run-totals': undefined,
   'journal-entries': keeping('JOURNAL_ENTRY'),
   'journal-calls': undefined,
   incidents: keeping('INCIDENT'),

@@ -82,6 +82,8 @@ export const TABLES = {
   'permit-links': 94,
   schedules: 132,
   erasures: 140,
+  'failed-runs': 150,
+  'failed-run-totals': 151,
 } as const;
 
 export type TableName = keyof typeof TABLES;

@@ -5,6 +5,9 @@ import { backoffProblem } from '../stored-backoff.ts';
 
 const HOUR_MS = 3_600_000;
 
+/** Those who wait for a result or watch a run must see its end, so neither a size nor a run's `keep` takes it sooner. Milliseconds. */
+export const RUN_KEEP_MS_MIN = 30_000;
+
 /** In the order of their numbers in the contract. RESTART is that of a retry: it fails unless the run with the id has ended. */
 export const IF_EXISTS = ['KEEP', 'REPLACE', 'FAIL', 'AFTER', 'RESTART'] as const;
 

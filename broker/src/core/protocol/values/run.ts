@@ -52,6 +52,7 @@ export const runView: Field<RunView> & ShapeValues<RunView> = view;
  * FAILED precedes the termination of a run that ends as failed. SEND and SENT add a message to its mailbox. GET_JOURNAL is
  * answered like GET. RESTARTED follows the creation of its next job. With INHERITED, it gets the mailbox of `processInstanceKey`.
  * REFER asks for the key to which the enqueue `requestId` is forwarded. A command with a key and an id is for the id's runs at that key.
+ * DELETE deletes a run that has ended, and DELETED precedes the deletion of its history.
  */
 export const run = valueType({
   number: 247,
@@ -71,9 +72,11 @@ export const run = valueType({
     GET_JOURNAL: 11,
     RESTARTED: 12,
     INHERITED: 13,
+    DELETE: 14,
+    DELETED: 15,
     REFER: 30,
   },
-  intentLevels: { REFER: LINES_LEVEL },
+  intentLevels: { DELETE: 5, DELETED: 5, REFER: LINES_LEVEL },
   fields: {
     processInstanceKey: key(),
     tenantId: text('<default>'),
@@ -107,5 +110,9 @@ export const run = valueType({
     isEnqueued: flag(),
     /** Of the answer to GET_JOURNAL, with `jobKey` and `variables`: as in the header of a job. */
     journal: longText(),
+    /** Of RETRY: the input that replaces the run's. Empty: none. */
+    newInput: since(5, longText()),
+    /** Of RETRY: if there are any, it is refused for a run in another state. */
+    ifStates: since(5, list(word(RUN_STATES, 'WAITING'))),
   },
 });

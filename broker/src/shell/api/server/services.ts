@@ -28,8 +28,10 @@ import { extendLease } from '../../gateway/service/jobs/outcomes.ts';
 import { listJobLimits } from '../../gateway/service/list-job-limits.ts';
 import { listSuspensions } from '../../gateway/service/list-suspensions.ts';
 import type { CarriedRouting, NameWith } from '../../gateway/service/operations.ts';
+import { deleteRun, deleteRuns } from '../../gateway/service/runs/delete-runs.ts';
+import { failedRunsAt } from '../../gateway/service/runs/failed-runs.ts';
 import { cancelRuns, countRuns, listRuns, retryRuns } from '../../gateway/service/runs/many-runs.ts';
-import { cancelRun, getRun, getRunJournal, retryRun } from '../../gateway/service/runs/one-run.ts';
+import { cancelRun, getRun, getRunJournal, retryRun, retryRunWith } from '../../gateway/service/runs/one-run.ts';
 import { restartByKey, restartRun } from '../../gateway/service/runs/restart-run.ts';
 import { journalByKey, runById, runByKey } from '../../gateway/service/runs/run-commands.ts';
 import { sendById, sendByKey, sendToRun } from '../../gateway/service/runs/send-to-run.ts';
@@ -77,6 +79,9 @@ const services = [
     listRuns: unary(listRuns),
     countRuns: unary(countRuns),
     cancelRuns: unary(cancelRuns),
+    retryRunWith: unary(retryRunWith),
+    deleteRun: unary(deleteRun),
+    deleteRuns: unary(deleteRuns),
     retryRuns: unary(retryRuns),
     sendToRun: unary(sendToRun),
     getRunJournal: unary(getRunJournal),
@@ -127,6 +132,7 @@ const outcomes: WithoutMethod = {
   sendByKey,
   sendById,
   journalByKey,
+  failedRunsAt,
 };
 /** The forms that only REST has of operations with a method. */
 const restForms: readonly AnyCommandRpc[] = [resolveIncident, createDeployment];

@@ -2,6 +2,7 @@
  * Deletes old process instances. An instance is deleted together with all that it called, and only
  * when the one that nobody called has ended.
  */
+import { RUN_KEEP_MS_MIN } from '../../../core/protocol/values/job-options.ts';
 import { type Dialect, isAmong } from './dialect.ts';
 import { releaseLongValues } from './long-values.ts';
 import { COMPLETE_SINCE, HAS_LONG_VALUES, HAS_REFERENCES, HAS_RUNS, readNumber, remember, remembered } from './meta.ts';
@@ -20,9 +21,6 @@ export interface Retention {
   /** The same for the whole history, with the open instances: what the disk has room for. Default: no limit. */
   readonly roomBytes?: number;
 }
-
-/** Those who wait for a result or watch a run read its end from the history, so neither a size nor a run's `keep` takes it sooner. Milliseconds. */
-export const KEEP_MS_MIN = 30_000;
 
 /** Instances that one transaction deletes: some milliseconds of work. */
 const INSTANCES_PER_SLICE = 200;
@@ -53,7 +51,7 @@ export function* deleteSlice(
   const [bytes, shares] = [Number(used?.['bytes']), Math.max(partitions, Number(used?.['partitions']))];
   const openBytes = bytes > keepBytes / shares ? yield* open.measure(dialect, nowMs) : 0;
   const isLarge = bytes > roomBytes / shares || (openBytes !== undefined && bytes - openBytes > keepBytes / shares);
-  const until = nowMs - (isLarge ? Math.min(keepMs, KEEP_MS_MIN) : keepMs);
+  const until = nowMs - (isLarge ? Math.min(keepMs, RUN_KEEP_MS_MIN) : keepMs);
   const hasMessages = yield* deleteMessages(dialect, until);
   const hasEvaluations = yield* deleteEvaluations(dialect, until);
   yield change('DELETE FROM deed WHERE at < ?', [nowMs - keepMs]);
@@ -137,7 +135,7 @@ function* deleteExpiredRuns(dialect: Dialect, nowMs: number): Statements<boolean
 }
 
 /** Marks the run that would otherwise become the newest with the id of one of these. A called run has only its caller's id. */
-function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement {
+export function supersedeEarlierRuns(dialect: Dialect, keys: readonly number[]): Statement {
   return change(
     `INSERT INTO run (key, instance, superseded) SELECT key, key, 1 FROM instance WHERE key IN (
       SELECT (SELECT o.key FROM instance o WHERE o.business = i.business AND o.key < i.key

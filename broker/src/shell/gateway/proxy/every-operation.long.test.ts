@@ -49,6 +49,7 @@ const PART_OF: Readonly<Record<string, string>> = {
   restartRun: 'retryRun',
   restartByKey: 'retryRun',
   enqueueByKey: 'enqueueJob',
+  failedRunsAt: 'getRun',
   moveReplicas: 'balanceReplicas',
   processMetrics: 'metrics',
   updateJobPriority: 'updateJob',

@@ -120,14 +120,17 @@ const rows = {
   deployJobType: { permission: ['forward'], routing: 'home', fleet: 'home', askedBy: 'client', endsWork: true },
   watchInstance: { permission: ['forward'], routing: 'key', fleet: 'key', askedBy: 'client' },
 
-  // Runs. The last six are steps of the others, which a proxy takes in the name of the caller.
+  // Runs. The last seven are steps of the others, which a proxy takes in the name of the caller.
   getRun: QUERY,
   listRuns: QUERY,
   countRuns: QUERY,
   cancelRun: { ...QUERY, permission: ['operate'] },
   retryRun: { ...QUERY, permission: ['operate'] },
+  retryRunWith: { ...QUERY, permission: ['operate'] },
+  deleteRun: { ...QUERY, permission: ['operate'] },
   cancelRuns: { ...QUERY, permission: ['operate'] },
   retryRuns: { ...QUERY, permission: ['operate'] },
+  deleteRuns: { ...QUERY, permission: ['operate'] },
   sendToRun: { ...QUERY, permission: ['operate'] },
   getRunJournal: QUERY,
   sendByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
@@ -136,6 +139,7 @@ const rows = {
   runByKey: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   runById: { permission: ['read', 'operate'], routing: 'text', fleet: 'text', askedBy: 'client' },
   restartByKey: { permission: ['operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
+  failedRunsAt: { permission: ['read', 'operate'], routing: 'key', fleet: 'key', askedBy: 'client' },
   restartRun: { permission: ['operate'], routing: 'anywhere', fleet: 'anywhere', askedBy: 'client' },
 
   // Schedules. Only a new one needs a definition, for which `anywhere` waits; its id binds it to the owner all the same.

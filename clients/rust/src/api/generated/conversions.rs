@@ -3303,6 +3303,64 @@ impl Visit for RetryRunResponse {
     }
 }
 
+impl IntoWire<contract::millrace::v1::latest::RetryRunWithRequest> for RetryRunWithRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::RetryRunWithRequest, Error> {
+        Ok(contract::millrace::v1::latest::RetryRunWithRequest {
+            r#ref: Some(self.r#ref.into_wire()?),
+            from_step: self.from_step,
+            input: self.input.into_wire()?,
+            if_states: self.if_states.into_wire()?,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for RetryRunWithRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.r#ref.visit(parts);
+        self.input.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::RetryRunWithResponse> for RetryRunWithResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::RetryRunWithResponse) -> Self {
+        Self {
+            run: FromWire::from_wire(wire.run.unwrap_or_default()),
+        }
+    }
+}
+
+impl Visit for RetryRunWithResponse {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.run.visit(parts);
+    }
+}
+
+impl IntoWire<contract::millrace::v1::latest::DeleteRunRequest> for DeleteRunRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::DeleteRunRequest, Error> {
+        Ok(contract::millrace::v1::latest::DeleteRunRequest {
+            r#ref: Some(self.r#ref.into_wire()?),
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for DeleteRunRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.r#ref.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DeleteRunResponse> for DeleteRunResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::DeleteRunResponse) -> Self {
+        Self {
+            deleted: wire.deleted,
+        }
+    }
+}
+
+impl Visit for DeleteRunResponse {}
+
 impl IntoWire<contract::millrace::v1::latest::RunFilter> for RunFilter {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::RunFilter, Error> {
         Ok(contract::millrace::v1::latest::RunFilter {
@@ -3448,6 +3506,35 @@ impl FromWire<contract::millrace::v1::latest::RetryRunsResponse> for RetryRunsRe
 }
 
 impl Visit for RetryRunsResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::DeleteRunsRequest> for DeleteRunsRequest {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::DeleteRunsRequest, Error> {
+        Ok(contract::millrace::v1::latest::DeleteRunsRequest {
+            filter: Some(self.filter.into_wire()?),
+            page_token: self.page_token,
+            page_size: self.page_size,
+            ..Default::default()
+        })
+    }
+}
+
+impl Visit for DeleteRunsRequest {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.filter.visit(parts);
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::DeleteRunsResponse> for DeleteRunsResponse {
+    fn from_wire(wire: contract::millrace::v1::latest::DeleteRunsResponse) -> Self {
+        Self {
+            count: wire.count,
+            skipped: wire.skipped,
+            next_page_token: wire.next_page_token,
+        }
+    }
+}
+
+impl Visit for DeleteRunsResponse {}
 
 impl IntoWire<contract::millrace::v1::latest::SendToRunRequest> for SendToRunRequest {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::SendToRunRequest, Error> {

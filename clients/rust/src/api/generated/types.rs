@@ -5206,6 +5206,88 @@ pub struct RetryRunResponse {
     pub run: Run,
 }
 
+/// The run to retry, and how.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct RetryRunWithRequest {
+    /// Required.
+    pub r#ref: RunRef,
+    /// As in RetryRunRequest.
+    pub from_step: String,
+    /// An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+    /// input stays.
+    pub input: Option<Json>,
+    /// The run must be in one of these states. Default (empty): in any.
+    pub if_states: Vec<RunState>,
+}
+
+impl RetryRunWithRequest {
+    /// Takes the fields that are required.
+    pub fn new(r#ref: RunRef) -> Self {
+        Self {
+            r#ref: r#ref,
+            from_step: Default::default(),
+            input: Default::default(),
+            if_states: Default::default(),
+        }
+    }
+
+    /// As in RetryRunRequest.
+    #[must_use]
+    pub fn from_step(mut self, from_step: impl Into<String>) -> Self {
+        self.from_step = from_step.into();
+        self
+    }
+
+    /// An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+    /// input stays.
+    #[must_use]
+    pub fn input(mut self, input: &impl serde::Serialize) -> Self {
+        self.input = Some(Json::of(input));
+        self
+    }
+
+    /// The run must be in one of these states. Default (empty): in any.
+    #[must_use]
+    pub fn if_states(mut self, if_states: impl IntoIterator<Item = RunState>) -> Self {
+        self.if_states = if_states.into_iter().collect();
+        self
+    }
+}
+
+/// The retried run.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct RetryRunWithResponse {
+    /// As it is after the retry.
+    pub run: Run,
+}
+
+/// The run to delete.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunRequest {
+    /// Required.
+    pub r#ref: RunRef,
+}
+
+impl DeleteRunRequest {
+    /// Takes the fields that are required.
+    pub fn new(r#ref: RunRef) -> Self {
+        Self {
+            r#ref: r#ref,
+        }
+    }
+}
+
+/// Whether there was a run.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunResponse {
+    /// false: there was none, or it was deleted before.
+    pub deleted: bool,
+}
+
 /// Selects runs. All conditions must hold, and an empty field is none.
 #[derive(Debug, Default, Clone, PartialEq)]
 #[non_exhaustive]
@@ -5483,6 +5565,55 @@ pub struct RetryRunsResponse {
     /// Runs that were retried.
     pub count: i32,
     /// Runs that had changed meanwhile, or that RetryRun would refuse or leave as they are.
+    pub skipped: i32,
+    /// Empty after the last page.
+    pub next_page_token: String,
+}
+
+/// The runs to delete.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunsRequest {
+    /// It must have a condition.
+    pub filter: RunFilter,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    pub page_token: String,
+    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+    pub page_size: u32,
+}
+
+impl DeleteRunsRequest {
+    /// Takes the fields that are required.
+    pub fn new(filter: RunFilter) -> Self {
+        Self {
+            filter: filter,
+            page_token: Default::default(),
+            page_size: Default::default(),
+        }
+    }
+
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[must_use]
+    pub fn page_token(mut self, page_token: impl Into<String>) -> Self {
+        self.page_token = page_token.into();
+        self
+    }
+
+    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+    #[must_use]
+    pub fn page_size(mut self, page_size: u32) -> Self {
+        self.page_size = page_size;
+        self
+    }
+}
+
+/// What became of one page.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct DeleteRunsResponse {
+    /// Runs that were deleted.
+    pub count: i32,
+    /// Runs with a child that has not ended.
     pub skipped: i32,
     /// Empty after the last page.
     pub next_page_token: String,

@@ -978,6 +978,21 @@ const RetryRunRequest: MessageShape = {
 const RetryRunResponse: MessageShape = {
   run: { message: Run, hasPresence: true, isRequired: true },
 };
+const RetryRunWithRequest: MessageShape = {
+  ref: { message: RunRef, hasPresence: true, isRequired: true },
+  fromStep: { value: VALUES.string },
+  input: { value: VALUES.variables, hasPresence: true },
+  ifStates: { value: RunState, isList: true },
+};
+const RetryRunWithResponse: MessageShape = {
+  run: { message: Run, hasPresence: true, isRequired: true },
+};
+const DeleteRunRequest: MessageShape = {
+  ref: { message: RunRef, hasPresence: true, isRequired: true },
+};
+const DeleteRunResponse: MessageShape = {
+  deleted: { value: VALUES.bool },
+};
 const RunFilter: MessageShape = {
   types: { value: VALUES.string, isList: true },
   states: { value: RunState, isList: true },
@@ -1026,6 +1041,16 @@ const RetryRunsRequest: MessageShape = {
   pageSize: { value: VALUES.uint32 },
 };
 const RetryRunsResponse: MessageShape = {
+  count: { value: VALUES.int32 },
+  skipped: { value: VALUES.int32 },
+  nextPageToken: { value: VALUES.string },
+};
+const DeleteRunsRequest: MessageShape = {
+  filter: { message: RunFilter, hasPresence: true, isRequired: true },
+  pageToken: { value: VALUES.string },
+  pageSize: { value: VALUES.uint32 },
+};
+const DeleteRunsResponse: MessageShape = {
   count: { value: VALUES.int32 },
   skipped: { value: VALUES.int32 },
   nextPageToken: { value: VALUES.string },
@@ -2058,10 +2083,13 @@ export const CALLS = {
   getRun: call({ method: RunsService.getRun, request: GetRunRequest, response: GetRunResponse, idempotent: true }),
   cancelRun: call({ method: RunsService.cancelRun, request: CancelRunRequest, response: CancelRunResponse, idempotent: false }),
   retryRun: call({ method: RunsService.retryRun, request: RetryRunRequest, response: RetryRunResponse, idempotent: false }),
+  retryRunWith: call({ method: RunsService.retryRunWith, request: RetryRunWithRequest, response: RetryRunWithResponse, idempotent: false }),
+  deleteRun: call({ method: RunsService.deleteRun, request: DeleteRunRequest, response: DeleteRunResponse, idempotent: false }),
   listRuns: call({ method: RunsService.listRuns, request: ListRunsRequest, response: ListRunsResponse, idempotent: true }),
   countRuns: call({ method: RunsService.countRuns, request: CountRunsRequest, response: CountRunsResponse, idempotent: true }),
   cancelRuns: call({ method: RunsService.cancelRuns, request: CancelRunsRequest, response: CancelRunsResponse, idempotent: false }),
   retryRuns: call({ method: RunsService.retryRuns, request: RetryRunsRequest, response: RetryRunsResponse, idempotent: false }),
+  deleteRuns: call({ method: RunsService.deleteRuns, request: DeleteRunsRequest, response: DeleteRunsResponse, idempotent: false }),
   sendToRun: call({ method: RunsService.sendToRun, request: SendToRunRequest, response: SendToRunResponse, idempotent: 'byRequestId' }),
   setSchedule: call({ method: SchedulesService.setSchedule, request: SetScheduleRequest, response: SetScheduleResponse, idempotent: true }),
   getSchedule: call({ method: SchedulesService.getSchedule, request: GetScheduleRequest, response: GetScheduleResponse, idempotent: true }),
@@ -2177,11 +2205,14 @@ export function apiOver(send: Send): Api {
     getRun: (request, options) => send(CALLS.getRun, request, options),
     cancelRun: (request, options) => send(CALLS.cancelRun, request, options),
     retryRun: (request, options) => send(CALLS.retryRun, request, options),
+    retryRunWith: (request, options) => send(CALLS.retryRunWith, request, options),
+    deleteRun: (request, options) => send(CALLS.deleteRun, request, options),
     listRuns: (request, options) => send(CALLS.listRuns, request, options),
     listRunsAll: (request, options) => itemsOf('runs', request, (page) => send(CALLS.listRuns, page, options)),
     countRuns: (request, options) => send(CALLS.countRuns, request, options),
     cancelRuns: (request, options) => send(CALLS.cancelRuns, request, options),
     retryRuns: (request, options) => send(CALLS.retryRuns, request, options),
+    deleteRuns: (request, options) => send(CALLS.deleteRuns, request, options),
     sendToRun: (request, options) => send(CALLS.sendToRun, request, options),
     setSchedule: (request, options) => send(CALLS.setSchedule, request, options),
     getSchedule: (request, options) => send(CALLS.getSchedule, request, options),

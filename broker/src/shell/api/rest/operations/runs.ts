@@ -1,10 +1,12 @@
 /** Runs. An id can be any text, so it is in no path. */
+
 import type { CancelRunsRequest, CancelRunsResponse, Run, RunFilter, RunRef, RunState } from '@millrace/proto/v1/runs';
 import { RUN_STATES } from '../../../../core/protocol/values/run.ts';
 import type { ServiceContext } from '../../../gateway/service/gateway-context.ts';
 import type { OperationName } from '../../../gateway/service/operations.ts';
+import { deleteRun, deleteRuns } from '../../../gateway/service/runs/delete-runs.ts';
 import { cancelRuns, countRuns, listRuns, type Narrowed, retryRuns } from '../../../gateway/service/runs/many-runs.ts';
-import { cancelRun, getRun, retryRun } from '../../../gateway/service/runs/one-run.ts';
+import { cancelRun, getRun, retryRunWith } from '../../../gateway/service/runs/one-run.ts';
 import { sendToRun } from '../../../gateway/service/runs/send-to-run.ts';
 import type { Requester } from '../../../gateway/service/submit.ts';
 import { accepted, RequestError } from '../../http/problem-document.ts';
@@ -60,6 +62,7 @@ const changed = object({ count: integer, skipped: integer, nextPageToken: someTe
 const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value));
 const dateOf = (ms: bigint | undefined): string | undefined => (ms === undefined ? undefined : new Date(Number(ms)).toISOString());
 const msOf = (time: string | undefined): bigint | undefined => (time === undefined ? undefined : BigInt(Date.parse(time)));
+const stateOf = (state: string): RunState => (STATES.indexOf(state) + 1) as RunState;
 
 function refOf({ key: given = 0n, type = '', id = '', tenantId = '' }: ReturnType<typeof ref.read>): RunRef {
   return { key: given, type, id, tenantId };
@@ -69,7 +72,7 @@ function filterOf(given: ReturnType<typeof filter.read>): RunFilter {
   const { types = [], states = [], tags = [], before, tenantId = '' } = given ?? {};
   return {
     types: [...types],
-    states: states.map((state) => (STATES.indexOf(state) + 1) as RunState),
+    states: states.map(stateOf),
     tags: [...tags],
     queue: given?.queue,
     beforeMs: msOf(before),
@@ -178,10 +181,20 @@ export const runOperations: readonly Operation[] = [
       summary: 'Offers a run now, or starts it again if it has ended.',
       answer: object({ run }).schema,
     },
-    object({ ...named, fromStep: someText }),
-    async (body, ...call) => ({
-      run: runToJson(accepted(await retryRun({ ref: refOf(body), fromStep: body.fromStep ?? '' }, ...call)).run),
+    withoutEmptyConditions(object({ ...named, fromStep: someText, input: optional(document), ifStates: optional(list(word(STATES))) })),
+    async ({ fromStep = '', input, ifStates = [], ...body }, ...call) => ({
+      run: runToJson(accepted(await retryRunWith({ ref: refOf(body), fromStep, input, ifStates: ifStates.map(stateOf) }, ...call)).run),
     }),
+  ),
+  post(
+    {
+      id: 'deleteRun',
+      path: '/runs/deletion',
+      summary: 'Deletes a run that has ended, with all that it has called.',
+      answer: object({ deleted: flag }).schema,
+    },
+    withUniqueMembers(ref),
+    async (body, ...call) => accepted(await deleteRun({ ref: refOf(body) }, ...call)),
   ),
   post(
     {
@@ -243,5 +256,15 @@ export const runOperations: readonly Operation[] = [
     },
     withoutEmptyConditions(object({ ...ofPage, fromStep: someText })),
     async (body, ...call) => changedToJson(accepted(await retryRuns({ ...pageOf(body), fromStep: body.fromStep ?? '' }, ...call))),
+  ),
+  post(
+    {
+      id: 'deleteRuns',
+      path: '/runs/batch/deletion',
+      summary: 'Deletes one page of the runs that match and have ended. Repeat it with nextPageToken.',
+      answer: changed,
+    },
+    withoutEmptyConditions(onePage),
+    async (body, ...call) => changedToJson(accepted(await deleteRuns(pageOf(body), ...call))),
   ),
 ];

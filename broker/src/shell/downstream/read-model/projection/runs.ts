@@ -5,9 +5,9 @@ import { errorPattern } from '../../../../core/protocol/error-pattern.ts';
 import { RUNS_LEVEL } from '../../../../core/protocol/job-definition.ts';
 import type { RecordOf } from '../../../../core/protocol/record.ts';
 import { isUntried } from '../../../../core/protocol/values/job.ts';
-import { hasRunDefaults, jobOptions } from '../../../../core/protocol/values/job-options.ts';
+import { hasRunDefaults, jobOptions, RUN_KEEP_MS_MIN } from '../../../../core/protocol/values/job-options.ts';
 import { HAS_RUNS } from '../meta.ts';
-import { KEEP_MS_MIN } from '../retention.ts';
+import { supersedeEarlierRuns } from '../retention.ts';
 import type { StoredRunOptions } from '../run-collection.ts';
 import { change } from '../statements.ts';
 import { textHash } from '../text-hash.ts';
@@ -44,7 +44,7 @@ const INHERIT = `UPDATE journal_entry SET instance = ?1, job = ${FIRST_JOB} WHER
 
 export const runs: Projection<'RUN'> = {
   FAILED(tables, { key, value, timestampMs }) {
-    tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + Math.max(value.keepMs, KEEP_MS_MIN) });
+    tables.runs.change(key, { failed: 1, expires: value.keepMs < 0 ? null : timestampMs + Math.max(value.keepMs, RUN_KEEP_MS_MIN) });
     tables.add(change(NOTE_FAILURE, [textHash(errorPattern(value.errorMessage)), timestampMs, key]));
     tables.jobs.change(value.jobKey, { error_message: value.errorMessage });
     for (const { entryKey, value: whole, failureMessage } of value.longEntries)
@@ -54,6 +54,11 @@ export const runs: Projection<'RUN'> = {
     for (const [table, condition] of FORGOTTEN) tables.add(change(`DELETE FROM ${table} WHERE instance = ?1 AND ${condition}`, [key]));
   },
   INHERITED: (tables, { key, value }) => tables.add(change(INHERIT, [key, value.processInstanceKey, markOf('MESSAGE')])),
+  DELETED(tables, { key }) {
+    // Otherwise its id would name an earlier run, which a bulk retry would repeat, and a repeated deletion would delete.
+    needTable(tables);
+    tables.addFor((dialect) => [supersedeEarlierRuns(dialect, [key])]);
+  },
   LINKED(tables, { key, value }) {
     needTable(tables);
     tables.add(change(LINK, [String(value.otherKey), key]));
@@ -82,13 +87,13 @@ export function runBlocked(tables: Tables, record: Job): void {
 
 export function runCompleted(tables: Tables, { value, timestampMs }: Job): void {
   if (value.run.keepCompletedMs >= 0)
-    tables.runs.change(value.processInstanceKey, { expires: timestampMs + Math.max(value.run.keepCompletedMs, KEEP_MS_MIN) });
+    tables.runs.change(value.processInstanceKey, { expires: timestampMs + Math.max(value.run.keepCompletedMs, RUN_KEEP_MS_MIN) });
 }
 
 /** The longer of the two times counts, and one that is not set is the broker's. The job of a run that has failed is canceled, too. */
 export function runCanceled(tables: Tables, { value: { run, processInstanceKey }, timestampMs }: Job): void {
   if (run.keepCompletedMs < 0 || run.keepFailedMs < 0) return;
-  const expires = timestampMs + Math.max(run.keepCompletedMs, run.keepFailedMs, KEEP_MS_MIN);
+  const expires = timestampMs + Math.max(run.keepCompletedMs, run.keepFailedMs, RUN_KEEP_MS_MIN);
   tables.add(change('UPDATE run SET expires = ? WHERE key = ? AND failed = 0', [expires, processInstanceKey]));
 }
 

@@ -17,7 +17,7 @@ import { type Refusal, refuse } from '../refusal.ts';
 import { checkedTenant } from '../request-fields.ts';
 import type { Requester } from '../submit.ts';
 import { cursorBehindRuns, dataOfPage } from './listed-data.ts';
-import { restart } from './restart-run.ts';
+import { restart, sourceInHistory } from './restart-run.ts';
 import { askEngine } from './run-commands.ts';
 import { RunHistory } from './run-history.ts';
 import { RETRIABLE, runOfItem, stateWords } from './run-messages.ts';
@@ -31,7 +31,7 @@ const FILTER_TYPES_MAX = 1_000;
 /** A page of a list must fit into a message. */
 const ERROR_LENGTH_MAX = 4_000;
 /** The runs of one call, and how many of them are under way together. */
-const CHANGED = { limit: 500, atOnce: 250 };
+export const CHANGED = { limit: 500, atOnce: 250 };
 /** Refusals that are about one run, and do not stop the others. */
 const SKIPPED: ReadonlySet<number> = new Set([
   status.NOT_FOUND,
@@ -105,12 +105,7 @@ export async function cancelRuns(
   context: ServiceContext,
   requester: Requester,
 ): Promise<wire.CancelRunsResponse | Refusal> {
-  if (given.types.length + given.states.length + given.tags.length === 0 && (given.beforeMs ?? given.queue) === undefined)
-    return refuse(
-      status.INVALID_ARGUMENT,
-      'Expected a job, a queue, a state, a tag or a time that says which runs to cancel, but the filter has none',
-    );
-  const matching = filterToChange(given, operations.cancelRuns, context, requester);
+  const matching = refuseUnconditional(given, 'cancel') ?? filterToChange(given, operations.cancelRuns, context, requester);
   if (isProblem<Refusal>(matching)) return matching;
   const filter = { ...matching, ...only, isOpen: true };
   const history = new RunHistory(context, operations.cancelRuns, requester);
@@ -185,7 +180,8 @@ export async function retryRuns(
   const done = await changeEach(linesOf(runs), atOnce, async (run) => {
     if (superseded.has(run)) return false;
     if (run.isOpen) return retriable.length > 0 && (await changeOpen('RETRY', run, retriable, context, requester, fromStep));
-    const key = await restart(run, fromStep, context, requester, history);
+    const source = await sourceInHistory(run, { fromStep }, history);
+    const key = isProblem(source) ? source : await restart(source, { fromStep }, context, requester);
     return isProblem(key) ? key : true;
   });
   return isProblem(done) ? done : { ...done, nextPageToken };
@@ -201,7 +197,7 @@ async function heirsOfTags(history: RunHistory, runs: readonly Run[], tags: read
 }
 
 /** For a filter that matches no run which the caller may change: "0 runs" would hide that the runs which they see stay. */
-async function refusalOfReadable(
+export async function refusalOfReadable(
   filter: Filter<'runs'>,
   operation: Operation,
   context: ServiceContext,
@@ -234,10 +230,11 @@ async function changeOpen(
 }
 
 /** The runs of one line are changed one after another. */
-async function changeEach(
-  lines: readonly (readonly Run[])[],
+export async function changeEach<R>(
+  lines: readonly (readonly R[])[],
   atOnce: number,
-  change: (run: Run) => Promise<Outcome>,
+  change: (run: R) => Promise<Outcome>,
+  skipped: ReadonlySet<number> = SKIPPED,
 ): Promise<{ readonly count: number; readonly skipped: number } | Refusal> {
   const done = { count: 0, skipped: 0 };
   const left = lines.values();
@@ -246,7 +243,7 @@ async function changeEach(
     for (const line of left)
       for (const run of line) {
         const result = refusal ?? (await change(run));
-        if (isProblem(result) && !SKIPPED.has(result.code)) refusal = result;
+        if (isProblem(result) && !skipped.has(result.code)) refusal = result;
         else if (result !== 'withCaller') done[result === true ? 'count' : 'skipped']++;
       }
   };
@@ -262,13 +259,21 @@ function dateOf(ms: bigint): string {
   return new Date(Math.max(0, Math.min(Number(ms), Number(TIME_MS_MAX)))).toISOString();
 }
 
+export function refuseUnconditional({ types, states, tags, beforeMs, queue }: wire.RunFilter, verb: string): Refusal | undefined {
+  if (types.length + states.length + tags.length > 0 || (beforeMs ?? queue) !== undefined) return undefined;
+  return refuse(
+    status.INVALID_ARGUMENT,
+    `Expected a job, a queue, a state, a tag or a time that says which runs to ${verb}, but the filter has none`,
+  );
+}
+
 /** Also refuses an empty value, and a tenant or job type that the caller may not change. */
-function filterToChange(
+export function filterToChange(
   given: wire.RunFilter,
   operation: Operation,
   context: ServiceContext,
   { caller }: Requester,
-): Filter<'runs'> | Refusal {
+): ReturnType<typeof filterOf> {
   if (given.types.includes('') || given.tags.includes(''))
     return refuse(status.INVALID_ARGUMENT, 'Expected a name for each job type and tag of the filter, but one is empty');
   const filter = filterOf(given, context);

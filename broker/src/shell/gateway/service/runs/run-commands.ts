@@ -18,7 +18,7 @@ import { checkedTenant } from '../request-fields.ts';
 import { type Requester, submitCommand } from '../submit.ts';
 import { runOfView, stateWords } from './run-messages.ts';
 
-const INTENTS = ['GET', 'CANCEL', 'RETRY', 'FREE', 'LINK', 'REFER'] as const;
+const INTENTS = ['GET', 'CANCEL', 'RETRY', 'RETRY_WITH', 'FREE', 'LINK', 'REFER', 'DELETE'] as const;
 
 /** A run by its key, or by its type and id. */
 export type Target = Partial<Omit<RunCommand, 'intent'>>;
@@ -33,10 +33,13 @@ const steps: Omit<CommandSteps<RunCommand, RunAnswer>, 'name'> = {
     const [tenantId, states] = [checkedTenant('Runs', request.tenantId, context), stateWords(request.states)];
     if (isProblem(tenantId)) return tenantId;
     if (isProblem(states)) return states;
+    const ifStates = stateWords(request.ifStates);
+    if (isProblem(ifStates)) return ifStates;
     const key = id === '' ? counterOfKey(request.processInstanceKey) : -1;
     const businessId = id || idAtKey(request.heldId, context);
     const named = { processInstanceKey: key, tenantId, bpmnProcessId: type && jobProcessId(type), businessId, requestId, isSequence };
-    return { valueType: 'RUN', intent, key, value: run.codec.complete({ ...named, states, fromStep, otherKey: request.otherKey || -1n }) };
+    const value = run.codec.complete({ ...named, states, fromStep, otherKey: request.otherKey || -1n, newInput: request.input, ifStates });
+    return { valueType: 'RUN', intent: intent === 'RETRY_WITH' ? 'RETRY' : intent, key, value };
   },
   authorize(command, caller) {
     const { limits } = caller.grant(operations.getRun);
@@ -110,6 +113,12 @@ export async function askEngine(
   if (!heldId || holderKey === undefined) return answer;
   const held = await askEngine(intent, { ...target, id: '', heldId, processInstanceKey: holderKey }, context, requester);
   return isProblem(held) ? held : { ...held, holderKey };
+}
+
+/** A key of a partition that is gone counts as deleted. */
+export async function deleteByKey(target: Target, context: ServiceContext, requester: Requester): Promise<Refusal | undefined> {
+  const answer = await askEngine('DELETE', target, context, requester);
+  return isProblem<Refusal>(answer) ? answer : undefined;
 }
 
 /** Frees an id that a run holds which has ended. */

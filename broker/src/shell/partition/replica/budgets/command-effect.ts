@@ -37,6 +37,7 @@ const CURE_BYTES_MAX = 1024;
 
 const EFFECTS: Readonly<Partial<Record<ValueTypeName, CommandEffect>>> = {
   BATCH_OPERATION: 'relieves',
+  FAILED_RUN: 'relieves',
   HISTORY_DELETION: 'relieves',
   INCIDENT: 'relieves',
   INSTANCE_SUSPENSION: 'relieves',

@@ -5804,6 +5804,44 @@ pub struct RetryRunResponse {
     #[prost(message, optional, tag="1")]
     pub run: ::core::option::Option<Run>,
 }
+/// The run to retry, and how.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunWithRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+    /// As in RetryRunRequest.
+    #[prost(string, tag="2")]
+    pub from_step: ::prost::alloc::string::String,
+    /// JSON text of an object, which replaces the whole input. Finished steps keep their results.
+    /// Default (absent): the input stays.
+    #[prost(string, optional, tag="3")]
+    pub input: ::core::option::Option<::prost::alloc::string::String>,
+    /// The run must be in one of these states. Default (empty): in any.
+    #[prost(enumeration="RunState", repeated, tag="4")]
+    pub if_states: ::prost::alloc::vec::Vec<i32>,
+}
+/// The retried run.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetryRunWithResponse {
+    /// As it is after the retry.
+    #[prost(message, optional, tag="1")]
+    pub run: ::core::option::Option<Run>,
+}
+/// The run to delete.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunRequest {
+    /// Required.
+    #[prost(message, optional, tag="1")]
+    pub r#ref: ::core::option::Option<RunRef>,
+}
+/// Whether there was a run.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunResponse {
+    /// false: there was none, or it was deleted before.
+    #[prost(bool, tag="1")]
+    pub deleted: bool,
+}
 /// The runs to list.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListRunsRequest {
@@ -5915,6 +5953,32 @@ pub struct RetryRunsResponse {
     #[prost(int32, tag="1")]
     pub count: i32,
     /// Runs that had changed meanwhile, or that RetryRun would refuse or leave as they are.
+    #[prost(int32, tag="2")]
+    pub skipped: i32,
+    /// Empty after the last page.
+    #[prost(string, tag="3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// The runs to delete.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunsRequest {
+    /// It must have a condition.
+    #[prost(message, optional, tag="1")]
+    pub filter: ::core::option::Option<RunFilter>,
+    /// The `next_page_token` of the last response. Default (empty): the first page.
+    #[prost(string, tag="2")]
+    pub page_token: ::prost::alloc::string::String,
+    /// The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500.
+    #[prost(uint32, tag="3")]
+    pub page_size: u32,
+}
+/// What became of one page.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteRunsResponse {
+    /// Runs that were deleted.
+    #[prost(int32, tag="1")]
+    pub count: i32,
+    /// Runs with a child that has not ended.
     #[prost(int32, tag="2")]
     pub skipped: i32,
     /// Empty after the last page.

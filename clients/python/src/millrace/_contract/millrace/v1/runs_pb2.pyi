@@ -153,6 +153,36 @@ class RetryRunResponse(_message.Message):
     run: Run
     def __init__(self, run: _Optional[_Union[Run, _Mapping]] = ...) -> None: ...
 
+class RetryRunWithRequest(_message.Message):
+    __slots__ = ("ref", "from_step", "input", "if_states")
+    REF_FIELD_NUMBER: _ClassVar[int]
+    FROM_STEP_FIELD_NUMBER: _ClassVar[int]
+    INPUT_FIELD_NUMBER: _ClassVar[int]
+    IF_STATES_FIELD_NUMBER: _ClassVar[int]
+    ref: RunRef
+    from_step: str
+    input: str
+    if_states: _containers.RepeatedScalarFieldContainer[RunState]
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ..., from_step: _Optional[str] = ..., input: _Optional[str] = ..., if_states: _Optional[_Iterable[_Union[RunState, str]]] = ...) -> None: ...
+
+class RetryRunWithResponse(_message.Message):
+    __slots__ = ("run",)
+    RUN_FIELD_NUMBER: _ClassVar[int]
+    run: Run
+    def __init__(self, run: _Optional[_Union[Run, _Mapping]] = ...) -> None: ...
+
+class DeleteRunRequest(_message.Message):
+    __slots__ = ("ref",)
+    REF_FIELD_NUMBER: _ClassVar[int]
+    ref: RunRef
+    def __init__(self, ref: _Optional[_Union[RunRef, _Mapping]] = ...) -> None: ...
+
+class DeleteRunResponse(_message.Message):
+    __slots__ = ("deleted",)
+    DELETED_FIELD_NUMBER: _ClassVar[int]
+    deleted: bool
+    def __init__(self, deleted: bool = ...) -> None: ...
+
 class ListRunsRequest(_message.Message):
     __slots__ = ("filter", "page_size", "page_token", "changed_since_ms", "with_data")
     FILTER_FIELD_NUMBER: _ClassVar[int]
@@ -232,6 +262,26 @@ class RetryRunsRequest(_message.Message):
     def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ..., page_size: _Optional[int] = ...) -> None: ...
 
 class RetryRunsResponse(_message.Message):
+    __slots__ = ("count", "skipped", "next_page_token")
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    count: int
+    skipped: int
+    next_page_token: str
+    def __init__(self, count: _Optional[int] = ..., skipped: _Optional[int] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class DeleteRunsRequest(_message.Message):
+    __slots__ = ("filter", "page_token", "page_size")
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    filter: RunFilter
+    page_token: str
+    page_size: int
+    def __init__(self, filter: _Optional[_Union[RunFilter, _Mapping]] = ..., page_token: _Optional[str] = ..., page_size: _Optional[int] = ...) -> None: ...
+
+class DeleteRunsResponse(_message.Message):
     __slots__ = ("count", "skipped", "next_page_token")
     COUNT_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_FIELD_NUMBER: _ClassVar[int]
