@@ -2,7 +2,9 @@
 import { createClient } from '@millrace/client';
 import { silentLogger, worker } from '@millrace/worker';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { ALLOWANCES } from '../../broker/src/shell/partition/replica/budgets/command-effect.ts';
 import { DiskClaims } from '../../broker/src/shell/partition/replica/budgets/disk-claims.ts';
+import { DiskMonitor } from '../../broker/src/shell/partition/replica/disk-monitor.ts';
 import { startCluster } from '../cluster/cluster.ts';
 import { inProcess } from '../cluster/in-process.ts';
 
@@ -46,4 +48,33 @@ test('a full disk admits the retry of a run that has ended', { timeout: 3 * time
     .run();
   onTestFinished(async () => void (await running.drain()));
   expect(await client.result(key, { timeout })).toEqual({ n: 1 });
+});
+
+test('handlers enqueue on a full disk, and past its allowance they use no attempt', { timeout: 3 * timeout }, async () => {
+  const { client, fill } = await start();
+  const runs = await Promise.all([1, 2, 3].map((n) => client.enqueue('parent', { n }, { attempts: 1, onExhausted: 'fail' })));
+  await client.enqueue('child', { n: 0 });
+  await fill();
+  const sound = DiskMonitor.prototype.allowanceRefusal;
+  const allowance = vi.spyOn(DiskMonitor.prototype, 'allowanceRefusal').mockImplementation(function (this: DiskMonitor, share, ...rest) {
+    return sound.call(this, share === ALLOWANCES.advances.disk ? 0 : share, ...rest);
+  });
+  onTestFinished(() => allowance.mockRestore());
+
+  const [attempts, children]: [number[], number[]] = [[], []];
+  const running = worker({ client, log: silentLogger, max: 2 })
+    .task('parent', async ({ attempt, variables }, ctx) => {
+      attempts.push(attempt ?? 0);
+      await ctx.enqueue('follow', 'child', variables);
+      return variables;
+    })
+    .task<{ n: number }>('child', ({ variables }) => void children.push(variables.n))
+    .run();
+  onTestFinished(async () => void (await running.drain()));
+  await expect.poll(() => attempts.length, { timeout }).toBeGreaterThan(2 * runs.length);
+  allowance.mockRestore();
+  expect(await Promise.all(runs.map(({ key }) => client.result(key, { timeout })))).toEqual([{ n: 1 }, { n: 2 }, { n: 3 }]);
+  expect(new Set(attempts)).toEqual(new Set([1]));
+  await expect.poll(() => children.toSorted(), { timeout }).toEqual([0, 1, 2, 3]);
+  await expect(client.enqueue('child', { n: 0 })).rejects.toThrow('nearly full');
 });

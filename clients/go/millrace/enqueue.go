@@ -143,6 +143,9 @@ func (c *Client) Enqueue(ctx context.Context, request EnqueueRequest) (Run, erro
 	if err != nil {
 		return Run{}, err
 	}
+	if caller, ok := ctx.Value(hooks.Caller{}).(hooks.Caller); ok {
+		job.CallerJobKey, job.CallerLeaseToken = caller.JobKey, &caller.LeaseToken
+	}
 	return c.enqueueOne(ctx, *job, true)
 }
 

@@ -48,6 +48,12 @@ type Pinned struct {
 // Encoded are variables that the codec of a job has written, so the client sends them as they are.
 type Encoded string
 
+// Caller is the job whose handler enqueues another. Its zero value is its key in the context of that call.
+type Caller struct {
+	JobKey     int64
+	LeaseToken string
+}
+
 // Later is the result of a handler whose job another program completes.
 type Later struct{}
 

@@ -63,6 +63,9 @@ const ITEM_NAMES = { ...OWN_NAMES, job: true, variables: true };
 const NO_OPTIONS: EnqueueOptions = {};
 /** An option by which a worker or a relay says whether the edition counts for `after` and `debounce`, whatever its client has. */
 const LATEST_WINS = Symbol.for('millrace.latestWins');
+/** Under this key, the options of `ctx.enqueue` name the job of its handler. */
+const CALLER: unique symbol = Symbol.for('millrace.caller');
+type OfHandler = { readonly [CALLER]?: Pick<EnqueueJobRequest, 'callerJobKey' | 'callerLeaseToken'> };
 
 type Job = EnqueueItem['job'];
 type Run = JobRun<never>;
@@ -97,6 +100,7 @@ export function enqueueCalls(transport: Transport): EnqueueCommands {
       try {
         if (options !== undefined) checkNames('options of enqueue', options, OPTION_NAMES);
         const request = requestOf(job as Job, variables as object, options ?? NO_OPTIONS, transport);
+        if (options !== undefined && CALLER in options) Object.assign(request, (options as OfHandler)[CALLER]);
         const { deadline, signal, headers, retry } = options ?? {};
         const ofCall = (deadline ?? signal ?? headers ?? retry) === undefined ? undefined : { deadline, signal, headers, retry };
         return checkInput(job, request.variables)?.then(() => send(request, ofCall)) ?? send(request, ofCall);

@@ -100,6 +100,8 @@ export function encodeOutcome({ answer, isAnswerLost, leader, committedPosition 
     return scratch.take();
   }
   scratch.text(answer.reason);
+  // Only a gateway that names an allowance gets this byte.
+  if (answer.kind === 'exhausted' && answer.isPastAllowance) scratch.byte(1);
   if (answer.kind === 'unavailable') {
     scratch.byte(WRITTEN.indexOf(answer.written));
     scratch.byte(isAnswerLost ? 1 : 0);
@@ -119,6 +121,7 @@ export function decodeOutcome(bytes: Uint8Array): Outcome {
     return outcomeOf({ kind, position, record: readRecord(input) });
   }
   const reason = input.text();
+  if (kind === 'exhausted' && !input.done) return outcomeOf({ kind, reason, isPastAllowance: true });
   if (kind !== 'unavailable') return outcomeOf({ kind, reason });
   const written = WRITTEN[input.byte()] ?? 'unknown';
   return { answer: { kind, reason, written }, isAnswerLost: input.byte() === 1, leader: input.text(), committedPosition: input.varint() };

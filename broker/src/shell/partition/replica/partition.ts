@@ -104,8 +104,8 @@ export type Answer =
    * `position`.
    */
   | { readonly kind: 'record'; readonly record: AnyRecord; readonly position: number }
-  /** The inbox or the disk is full. The command was not written and can be repeated. */
-  | { readonly kind: 'exhausted'; readonly reason: string }
+  /** The inbox or the disk is full. The command was not written and can be repeated. `isPastAllowance`: of `advances`. */
+  | { readonly kind: 'exhausted'; readonly reason: string; readonly isPastAllowance?: true }
   /** The command is too large. It was not written. */
   | { readonly kind: 'tooLarge'; readonly reason: string }
   /**

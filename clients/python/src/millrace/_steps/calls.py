@@ -145,7 +145,9 @@ async def enqueue_for(held: HeldJob, job: NewJob, edition: Edition | None) -> in
             job = replace(
                 job, variables=await held.codec.encode(job.variables or {}, *keys_of(job))
             )
-        return (await commands._enqueue_one(await commands._message_of(job))).key
+        request = await commands._message_of(job)
+        request.caller_job_key, request.caller_lease_token = held.wire.key, held.wire.jobLeaseToken
+        return (await commands._enqueue_one(request)).key
     except MillraceError as error:
         if error.code == "INVALID_ARGUMENT":
             raise NonRetryableError(error.reason) from error

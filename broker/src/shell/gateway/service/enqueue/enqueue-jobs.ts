@@ -13,11 +13,12 @@ import { commandCodec } from '../command-codec.ts';
 import type { CommandRpc } from '../command-rpc.ts';
 import { countedItems, submitItems } from '../commands/create-instances.ts';
 import type { ServiceContext } from '../gateway-context.ts';
+import { giveBackJob } from '../jobs/give-back.ts';
 import { operations } from '../operations.ts';
 import { positionToken } from '../position-token.ts';
-import type { Refusal } from '../refusal.ts';
+import { type Refusal, refuse } from '../refusal.ts';
 import { itemDetails } from '../status-details.ts';
-import type { Requester } from '../submit.ts';
+import { type Requester, submitCommand } from '../submit.ts';
 import { enqueueCommand, responseOf, textOf } from './enqueue-command.ts';
 import { byKey, isHeldElsewhere, submitJob } from './forward-job.ts';
 import { ensureJobDefinition, lacksJobDefinition } from './job-definitions.ts';
@@ -32,11 +33,14 @@ interface Batch {
 
 const codec = commandCodec(EnqueueJobRequest, EnqueueJobResponse);
 
+const allowanceOf: Enqueue['allowanceOf'] = ({ callerJobKey }) => (callerJobKey === undefined ? undefined : 'advances');
+
 export const enqueueOne: Enqueue = {
   name: 'EnqueueJob',
   operation: operations.enqueueJob,
   codec,
   textOf,
+  allowanceOf,
   prepare: enqueueCommand,
   respond: (record, partition, _context, _request, position) => responseOf(record, partition, [positionToken(partition, position)]),
 };
@@ -47,6 +51,7 @@ export const enqueueItem: Enqueue = {
   operation: operations.enqueueJobs,
   codec,
   textOf,
+  allowanceOf,
   prepare: enqueueCommand,
   respond: (record, partition) => responseOf(record, partition, []),
 };
@@ -55,8 +60,18 @@ export const enqueueByKey = byKey(enqueueOne, operations.enqueueByKey);
 
 const FORMS = [enqueueOne, enqueueByKey] as const;
 
-/** Enqueues a job, and deploys the definition of its type if that is missing. */
+/** Enqueues a job. A handler for whose job there is no room would fail and use an attempt, so its own job is given back first. */
 export async function enqueueJob(request: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
+  const result = await enqueueWithDefinition(request, context, requester);
+  const { callerJobKey: jobKey, callerLeaseToken: jobLeaseToken } = request;
+  if (jobKey === undefined || !jobLeaseToken || !isProblem<Refusal>(result) || result.reason?.name !== 'ALLOWANCE_USED_UP') return result;
+  if (isProblem(await submitCommand(giveBackJob, { jobKey, jobLeaseToken, lacksRoom: true }, context, requester))) return result;
+  // No SDK repeats a call with this status, so the handler frees its slot.
+  return refuse(status.FAILED_PRECONDITION, `job ${jobKey} was given back, and uses no attempt: ${result.problem}`, result.reason);
+}
+
+/** Deploys the definition of the job's type if that is missing. */
+async function enqueueWithDefinition(request: EnqueueJobRequest, context: ServiceContext, requester: Requester): Promise<Result> {
   const result = await submitJob(FORMS, request, request, context, requester);
   if (!lacksJobDefinition(result)) return marked(result);
   return (

@@ -79,7 +79,8 @@ export class Admission {
     const reason = ofRoom ?? this.#loadRefusal(command, allBytes, options.exempt === true);
     if (reason !== undefined) {
       count(metrics, 'commandsRefused', 1);
-      return Promise.resolve({ kind: 'exhausted', reason });
+      const isPastAllowance = ofRoom !== undefined && options.allowance === 'advances';
+      return Promise.resolve({ kind: 'exhausted', reason, ...(isPastAllowance && { isPastAllowance }) });
     }
     return this.#enqueue(command, options, allBytes);
   }
