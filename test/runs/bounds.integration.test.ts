@@ -16,7 +16,7 @@ type Entrance = (client: Client, text: string) => Promise<unknown>;
 const { bounds } = JSON.parse(readFileSync(new URL('../../proto/text-bounds.json', import.meta.url), 'utf8')) as {
   readonly bounds: Readonly<Record<Kind, { readonly lengthMax: number; readonly countsCodePoints?: boolean }>>;
 };
-const INPUT_LENGTH_MAX = 4_096_000;
+const LONG_INPUT = 4_096_000;
 const CALL = { kind: 'call', name: 'c', occurrence: 1, variables: '{}' } as const;
 const YEARLY = { id: 'yearly', job: 'any', cron: '0 0 1 1 *' };
 
@@ -121,13 +121,12 @@ test('a run and a filter have at most 10 tags, and a filter 1,000 job types', as
   expect([await codes(0), await codes(1)]).toEqual([Array(3).fill('OK'), Array(3).fill('INVALID_ARGUMENT')]);
 });
 
-test('the longest input reaches a worker with the longest names, and a longer one is refused', async () => {
+test('an input of 4,000 KiB reaches a worker with the longest names', async () => {
   const client = open();
   const inputOf = (length: number) => ({ text: 'x'.repeat(length - '{"text":""}'.length) });
   const [type, tags] = ['€'.repeat(128), Array.from({ length: 10 }, (_, n) => `${n}${'😀'.repeat(99)}`)];
-  expect(await codeOf(client.enqueue(type, inputOf(INPUT_LENGTH_MAX + 1)))).toBe('INVALID_ARGUMENT');
-  await client.enqueue(type, inputOf(INPUT_LENGTH_MAX), { tags, id: '€'.repeat(256), queue: '€'.repeat(100) });
-  expect((await offered(client, type)).map(({ variables }) => JSON.stringify(variables).length)).toEqual([INPUT_LENGTH_MAX]);
+  await client.enqueue(type, inputOf(LONG_INPUT), { tags, id: '€'.repeat(256), queue: '€'.repeat(100) });
+  expect((await offered(client, type)).map(({ variables }) => JSON.stringify(variables).length)).toEqual([LONG_INPUT]);
 });
 
 test('a delay that may be a time is accepted with a warning', async () => {

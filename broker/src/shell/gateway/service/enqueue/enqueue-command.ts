@@ -30,8 +30,6 @@ export const NEWER_PARTS = 1_000;
 const LEVEL_5_PARTS = 2_000;
 const DIGEST_BYTES = 18;
 export const SEQUENCE_LENGTH_MAX = 200;
-/** 4,000 KiB. The job of a longer input might fit into no message, with its headers and the margin of `job-batch.ts`. */
-const INPUT_LENGTH_MAX = 4_096_000;
 /** The end of the year 9999. */
 export const TIME_MS_MAX = 253_402_300_799_999n;
 /** The year 1971 begins here. An earlier time to start or end is a duration, or a time in seconds. */
@@ -109,11 +107,6 @@ export function enqueueCommand(request: EnqueueJobRequest, context: GatewayConte
   if (problem !== undefined) return refuse(status.INVALID_ARGUMENT, problem);
   const variables = requestIdRefusal(request.requestId) ?? checkedVariables(request.variables);
   if (isProblem(variables)) return variables;
-  if (variables.length > INPUT_LENGTH_MAX)
-    return refuse(
-      status.INVALID_ARGUMENT,
-      `Expected an input of at most ${INPUT_LENGTH_MAX} characters as JSON, but it has ${variables.length}: pass a reference to large data, or use a codec with a store`,
-    );
   const tooEarly = request.tags && tagLevelRefusal(request.tags.values, context);
   if (tooEarly !== undefined) return tooEarly;
   const tenantId = checkedTenant('EnqueueJob', request.tenantId, context);
