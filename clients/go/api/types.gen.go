@@ -2268,7 +2268,7 @@ type EnqueueJobRequest struct {
 	// The job type: 1 to 128 characters. Required.
 	Type string
 
-	// The input: an object, at most 4,096,000 characters. Default (empty): {}.
+	// The input: an object. Default (empty): {}.
 	Variables any
 
 	// Default: "<default>". A client that has a tenant sends it by default.
@@ -2301,7 +2301,8 @@ type EnqueueJobRequest struct {
 	// that an older gateway, which would ignore the field, refuses it.
 	RequestPart int32
 
-	// Needs an id, and no debounce. From feature level 4, as are the following fields.
+	// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+	// debounce: the id then has one pending run, whose input, time and options the latest call sets.
 	IfExists IfExists
 
 	// When workers get the job. A time in the past means now. With Delay, the later time counts.
@@ -2311,10 +2312,11 @@ type EnqueueJobRequest struct {
 	Tags *RunTags
 
 	// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-	// confirmation. 1 to 200 characters. It excludes an id.
+	// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
 	Sequence *string
 
-	// Needs a debounce. Further calls delay the job until at most so long after the first.
+	// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+	// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
 	DebounceMax *time.Duration
 
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
@@ -2325,6 +2327,14 @@ type EnqueueJobRequest struct {
 	// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
 	// and not 1000.
 	LastingRequest *bool
+
+	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+	// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+	CallerJobKey int64
+
+	// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+	// is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+	CallerLeaseToken *string
 }
 
 // EnqueueJobResponse is the run of the job.

@@ -999,6 +999,12 @@ func (m EnqueueJobRequest) toWire(c converter) *millracepb.EnqueueJobRequest {
 	if m.LastingRequest != nil {
 		w.LastingRequest = Ptr(*m.LastingRequest)
 	}
+	if m.CallerJobKey != 0 {
+		w.CallerJobKey = Ptr(m.CallerJobKey)
+	}
+	if m.CallerLeaseToken != nil {
+		w.CallerLeaseToken = Ptr(*m.CallerLeaseToken)
+	}
 	c.tenantID = w.GetTenantId()
 	c.keys = append(c.keys, w.GetRequestId())
 	c.keys = append(c.keys, w.GetId())

@@ -307,7 +307,7 @@ type EnqueueJobRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The job type: 1 to 128 characters. Required.
 	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
-	// The input: JSON text of an object, at most 4,096,000 characters. Default (empty): `{}`.
+	// The input: JSON text of an object. Default (empty): `{}`.
 	Variables string `protobuf:"bytes,2,opt,name=variables,proto3" json:"variables,omitempty"`
 	// Default: "<default>".
 	TenantId string `protobuf:"bytes,3,opt,name=tenant_id,json=tenantId,proto3" json:"tenant_id,omitempty"`
@@ -330,7 +330,8 @@ type EnqueueJobRequest struct {
 	// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
 	// that an older gateway, which would ignore the field, refuses it.
 	RequestPart int32 `protobuf:"varint,10,opt,name=request_part,json=requestPart,proto3" json:"request_part,omitempty"`
-	// Needs an id, and no debounce. From feature level 4, as are the following fields.
+	// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a debounce:
+	// the id then has one pending run, whose input, time and options the latest call sets.
 	IfExists *IfExists `protobuf:"varint,11,opt,name=if_exists,json=ifExists,proto3,enum=millrace.v1.IfExists,oneof" json:"if_exists,omitempty"`
 	// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
 	// time counts.
@@ -338,9 +339,10 @@ type EnqueueJobRequest struct {
 	// Runs can be found by them. Default (absent): none.
 	Tags *RunTags `protobuf:"bytes,13,opt,name=tags,proto3,oneof" json:"tags,omitempty"`
 	// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-	// confirmation. 1 to 200 characters. It excludes an id.
+	// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
 	Sequence *string `protobuf:"bytes,14,opt,name=sequence,proto3,oneof" json:"sequence,omitempty"`
-	// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
+	// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that 0
+	// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
 	DebounceMaxMs *int64 `protobuf:"varint,15,opt,name=debounce_max_ms,json=debounceMaxMs,proto3,oneof" json:"debounce_max_ms,omitempty"`
 	// The runs of a queue share a limit and a suspension, which are set as those of the job type
 	// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
@@ -348,8 +350,14 @@ type EnqueueJobRequest struct {
 	// true: the cluster remembers the request id for 24 hours, together with the type, the id and the sequence.
 	// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
 	LastingRequest *bool `protobuf:"varint,17,opt,name=lasting_request,json=lastingRequest,proto3,oneof" json:"lasting_request,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
+	// space then admits it within the allowance of accepted work. Default (absent): it is new work.
+	CallerJobKey *int64 `protobuf:"varint,30,opt,name=caller_job_key,json=callerJobKey,proto3,oneof" json:"caller_job_key,omitempty"`
+	// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and is
+	// refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+	CallerLeaseToken *string `protobuf:"bytes,31,opt,name=caller_lease_token,json=callerLeaseToken,proto3,oneof" json:"caller_lease_token,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *EnqueueJobRequest) Reset() {
@@ -499,6 +507,20 @@ func (x *EnqueueJobRequest) GetLastingRequest() bool {
 		return *x.LastingRequest
 	}
 	return false
+}
+
+func (x *EnqueueJobRequest) GetCallerJobKey() int64 {
+	if x != nil && x.CallerJobKey != nil {
+		return *x.CallerJobKey
+	}
+	return 0
+}
+
+func (x *EnqueueJobRequest) GetCallerLeaseToken() string {
+	if x != nil && x.CallerLeaseToken != nil {
+		return *x.CallerLeaseToken
+	}
+	return ""
 }
 
 // The run of the job.
@@ -1019,7 +1041,7 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\x12_keep_completed_msB\x11\n" +
 	"\x0f_keep_failed_ms\"!\n" +
 	"\aRunTags\x12\x16\n" +
-	"\x06values\x18\x01 \x03(\tR\x06values\"\xce\x05\n" +
+	"\x06values\x18\x01 \x03(\tR\x06values\"\xd6\x06\n" +
 	"\x11EnqueueJobRequest\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x1c\n" +
 	"\tvariables\x18\x02 \x01(\tR\tvariables\x12\x1b\n" +
@@ -1041,7 +1063,9 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\bsequence\x18\x0e \x01(\tH\x04R\bsequence\x88\x01\x01\x12+\n" +
 	"\x0fdebounce_max_ms\x18\x0f \x01(\x03H\x05R\rdebounceMaxMs\x88\x01\x01\x12\x19\n" +
 	"\x05queue\x18\x10 \x01(\tH\x06R\x05queue\x88\x01\x01\x12,\n" +
-	"\x0flasting_request\x18\x11 \x01(\bH\aR\x0elastingRequest\x88\x01\x01B\r\n" +
+	"\x0flasting_request\x18\x11 \x01(\bH\aR\x0elastingRequest\x88\x01\x01\x12)\n" +
+	"\x0ecaller_job_key\x18\x1e \x01(\x03H\bR\fcallerJobKey\x88\x01\x01\x121\n" +
+	"\x12caller_lease_token\x18\x1f \x01(\tH\tR\x10callerLeaseToken\x88\x01\x01B\r\n" +
 	"\v_keep_id_msB\f\n" +
 	"\n" +
 	"_if_existsB\b\n" +
@@ -1050,7 +1074,9 @@ const file_millrace_v1_jobs_proto_rawDesc = "" +
 	"\t_sequenceB\x12\n" +
 	"\x10_debounce_max_msB\b\n" +
 	"\x06_queueB\x12\n" +
-	"\x10_lasting_request\"\xc7\x01\n" +
+	"\x10_lasting_requestB\x11\n" +
+	"\x0f_caller_job_keyB\x15\n" +
+	"\x13_caller_lease_token\"\xc7\x01\n" +
 	"\x12EnqueueJobResponse\x120\n" +
 	"\x14process_instance_key\x18\x01 \x01(\x03R\x12processInstanceKey\x12\x1a\n" +
 	"\brepeated\x18\x02 \x01(\bR\brepeated\x128\n" +

@@ -1529,7 +1529,7 @@ class EnqueueJobRequest:
     type: str
     """The job type: 1 to 128 characters. Required."""
     variables: Record | None = None
-    """The input: an object, at most 4,096,000 characters. Default (empty): `{}`."""
+    """The input: an object. Default (empty): `{}`."""
     tenant_id: str | None = None
     """Default: "<default>". A client that has a tenant sends it by default."""
     request_id: str | None = None
@@ -1557,17 +1557,21 @@ class EnqueueJobRequest:
     that an older gateway, which would ignore the field, refuses it.
     """
     if_exists: IfExists | None = None
-    """Needs an id, and no debounce. From feature level 4, as are the following fields."""
+    """Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+    debounce: the id then has one pending run, whose input, time and options the latest call sets.
+    """
     at: datetime | None = None
     """When workers get the job. A time in the past means now. With `delay`, the later time counts."""
     tags: RunTags | None = None
     """Runs can be found by them. Default (absent): none."""
     sequence: str | None = None
     """Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    confirmation. 1 to 200 characters. It excludes an id.
+    confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     """
     debounce_max: Duration | None = None
-    """Needs a debounce. Further calls delay the job until at most so long after the first."""
+    """Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+    with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+    """
     queue: str | None = None
     """The runs of a queue share a limit and a suspension, which are set as those of the job type
     `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
@@ -1576,6 +1580,14 @@ class EnqueueJobRequest:
     """True: the cluster remembers the request id for 24 hours, together with the type, the id and the
     sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
     and not 1000.
+    """
+    caller_job_key: int | None = None
+    """For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+    disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    """
+    caller_lease_token: str | None = None
+    """The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+    is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
     """
 
 
@@ -4677,6 +4689,8 @@ class Api:
         debounce_max: Duration | None = None,
         queue: str | None = None,
         lasting_request: bool | None = None,
+        caller_job_key: int | None = None,
+        caller_lease_token: str | None = None,
     ) -> EnqueueJobResponse:
         """Enqueues a job. The first job of a type deploys its process, which needs no permission to deploy.
 
@@ -4687,7 +4701,7 @@ class Api:
 
         Args:
             type: The job type: 1 to 128 characters. Required.
-            variables: The input: an object, at most 4,096,000 characters. Default (empty): `{}`.
+            variables: The input: an object. Default (empty): `{}`.
             tenant_id: Default: "<default>". A client that has a tenant sends it by default.
             request_id: Makes the command safe to repeat: a repeat gets the first response. Default: a random id for a call,
                 and for each item of a batch.
@@ -4702,19 +4716,25 @@ class Api:
             request_part: Up to 100 jobs can share a request id, which then costs the cluster one entry for all. This number
                 tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
                 that an older gateway, which would ignore the field, refuses it.
-            if_exists: Needs an id, and no debounce. From feature level 4, as are the following fields.
+            if_exists: Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+                debounce: the id then has one pending run, whose input, time and options the latest call sets.
             at: When workers get the job. A time in the past means now. With `delay`, the later time counts.
             tags: Runs can be found by them. Default (absent): none.
             sequence: Runs of a tenant with the same value, of any type, run one at a time in the order of their
-                confirmation. 1 to 200 characters. It excludes an id.
-            debounce_max: Needs a debounce. Further calls delay the job until at most so long after the first.
+                confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
+            debounce_max: Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+                with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
             queue: The runs of a queue share a limit and a suspension, which are set as those of the job type
                 `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
             lasting_request: True: the cluster remembers the request id for 24 hours, together with the type, the id and the
                 sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
                 and not 1000.
+            caller_job_key: For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+                disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+            caller_lease_token: The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+                is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
         """
-        return await self._caller.call(_CALL_ENQUEUE_JOB, type, variables, tenant_id, request_id, id, keep_id, delay, debounce, options, request_part, if_exists, at, tags, sequence, debounce_max, queue, lasting_request)
+        return await self._caller.call(_CALL_ENQUEUE_JOB, type, variables, tenant_id, request_id, id, keep_id, delay, debounce, options, request_part, if_exists, at, tags, sequence, debounce_max, queue, lasting_request, caller_job_key, caller_lease_token)
 
     async def enqueue_jobs(
         self,
@@ -6774,6 +6794,8 @@ _ENQUEUE_JOB_REQUEST = Shape(
     Field("debounce_max", "debounce_max_ms", "duration", "optional"),
     Field("queue", "queue", "scalar", "optional"),
     Field("lasting_request", "lasting_request", "scalar", "optional"),
+    Field("caller_job_key", "caller_job_key", "scalar", "optional"),
+    Field("caller_lease_token", "caller_lease_token", "scalar", "optional"),
 )
 _ENQUEUE_JOB_RESPONSE = Shape(
     EnqueueJobResponse,
@@ -8318,6 +8340,8 @@ _CALL_ENQUEUE_JOB: Call[EnqueueJobResponse] = Call(
         Field("debounce_max", "debounce_max_ms", "duration", "optional"),
         Field("queue", "queue", "scalar", "optional"),
         Field("lasting_request", "lasting_request", "scalar", "optional"),
+        Field("caller_job_key", "caller_job_key", "scalar", "optional"),
+        Field("caller_lease_token", "caller_lease_token", "scalar", "optional"),
     ),
     _ENQUEUE_JOB_RESPONSE,
     is_idempotent=True,

@@ -2567,6 +2567,8 @@ impl IntoWire<contract::millrace::v1::latest::EnqueueJobRequest> for EnqueueJobR
             debounce_max_ms: self.debounce_max.into_wire()?,
             queue: self.queue,
             lasting_request: self.lasting_request,
+            caller_job_key: self.caller_job_key,
+            caller_lease_token: self.caller_lease_token,
             ..Default::default()
         })
     }

@@ -3814,7 +3814,7 @@ impl RunTags {
 pub struct EnqueueJobRequest {
     /// The job type: 1 to 128 characters. Required.
     pub r#type: String,
-    /// The input: an object, at most 4,096,000 characters. Default (empty): `{}`.
+    /// The input: an object. Default (empty): `{}`.
     pub variables: Json,
     /// Default: `"<default>"`. A client that has a tenant sends it by default.
     pub tenant_id: String,
@@ -3838,16 +3838,18 @@ pub struct EnqueueJobRequest {
     /// tells them apart: 0 to 99. Default: 0. A request with a field of feature level 4 should add 1000, so
     /// that an older gateway, which would ignore the field, refuses it.
     pub request_part: i32,
-    /// Needs an id, and no debounce. From feature level 4, as are the following fields.
+    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+    /// debounce: the id then has one pending run, whose input, time and options the latest call sets.
     pub if_exists: Option<IfExists>,
     /// When workers get the job. A time in the past means now. With `delay`, the later time counts.
     pub at: Option<SystemTime>,
     /// Runs can be found by them. Default (absent): none.
     pub tags: Option<RunTags>,
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. It excludes an id.
+    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     pub sequence: Option<String>,
-    /// Needs a debounce. Further calls delay the job until at most so long after the first.
+    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
     pub debounce_max: Option<Duration>,
     /// The runs of a queue share a limit and a suspension, which are set as those of the job type
     /// `millrace:queue:<name>`. 1 to 100 characters. Default (absent): none.
@@ -3856,6 +3858,12 @@ pub struct EnqueueJobRequest {
     /// sequence. It must be one that the caller keeps. From feature level 5: add 2000 to the request part,
     /// and not 1000.
     pub lasting_request: Option<bool>,
+    /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+    /// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    pub caller_job_key: Option<i64>,
+    /// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+    /// is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+    pub caller_lease_token: Option<String>,
 }
 
 impl EnqueueJobRequest {
@@ -3879,10 +3887,12 @@ impl EnqueueJobRequest {
             debounce_max: Default::default(),
             queue: Default::default(),
             lasting_request: Default::default(),
+            caller_job_key: Default::default(),
+            caller_lease_token: Default::default(),
         }
     }
 
-    /// The input: an object, at most 4,096,000 characters. Default (empty): `{}`.
+    /// The input: an object. Default (empty): `{}`.
     #[must_use]
     pub fn variables(mut self, variables: &impl serde::Serialize) -> Self {
         self.variables = Json::of(variables);
@@ -3951,7 +3961,8 @@ impl EnqueueJobRequest {
         self
     }
 
-    /// Needs an id, and no debounce. From feature level 4, as are the following fields.
+    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+    /// debounce: the id then has one pending run, whose input, time and options the latest call sets.
     #[must_use]
     pub fn if_exists(mut self, if_exists: IfExists) -> Self {
         self.if_exists = Some(if_exists);
@@ -3973,14 +3984,15 @@ impl EnqueueJobRequest {
     }
 
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. It excludes an id.
+    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     #[must_use]
     pub fn sequence(mut self, sequence: impl Into<String>) -> Self {
         self.sequence = Some(sequence.into());
         self
     }
 
-    /// Needs a debounce. Further calls delay the job until at most so long after the first.
+    /// Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
     #[must_use]
     pub fn debounce_max(mut self, debounce_max: Duration) -> Self {
         self.debounce_max = Some(debounce_max);
@@ -4001,6 +4013,22 @@ impl EnqueueJobRequest {
     #[must_use]
     pub fn lasting_request(mut self, lasting_request: bool) -> Self {
         self.lasting_request = Some(lasting_request);
+        self
+    }
+
+    /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+    /// disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    #[must_use]
+    pub fn caller_job_key(mut self, caller_job_key: i64) -> Self {
+        self.caller_job_key = Some(caller_job_key);
+        self
+    }
+
+    /// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+    /// is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+    #[must_use]
+    pub fn caller_lease_token(mut self, caller_lease_token: impl Into<String>) -> Self {
+        self.caller_lease_token = Some(caller_lease_token.into());
         self
     }
 }

@@ -515,6 +515,25 @@ export interface Api {
    */
   readonly retryRun: (request: Api.RetryRunRequest, options?: CallOptions) => Promise<Api.RetryRunResponse>;
   /**
+   * Does RetryRun with a new input, or only from given states. From feature level 5. It is a call of its
+   * own so that an older gateway refuses it.
+   *
+   * Errors: those of RetryRun; FAILED_PRECONDITION for a run in another state, and for an input if the
+   * run is waiting, running, sleeping or being undone.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly retryRunWith: (request: Api.RetryRunWithRequest, options?: CallOptions) => Promise<Api.RetryRunWithResponse>;
+  /**
+   * Deletes a run that has ended, with its data, its former keys and all that it has called. Its id
+   * stays taken as long as it would have. From feature level 5.
+   *
+   * Errors: FAILED_PRECONDITION when it or one of its children has not ended, and for a called run.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly deleteRun: (request: Api.DeleteRunRequest, options?: CallOptions) => Promise<Api.DeleteRunResponse>;
+  /**
    * Lists runs, the newest first.
    *
    * It is retried after an unknown outcome.
@@ -542,6 +561,15 @@ export interface Api {
    * It is retried only if it certainly had no effect.
    */
   readonly retryRuns: (request?: Api.RetryRunsRequest, options?: CallOptions) => Promise<Api.RetryRunsResponse>;
+  /**
+   * Deletes one page of the runs that match, have ended and were not called. Repeat it until there is no
+   * next page. From feature level 5.
+   *
+   * Errors: INVALID_ARGUMENT for a filter without a condition, or with a state of open runs.
+   *
+   * It is retried only if it certainly had no effect.
+   */
+  readonly deleteRuns: (request: Api.DeleteRunsRequest, options?: CallOptions) => Promise<Api.DeleteRunsResponse>;
   /**
    * Adds a message to the mailbox of a run, where it stays until the handler receives it. It needs the
    * permission to operate.
@@ -2547,7 +2575,7 @@ export declare namespace Api {
   export interface EnqueueJobRequest {
     /** The job type: 1 to 128 characters. Required. */
     readonly type: string;
-    /** The input: an object, at most 4,096,000 characters. Default (empty): `{}`. */
+    /** The input: an object. Default (empty): `{}`. */
     readonly variables?: object | undefined;
     /** Default: "<default>". A client that has a tenant sends it by default. */
     readonly tenantId?: string | undefined;
@@ -2579,7 +2607,10 @@ export declare namespace Api {
      * that an older gateway, which would ignore the field, refuses it.
      */
     readonly requestPart?: number | undefined;
-    /** Needs an id, and no debounce. From feature level 4, as are the following fields. */
+    /**
+     * Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a
+     * debounce: the id then has one pending run, whose input, time and options the latest call sets.
+     */
     readonly ifExists?: IfExists | undefined;
     /** When workers get the job. A time in the past means now. With `delay`, the later time counts. */
     readonly at?: Date | number | string | undefined;
@@ -2587,10 +2618,13 @@ export declare namespace Api {
     readonly tags?: RunTagsInput | undefined;
     /**
      * Runs of a tenant with the same value, of any type, run one at a time in the order of their
-     * confirmation. 1 to 200 characters. It excludes an id.
+     * confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
      */
     readonly sequence?: string | undefined;
-    /** Needs a debounce. Further calls delay the job until at most so long after the first. */
+    /**
+     * Further calls delay the job until at most so long after the first. Needs a debounce, except that 0
+     * with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
+     */
     readonly debounceMax?: Duration | undefined;
     /**
      * The runs of a queue share a limit and a suspension, which are set as those of the job type
@@ -2603,6 +2637,16 @@ export declare namespace Api {
      * and not 1000.
      */
     readonly lastingRequest?: boolean | undefined;
+    /**
+     * For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or
+     * disk space then admits it within the allowance of accepted work. Default (absent): it is new work.
+     */
+    readonly callerJobKey?: KeyInput<'job'> | undefined;
+    /**
+     * The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and
+     * is refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+     */
+    readonly callerLeaseToken?: string | undefined;
   }
 
   /** The run of the job. */
@@ -3188,6 +3232,39 @@ export declare namespace Api {
     readonly run: Run;
   }
 
+  /** The run to retry, and how. */
+  export interface RetryRunWithRequest {
+    /** Required. */
+    readonly ref: RunRef;
+    /** As in RetryRunRequest. */
+    readonly fromStep?: string | undefined;
+    /**
+     * An object, which replaces the whole input. Finished steps keep their results. Default (absent): the
+     * input stays.
+     */
+    readonly input?: object | undefined;
+    /** The run must be in one of these states. Default (empty): in any. */
+    readonly ifStates?: readonly RunState[] | undefined;
+  }
+
+  /** The retried run. */
+  export interface RetryRunWithResponse {
+    /** As it is after the retry. */
+    readonly run: Run;
+  }
+
+  /** The run to delete. */
+  export interface DeleteRunRequest {
+    /** Required. */
+    readonly ref: RunRef;
+  }
+
+  /** Whether there was a run. */
+  export interface DeleteRunResponse {
+    /** false: there was none, or it was deleted before. */
+    readonly deleted: boolean;
+  }
+
   /** Selects runs. All conditions must hold, and an empty field is none. */
   export interface RunFilter {
     /** Any of these job types, at most 1,000. */
@@ -3290,6 +3367,26 @@ export declare namespace Api {
     /** Runs that were retried. */
     readonly count: number;
     /** Runs that had changed meanwhile, or that RetryRun would refuse or leave as they are. */
+    readonly skipped: number;
+    /** Empty after the last page. */
+    readonly nextPageToken: string;
+  }
+
+  /** The runs to delete. */
+  export interface DeleteRunsRequest {
+    /** It must have a condition. */
+    readonly filter: RunFilter;
+    /** The `nextPageToken` of the last response. Default (empty): the first page. */
+    readonly pageToken?: string | undefined;
+    /** The most runs of this call, with which a caller sets its pace. Default (0) and upper bound: 500. */
+    readonly pageSize?: number | undefined;
+  }
+
+  /** What became of one page. */
+  export interface DeleteRunsResponse {
+    /** Runs that were deleted. */
+    readonly count: number;
+    /** Runs with a child that has not ended. */
     readonly skipped: number;
     /** Empty after the last page. */
     readonly nextPageToken: string;

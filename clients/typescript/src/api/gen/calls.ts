@@ -709,6 +709,8 @@ const EnqueueJobRequest: MessageShape = {
   debounceMax: { value: VALUES.duration, wireName: 'debounceMaxMs', hasPresence: true },
   queue: { value: VALUES.string, hasPresence: true },
   lastingRequest: { value: VALUES.bool, hasPresence: true },
+  callerJobKey: { value: VALUES.key, hasPresence: true },
+  callerLeaseToken: { value: VALUES.string, hasPresence: true },
 };
 const EnqueueJobResponse: MessageShape = {
   processInstanceKey: { value: VALUES.key },

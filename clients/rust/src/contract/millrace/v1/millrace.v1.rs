@@ -4772,7 +4772,7 @@ pub struct EnqueueJobRequest {
     /// The job type: 1 to 128 characters. Required.
     #[prost(string, tag="1")]
     pub r#type: ::prost::alloc::string::String,
-    /// The input: JSON text of an object, at most 4,096,000 characters. Default (empty): `{}`.
+    /// The input: JSON text of an object. Default (empty): `{}`.
     #[prost(string, tag="2")]
     pub variables: ::prost::alloc::string::String,
     /// Default: "<default>".
@@ -4804,7 +4804,8 @@ pub struct EnqueueJobRequest {
     /// that an older gateway, which would ignore the field, refuses it.
     #[prost(int32, tag="10")]
     pub request_part: i32,
-    /// Needs an id, and no debounce. From feature level 4, as are the following fields.
+    /// Needs an id. From feature level 4, as are the following fields. From level 5, AFTER can have a debounce:
+    /// the id then has one pending run, whose input, time and options the latest call sets.
     #[prost(enumeration="IfExists", optional, tag="11")]
     pub if_exists: ::core::option::Option<i32>,
     /// When workers get the job, ms since the epoch. A time in the past means now. With `delay_ms`, the later
@@ -4815,10 +4816,11 @@ pub struct EnqueueJobRequest {
     #[prost(message, optional, tag="13")]
     pub tags: ::core::option::Option<RunTags>,
     /// Runs of a tenant with the same value, of any type, run one at a time in the order of their
-    /// confirmation. 1 to 200 characters. It excludes an id.
+    /// confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
     #[prost(string, optional, tag="14")]
     pub sequence: ::core::option::Option<::prost::alloc::string::String>,
-    /// Needs a debounce. Further calls delay the job until at most so long after the first, ms.
+    /// Further calls delay the job until at most so long after the first, ms. Needs a debounce, except that 0
+    /// with AFTER lets the latest call set the time and options of the pending run, from feature level 5.
     #[prost(int64, optional, tag="15")]
     pub debounce_max_ms: ::core::option::Option<i64>,
     /// The runs of a queue share a limit and a suspension, which are set as those of the job type
@@ -4829,6 +4831,14 @@ pub struct EnqueueJobRequest {
     /// It must be one that the caller keeps. From feature level 5: add 2000 to the request part, and not 1000.
     #[prost(bool, optional, tag="17")]
     pub lasting_request: ::core::option::Option<bool>,
+    /// For workers: the job whose handler enqueues this one as a step. A broker that is short of memory or disk
+    /// space then admits it within the allowance of accepted work. Default (absent): it is new work.
+    #[prost(int64, optional, tag="30")]
+    pub caller_job_key: ::core::option::Option<i64>,
+    /// The lease token of that job. Past the allowance, EnqueueJob ends this attempt without using it, and is
+    /// refused with FAILED_PRECONDITION. The job is offered again after 2 s.
+    #[prost(string, optional, tag="31")]
+    pub caller_lease_token: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The run of the job.
 #[derive(Clone, PartialEq, ::prost::Message)]
