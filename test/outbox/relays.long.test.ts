@@ -52,7 +52,7 @@ async function inputsOf(job: string, client: Client = broker.client): Promise<un
   const keys: bigint[] = [];
   for await (const { key } of client.runs.list({ job })) keys.push(BigInt(key));
   const runs = await Promise.all(keys.sort((a, b) => Number(a - b)).map((key) => client.runs.get(String(key))));
-  return runs.map(({ input }) => (input as { at?: unknown }).at);
+  return runs.map((run) => run?.input?.['at']);
 }
 
 const LANGUAGES = [

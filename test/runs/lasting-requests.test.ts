@@ -114,7 +114,7 @@ class Partitions extends EngineCluster {
   }
 
   give(partitionId: number, valueType: ValueTypeName, intent: string, value: object, requestId?: number) {
-    const command = { valueType, intent, key: -1, value: valueTypes[valueType].codec.complete(value as never) };
+    const command = { valueType, intent, key: -1, value: valueTypes[valueType].codec.complete(value) };
     return this.run(partitionId, command as AnyCommand, requestId);
   }
 

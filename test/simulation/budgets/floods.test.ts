@@ -22,8 +22,8 @@ const COMMANDS = Object.entries(commandIntents).flatMap(([type, intents]) =>
   intents.map((intent) => ({ valueType: type as ValueTypeName, intent, codec: valueTypes[type as ValueTypeName].codec as Field<unknown> })),
 );
 
-function hasData({ kind, method, item, fields }: Field<unknown>): boolean {
-  return kind === 'bytes' || method === 'longText' || (item ? [item] : Object.values(fields ?? {})).some(hasData);
+function carriesPayload({ kind, method, item, fields }: Field<unknown>): boolean {
+  return kind === 'bytes' || method === 'longText' || (item ? [item] : Object.values(fields ?? {})).some(carriesPayload);
 }
 
 function nameOf({ command }: Flood): string {
@@ -35,7 +35,7 @@ function nameOf({ command }: Flood): string {
 test("each command with a field for users' bytes has a flood in floods.ts, or a reason why it needs none", () => {
   const known = new Set([...FLOODS.map(nameOf), ...WITHOUT_FLOOD.flatMap(([, names]) => names)]);
   const missing = COMMANDS.filter(
-    ({ valueType, intent, codec }) => hasData(codec) && !known.has(valueType) && !known.has(`${valueType} ${intent}`),
+    ({ valueType, intent, codec }) => carriesPayload(codec) && !known.has(valueType) && !known.has(`${valueType} ${intent}`),
   );
   expect(missing.map(({ valueType, intent }) => `${valueType} ${intent}`)).toEqual([]);
 });

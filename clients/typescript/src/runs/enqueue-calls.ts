@@ -276,12 +276,9 @@ export function requestOf(
 ): EnqueueJobRequest {
   const [type, defaults = NO_OPTIONS] = typeof job === 'string' ? [job] : [job?.type, job?.defaults];
   if (typeof type !== 'string') throw invalidArgument(`Expected a job type or a definition of defineJob, but got ${typeof job}`);
-  const { id = '' } = own;
-  if (typeof id !== 'string' || own.id === '')
-    throw invalidArgument(`Expected an id that is a text and not empty, but got ${id === '' ? "''" : typeof id}`);
-  const { sequence, requestId = '' } = own;
-  if (typeof requestId !== 'string' || own.requestId === '')
-    throw invalidArgument(`Expected a requestId that is a text and not empty, but got ${requestId === '' ? "''" : typeof requestId}`);
+  const id = optionalText('an id', own.id);
+  const requestId = optionalText('a requestId', own.requestId);
+  const { sequence } = own;
   if (sequence !== undefined && typeof sequence !== 'string')
     throw invalidArgument(`Expected a sequence that is a text, but got ${typeof sequence}`);
   const { delayMs, atMs } = dueToWire(own.delay ?? (own.at === undefined ? defaults.delay : undefined), own.at);
@@ -306,6 +303,13 @@ export function requestOf(
     debounceMaxMs: msOf(own.maxDebounce ?? (debounceMs > 0n ? defaults.maxDebounce : undefined)),
   };
   return (Reflect.get(own, LATEST_WINS) ?? edition) ? withLatestWinning(request) : request;
+}
+
+/** The wire has an empty text for none, so an empty one is refused. */
+function optionalText(what: string, text: unknown): string {
+  if (text === undefined) return '';
+  if (typeof text === 'string' && text !== '') return text;
+  throw invalidArgument(`Expected ${what} that is a text and not empty, but got ${text === '' ? "''" : typeof text}`);
 }
 
 /** The broker has one pending run for AFTER with a debounce. A longest wait of 0 stands for a debounce that takes no time. */

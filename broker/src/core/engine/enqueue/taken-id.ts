@@ -40,16 +40,18 @@ export function admit(p: Processing, value: Creation): Admission {
   if (runKey === undefined) return 'free';
   // Its id is free, but its undo must not take back the work of the next run.
   if (holder === undefined && !isInSequence(value) && isUndoing(p, openRun(p, running ?? -1))) return succeed(p, value);
-  if (ifExists === 'KEEP') {
-    const isStopped = running === undefined ? hasStayed(p, runKey) : p.state.incidents.isAnyIn(running);
-    p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, { ...joined(value, runKey), isStopped }));
-    return 'answered';
-  }
+  if (ifExists === 'KEEP') return keep(p, value, runKey, running);
   if (ifExists === 'FAIL' || (ifExists === 'RESTART' && running !== undefined))
     return rejection('ALREADY_EXISTS', `Expected the id '${value.businessId}' to be free, but run ${runKey} has it`);
   const isKnown = running !== undefined || (!isInSequence(value) && hasStayed(p, runKey));
   if (!isKnown || (isAway(p, value) && !joinsAway(p, value))) return heldElsewhere(value);
   return isInSequence(value) ? 'blocked' : succeed(p, value);
+}
+
+function keep(p: Processing, value: Creation, runKey: bigint, running: number | undefined): Admission {
+  const isStopped = running === undefined ? hasStayed(p, runKey) : p.state.incidents.isAnyIn(running);
+  p.answer(p.compose('PROCESS_INSTANCE_CREATION', 'JOINED', -1, { ...joined(value, runKey), isStopped }));
+  return 'answered';
 }
 
 /** Whether a debounced run with the id may be on another partition, or on its way there. */

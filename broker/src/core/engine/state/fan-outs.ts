@@ -7,7 +7,7 @@ type Entry = Value<'JOURNAL_ENTRY'>;
 const PAGE_BYTES_MAX = 1024 * 1024;
 
 /** Whether a row has inputs or an outcome of a fan-out. It never changes. */
-export function isFanOutData({ form, order }: Entry): boolean {
+export function isFanOutPayload({ form, order }: Entry): boolean {
   return form === 'INPUTS' || (form === 'CHILD' && order < 0);
 }
 

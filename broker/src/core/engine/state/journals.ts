@@ -2,7 +2,7 @@
 
 import { utf8Length } from '../../protocol/text-encoding.ts';
 import type { Value } from '../../protocol/value-types.ts';
-import { FanOuts, isFanOutData } from './fan-outs.ts';
+import { FanOuts, isFanOutPayload } from './fan-outs.ts';
 import { Mailbox } from './mailbox.ts';
 import { PagedMap } from './paged-map.ts';
 import { PagedRows } from './paged-rows.ts';
@@ -188,7 +188,7 @@ export class Journals {
     this.entries = new Table('journal-entries', undoLog);
     this.paged = new PagedRows(this.entries, residency, {
       // Not by the size of the row's own fan-outs: a start would keep the first MiB of each.
-      stays: ({ value }) => this.#pageableBytes === 0 || !isFanOutData(value) || hasPage(value.processInstanceKey),
+      stays: ({ value }) => this.#pageableBytes === 0 || !isFanOutPayload(value) || hasPage(value.processInstanceKey),
       pageableBytes: () => this.#pageableBytes,
     });
     this.calls = new Table('journal-calls', undoLog);
@@ -248,7 +248,7 @@ export class Journals {
 
   #fanOutChanged(journal: Journal, key: number, before: EntryRow | undefined, after: EntryRow | undefined): void {
     const { isMoving } = this.paged;
-    const weightOf = (row: EntryRow | undefined): number => (row !== undefined && isFanOutData(row.value) ? rowBytes(key, row) : 0);
+    const weightOf = (row: EntryRow | undefined): number => (row !== undefined && isFanOutPayload(row.value) ? rowBytes(key, row) : 0);
     this.#pageableBytes -= journal.fanOuts.pageableBytes;
     if (!isMoving) replace(journal, key, before, after);
     journal.weigh(weightOf(after) - weightOf(before), isMoving);

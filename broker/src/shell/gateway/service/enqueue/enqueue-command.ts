@@ -165,7 +165,7 @@ function idProblem(request: EnqueueJobRequest): string | undefined {
 }
 
 function runProblem(request: EnqueueJobRequest, { clock }: GatewayContext): string | undefined {
-  const { id, debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
+  const { debounceMs, debounceMaxMs, sequence, atMs = 0n, tags } = request;
   if (atMs > TIME_MS_MAX) return `Expected a time before the year 10000 in ms since the epoch, but it is ${atMs}`;
   // Zero is a common way to say "now", and the clock of a test may start there.
   if (atMs > 0n && atMs < BOUND_MS_MIN && clock.nowMs() >= BOUND_MS_MIN)

@@ -58,14 +58,14 @@ const EFFECTS: Readonly<Partial<Record<ValueTypeName, CommandEffect>>> = {
 /** Whatever its kind, a command that brings data is never accepted without a limit. */
 export function effectOf(command: AnyCommand, state: State, { exempt, allowance }: SubmitOptions): CommandEffect {
   if (command.valueType === 'JOURNAL' && command.value.entries.length > 0)
-    return command.value.entries.some(({ kind }) => kind === 'CALL') && hasData(command) ? 'advances' : 'records';
+    return command.value.entries.some(({ kind }) => kind === 'CALL') && carriesPayload(command) ? 'advances' : 'records';
   const effect = exempt === true ? 'relieves' : (allowance ?? effectOfKind(command, state));
-  if (ALLOWANCES[effect].disk < ALL || !hasData(command)) return effect;
+  if (ALLOWANCES[effect].disk < ALL || !carriesPayload(command)) return effect;
   if (exempt === true) return command.valueType === 'JOB' ? 'ends' : 'records';
   return effect === 'waits' ? 'continues' : 'advances';
 }
 
-function hasData({ value }: AnyCommand): boolean {
+function carriesPayload({ value }: AnyCommand): boolean {
   return dataBytes(value) > CURE_BYTES_MAX;
 }
 
