@@ -9,6 +9,26 @@ const UNUSED_MAX = 100;
 
 export const CHAIN_CURE = 'task, batch and use return a new builder: chain the calls, or write builder = builder.task(...)';
 
+let hasRun = false;
+let warnAtExit: (() => void) | undefined;
+
+/** Warns if the process runs out of work before any worker has run. One that runs a worker may leave others unused. */
+export function expectRun(type: string, log: Logger): void {
+  if (hasRun || warnAtExit) return;
+  warnAtExit = () =>
+    log.warn('the process ends, and no worker has run. Call run() after the last task', {
+      code: 'worker-declaration-unused',
+      unused: [`task '${type}'`],
+    });
+  process.once('beforeExit', warnAtExit);
+}
+
+export function noteRun(): void {
+  hasRun = true;
+  if (warnAtExit) process.off('beforeExit', warnAtExit);
+  warnAtExit = undefined;
+}
+
 /** One builder among those that were derived from each other. */
 export class Declaration {
   readonly #base: Declaration | undefined;

@@ -12,6 +12,7 @@ import { codecInterceptor } from './interceptors/codec.ts';
 import { compose, type Work } from './interceptors/compose.ts';
 import { type AnyInterceptor, builtInOf, precedesValidation, type TaskContext } from './interceptors/interceptor.ts';
 import { timeOut } from './interceptors/time-out.ts';
+import { refuseUncalled } from './interceptors/uncalled.ts';
 import { validation } from './interceptors/validation.ts';
 import type { JobContext } from './job/context.ts';
 import { type Handler, settle } from './job/handler.ts';
@@ -180,6 +181,7 @@ export function createTask(
   const rate = options.rate === undefined ? undefined : readRate(options.rate);
   const host: TaskContext = { type, timing };
   const interceptors = [...defaults.use, ...(options.use ?? []), ...ownInterceptors(options, timing)];
+  refuseUncalled(interceptors);
   const demandLimits = interceptors.flatMap((interceptor) => demandLimitOf(interceptor, host) ?? []);
   const seesAll = [...defaults.use, ...(options.use ?? [])].some(precedesValidation);
   const isFetchInferred = options.fetch === undefined && !seesAll && dropsOtherVariables(options.input);

@@ -1,7 +1,7 @@
 /** How a worker is declared: options, then tasks, then `run`. Nothing is connected before that. */
 import { checkNames, type Edition, type JobDefinition, resolveEdition } from '@millrace/client';
 import { checkCount, checkNumber } from './check-number.ts';
-import { CHAIN_CURE, Declaration } from './declaration.ts';
+import { CHAIN_CURE, Declaration, expectRun, noteRun } from './declaration.ts';
 import { type AcceptedBatchHandler, type BatchOptions, batchDefaults, batchOptionNames, createBatcher } from './execution/batch.ts';
 import { definitionCheck } from './execution/definition-check.ts';
 import type { AnyInterceptor, HandlerContext, Interceptor } from './interceptors/interceptor.ts';
@@ -12,6 +12,8 @@ import { type RunningWorker, runWorker } from './lifecycle/running-worker.ts';
 import { clusterOptionNames, sourceChoices, type WorkerOptions, workerDefaults, workerOptionNames } from './options.ts';
 import type { WithDurableCalls } from './steps/steps.ts';
 import { createTask, type Task, type TaskDefaults, type TaskOptions, taskOptionNames } from './task.ts';
+import { adapted } from './telemetry/library-loggers.ts';
+import { consoleLogger, guarded } from './telemetry/log.ts';
 import { durationMs } from './time/duration.ts';
 import { realTiming } from './time/timing.ts';
 
@@ -123,6 +125,7 @@ function builder<C extends object>(
       throw new RangeError(`Expected one task for each job type, but '${type}' was declared twice`);
     // Invalid options are refused here, not when the worker runs.
     create();
+    expectRun(type, guarded(adapted(options.log ?? consoleLogger)));
     return builder<C>(options, [...tasks, { type, create }], use, declaration.derive(`task '${type}'`));
   };
   return {
@@ -150,6 +153,7 @@ function builder<C extends object>(
       });
     },
     run() {
+      noteRun();
       if (tasks.length === 0) throw new RangeError(`Expected a worker with at least one task, but it has none. ${CHAIN_CURE}`);
       return runWorker(
         options,

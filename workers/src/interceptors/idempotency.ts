@@ -5,6 +5,7 @@
 import { checkNames, type JobCodec, type JobResult, type NamesOf, parseJson, stringifyJson } from '@millrace/client';
 import { unlessAbandoned } from '../execution/attempt.ts';
 import { peekSignal } from '../execution/handler-context.ts';
+import { sdkFields } from '../execution/job-reporter.ts';
 import { codecFailure } from '../job/errors.ts';
 import type { Job } from '../job/job.ts';
 import { withVariables } from '../job/job-codec.ts';
@@ -74,12 +75,14 @@ function jsonOf(completion: Completion): string | undefined {
 
 const UNSCOPED = 'used a result that an earlier SDK stored without its job type and tenant. If these share keys, see the upgrade notes';
 const NOT_STORED = 'the store of idempotency did not take a result. The job completes, but an equal job will run again';
+const PARKED =
+  'idempotency does not hold the key of a parked job, so an equal job can run its steps, too. Give equal jobs one id when you enqueue them';
 
 const optionNames: NamesOf<IdempotencyOptions> = { store: true, keyOf: true };
 
 /**
  * Completes a job that was done before with the same variables and decision, without running its handler again.
- * Equal jobs that run at the same time share one run. Jobs of different types or tenants are never equal.
+ * Equal jobs that run at the same time share one run, unless it is parked. Jobs of different types or tenants are never equal.
  *
  * @example
  * worker({ use: [idempotency({ keyOf: (job) => job.variables.orderId as string })] });
@@ -90,6 +93,8 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
   const keyOf = options.keyOf ?? ((job: Job) => `${job.cluster}/${job.id ?? job.key}`);
   const running = new Map<string, Promise<Outcome>>();
   let hasWarned = false;
+  // With the default key, no other job is equal.
+  let warnsOfParking = options.keyOf !== undefined;
   return builtIn('idempotency', async (job, ctx, next, scope) => {
     // Without types, a program may pass an async function.
     const plainKey = await Promise.resolve(keyOf(job));
@@ -114,6 +119,10 @@ export function idempotency(options: IdempotencyOptions = {}): Interceptor {
       const { earlier } = entry;
       if (earlier) return converted(outcome.complete(earlier.variables, earlier.result), codec, opened);
       const end = await next(ctx);
+      if (warnsOfParking && end.kind === 'giveBack' && end.parked) {
+        warnsOfParking = false;
+        ctx.log.warn(PARKED, sdkFields({ code: 'worker-idempotency-parked' }));
+      }
       if (end.kind !== 'complete') return end;
       const kept = await converted(end, codec, sealed);
       if (kept.kind !== 'complete') return kept;

@@ -55,6 +55,7 @@ export class Emission implements Watch, Traveller {
   readonly #resolve: (end: Outcome) => void;
   #isOver = false;
   #isWaiting = false;
+  #isRead = false;
   #isWatched = false;
   #cancelDrop: Cancel | undefined;
 
@@ -81,6 +82,11 @@ export class Emission implements Watch, Traveller {
     return this.#isWaiting;
   }
 
+  /** Code has taken up this very job since it last waited, and not only its batch. */
+  get isRead(): boolean {
+    return this.#isRead;
+  }
+
   emitTo(subscriber: Subscriber<object>): void {
     if (this.#signal.aborted) return this.end(outcome.giveBack());
     this.start();
@@ -100,10 +106,12 @@ export class Emission implements Watch, Traveller {
 
   wait(): void {
     this.#isWaiting = true;
+    this.#isRead = false;
     clockOf(this.#ctx)?.pause();
   }
 
-  begin(): void {
+  begin(by?: 'batch'): void {
+    this.#isRead ||= by !== 'batch';
     this.#isWaiting = false;
     clockOf(this.#ctx)?.resume();
   }

@@ -65,6 +65,10 @@ function from<V, C extends object, O>(
   source: SourceChoice,
   options: PipelineOptions<V, O, readonly AnyInterceptor[]> = {},
 ): Observable<LeasedJob<V, C, O>> {
+  if ([clusters].flat().some((cluster) => typeof cluster === 'string'))
+    throw new TypeError(
+      "Expected a cluster before the job type, but got a string. Write, for example, fromStream({ id: 'main', address }, type)",
+    );
   // Absent options must stay absent, or they would hide the defaults.
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   const workers = new SourceWorkers({

@@ -31,8 +31,8 @@ export interface Watch {
   stop(): void;
   /** The job waits for its turn, so its time-out stands still. */
   wait(): void;
-  /** The work on the job begins. Reading a member of {@link emitted} does the same. */
-  begin(): void;
+  /** The work on the job begins, or only that on its batch. Reading a member of {@link emitted} does the same. */
+  begin(by?: 'batch'): void;
   /** The value as it was emitted. */
   readonly emitted: object;
   /** The end of the job, after all its attempts, which share this promise. Absent for a batch. */

@@ -4,6 +4,7 @@
  */
 import { filter, type MonoTypeOperatorFunction, type OperatorFunction, tap } from 'rxjs';
 import { peekSignal } from '../execution/handler-context.ts';
+import { sdkFields } from '../execution/job-reporter.ts';
 import type { SettledJob } from '../execution/runner.ts';
 import type { JobContext } from '../job/context.ts';
 import { messageOf } from '../job/errors.ts';
@@ -22,6 +23,10 @@ import { emit, Followed } from './stage.ts';
 export type JobHandler<V, C extends object, O> = Handler<V, [O][O extends unknown ? 0 : never] & object, C & JobContext>;
 
 type AcceptedJobHandler<V, C extends object, O> = AcceptedHandler<V, [O][O extends unknown ? 0 : never] & object, C & JobContext>;
+
+const LIMIT_IGNORED = 'mergeJobs ignores its second argument. To limit the jobs that run at once, set max in the options of the source';
+const KEY_MISSING =
+  'groupByKey got no key for a job, and runs all such jobs one at a time. Check the variable that its first function reads';
 
 /** `onReturn` is called when the handler has ended, before the broker has confirmed its outcome. */
 async function work<V, C extends object, O>(
@@ -100,8 +105,15 @@ export function mergeJobs<V = Variables, C extends object = JobContext, O = unkn
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob>;
 export function mergeJobs<V = Variables, C extends object = JobContext, O = unknown>(
   handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
+  ...ignored: readonly unknown[]
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
-  return lifted<V, C, O>((leased) => work(leased, handler));
+  // Plain JavaScript may pass a limit, as to `mergeMap`. `handlers.map(mergeJobs)` passes two more arguments.
+  let mustWarn = ignored.length === 1 && ignored[0] !== undefined;
+  return lifted<V, C, O>((leased) => {
+    if (mustWarn) leased.ctx.log.warn(LIMIT_IGNORED, sdkFields({ code: 'worker-limit-ignored' }));
+    mustWarn = false;
+    return work(leased, handler);
+  });
 }
 
 /**
@@ -177,6 +189,7 @@ export function groupByKey<V = Variables, C extends object = JobContext, O = unk
   keyOf: (job: Job<V>) => string,
   handler: AcceptedJobHandler<V, WithDurableCalls<C>, O>,
 ): OperatorFunction<LeasedJob<V, C, O>, SettledJob> {
+  let hasWarned = false;
   return (source) => {
     const turns = new KeyTurns();
     const turnsByJob = new WeakMap<Promise<SettledJob>, Turn>();
@@ -188,6 +201,10 @@ export function groupByKey<V = Variables, C extends object = JobContext, O = unk
           turn ??= turns.join(synchronous(keyOf(leased.job), 'groupByKey'));
         } catch (error) {
           return leased.settle(outcome.fail(`Expected a key for the job, but ${messageOf(error)}`, { cause: error }));
+        }
+        if (!hasWarned && (turn.key === undefined || turn.key === null)) {
+          hasWarned = true;
+          leased.ctx.log.warn(KEY_MISSING, sdkFields({ code: 'worker-key-missing' }));
         }
         watch?.wait();
         const own = turn;
@@ -272,11 +289,14 @@ function batchOf<V, C extends object>(jobs: readonly LeasedJob<V, C>[]): LeasedB
       ),
     );
   const watches = jobs.map(watchOf);
-  const forAll = (step: 'start' | 'stop' | 'wait' | 'begin') => () => {
+  const forAll = (step: 'start' | 'stop' | 'wait') => () => {
     for (const watch of watches) watch?.[step]();
   };
-  const batch = noticingReads<LeasedBatch<V, C>>({ jobs, settle: settleAll }, forAll('begin'));
-  const watch: Watch = { start: forAll('start'), stop: forAll('stop'), wait: forAll('wait'), begin: forAll('begin'), emitted: batch };
+  const begin = () => {
+    for (const watch of watches) watch?.begin('batch');
+  };
+  const batch = noticingReads<LeasedBatch<V, C>>({ jobs, settle: settleAll }, begin);
+  const watch: Watch = { start: forAll('start'), stop: forAll('stop'), wait: forAll('wait'), begin, emitted: batch };
   Object.assign(settleAll, { [watchKey]: watch });
   watch.start();
   watch.wait();

@@ -64,7 +64,7 @@ export class Outlet implements EmissionOwner {
   failed({ error, trails }: Failure): void {
     const open = [...this.#all].filter(({ trail }) => trail.failure?.trails === trails && !trail.isHeld);
     // A loop over a buffer has settled the jobs before the bad one, and has not read those behind it.
-    const read = open.filter(({ isWaiting }) => !isWaiting);
+    const read = open.filter(({ isRead }) => isRead);
     const suspects = read.length > 0 ? read : open;
     const failure = { error, trails: suspects.map(({ trail }) => trail) };
     for (const emission of open) {

@@ -1,0 +1,110 @@
+/** Slips that plain JavaScript lets through are named, at the start or by one warning. */
+import { concatMap, NEVER, type OperatorFunction, retry, zipWith } from 'rxjs';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { circuitBreaker, idempotency, loggingContext, outcome, timeOut } from './index.ts';
+import { batchJobs, fromStream, groupByKey, type LeasedJob, mergeClusters, mergeJobs } from './rx/index.ts';
+import { type LogFields, silentLogger } from './telemetry/log.ts';
+import { closed, setUpWorker } from './testing/worker-setup.ts';
+
+const handler = (): void => {};
+
+function setUp() {
+  const warnings: LogFields[] = [];
+  const log = { ...silentLogger, warn: (_: string, fields: LogFields = {}) => void warnings.push(fields) };
+  const { timing, gateway, declare } = setUpWorker({ steps: {}, jobStream: true, leases: true }, { log });
+  for (const n of [0, 1, 2]) gateway.add('a', { variablesJson: JSON.stringify({ n }) });
+  const runPipeline = async (operator: OperatorFunction<LeasedJob, unknown>, forMs = 500) => {
+    const options = { timing, log, lease: 3_000, retry: { backoff: 60_000 } };
+    const subscription = fromStream({ id: 'test', gateway }, 'a', options).pipe(operator).subscribe();
+    onTestFinished(() => (subscription.unsubscribe(), timing.advance(15_000)));
+    await timing.advance(forMs);
+  };
+  const codes = () => warnings.map((fields) => fields['code']);
+  const commands = () => gateway.commands.map(({ command }) => command.kind);
+  return { timing, gateway, log, declare, runPipeline, warnings, codes, commands };
+}
+
+test.each(Object.entries({ circuitBreaker, loggingContext, timeOut }))('%s is refused if it was not called', (name, factory) => {
+  const { declare } = setUp();
+  expect(() =>
+    declare()
+      .use(factory as never)
+      .task('a', handler),
+  ).toThrow(`Call it: ${name}(`);
+  expect(() => declare().task('a', { use: [factory as never] }, handler)).toThrow(`Call it: ${name}(`);
+});
+
+test.each([fromStream, mergeClusters])('a source without its cluster is refused: %o', (source) => {
+  expect(() => Reflect.apply(source, undefined, ['a'])).toThrow('Expected a cluster before the job type');
+});
+
+test.each([
+  ['mergeJobs with a limit', () => Reflect.apply(mergeJobs, undefined, [handler, 2]) as never, ['worker-limit-ignored']],
+  ['mergeJobs', () => mergeJobs(handler), []],
+  ['groupByKey without a key', () => groupByKey((job) => job.variables['misspelt'] as string, handler), ['worker-key-missing']],
+  ['groupByKey with an empty key', () => groupByKey(() => '', handler), []],
+])('%s completes its jobs, with these warnings', async (_, operator, expected) => {
+  const { runPipeline, codes, commands } = setUp();
+  await runPipeline(operator());
+  expect([codes(), commands()]).toEqual([expected, ['complete', 'complete', 'complete']]);
+});
+
+test('jobs that wait in zip for a lease are reported with the cure', async () => {
+  const { runPipeline, warnings } = setUp();
+  await runPipeline(zipWith(NEVER), 4_000);
+  expect(warnings).toMatchObject([0, 1, 2].map(() => ({ code: 'worker-job-unsettled', problem: expect.stringContaining('holdJobs') })));
+});
+
+test('a loop over a batch fails its bad job at once, and runs no job twice', async () => {
+  const { runPipeline, timing, commands } = setUp();
+  const runs: unknown[] = [];
+  const work = async ({ job, settle }: LeasedJob) => {
+    runs.push(job.variables['n']);
+    if (job.variables['n'] === 1) throw new Error('bad');
+    await settle(outcome.complete());
+  };
+  await runPipeline((jobs$) =>
+    jobs$.pipe(
+      batchJobs({ size: 3, timing }),
+      concatMap(async ({ jobs }) => {
+        for (const one of jobs) await work(one);
+      }),
+      retry(),
+    ),
+  );
+  expect([runs, commands()]).toEqual([
+    [0, 1, 2],
+    ['complete', 'fail', 'complete'],
+  ]);
+});
+
+test.each([
+  [{ keyOf: () => 'same' }, ['worker-idempotency-parked']],
+  [{}, []],
+])('jobs that park under idempotency(%o) warn %o', async (options, expected) => {
+  const { declare, timing, codes } = setUp();
+  const running = declare()
+    .use(idempotency(options))
+    .task('a', (_job, ctx) => ctx.sleep('rest', '1h'))
+    .run();
+  await timing.advance(5_000);
+  await closed(running.drain(), timing);
+  expect(codes()).toEqual(expected);
+});
+
+test.each([
+  [false, [{ code: 'worker-declaration-unused', unused: ["task 'a'"] }]],
+  [true, []],
+])('a process with tasks warns at its end unless a worker has run: %s', async (runs, expected) => {
+  vi.resetModules();
+  const { worker } = await import('./worker.ts');
+  const { gateway, timing, log, warnings } = setUp();
+  const others = process.listeners('beforeExit');
+  const builder = worker({ gateway, timing, log }).task('a', handler).task('b', handler);
+  if (runs) await closed(builder.run().drain(), timing);
+  for (const listener of process.listeners('beforeExit').filter((one) => !others.includes(one))) {
+    process.off('beforeExit', listener);
+    listener(0);
+  }
+  expect(warnings).toEqual(expected);
+});
