@@ -56,6 +56,13 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
     expect([after(28), after(4), after(70)]).toEqual([[engines.key, short, unset], [engines.key, unset], [unset]]);
   });
 
+  test("a run's keep does not extend the broker's", () => {
+    const engines = new RunEngines(mode, { ...FAILS, keepFailedMs: 60 * 86_400_000 }, 'a');
+    failAll(engines);
+    const afterDays = (days: number): number[] => (engines.pass(days * 86_400), keptKeys(engines));
+    expect([afterDays(29), afterDays(2)]).toEqual([[engines.key], []]);
+  });
+
   test('an id names a failed run only until a later run has it', () => {
     const engines = new RunEngines(mode, FAILS, 'a');
     failAll(engines);

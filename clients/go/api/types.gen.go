@@ -3362,6 +3362,14 @@ type SendToRunResponse struct {
 	Enqueued bool
 }
 
+// ScheduleTags is the tags of a schedule's runs.
+type ScheduleTags struct {
+	_ extensible
+
+	// As in RunTags.
+	Values []string
+}
+
 // ScheduleSettings: what a schedule starts, and when. It needs one of JobType and ProcessID, and one of Cron and
 // Every.
 type ScheduleSettings struct {
@@ -3419,7 +3427,7 @@ type ScheduleSettings struct {
 	Queue *string
 
 	// Only with JobType: the tags of its runs. From feature level 5. Default (absent): none.
-	Tags *RunTags
+	Tags *ScheduleTags
 
 	// Only with JobType. true: while that type or its queue is suspended, a run starts and waits like
 	// an enqueued one. From feature level 5. Default: the time is dropped.

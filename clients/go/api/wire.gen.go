@@ -1321,6 +1321,12 @@ func (m SendToRunRequest) toWire(c converter) *millracepb.SendToRunRequest {
 	return w
 }
 
+func (m ScheduleTags) toWire(c converter) *millracepb.ScheduleTags {
+	w := &millracepb.ScheduleTags{}
+	w.Values = m.Values
+	return w
+}
+
 func (m ScheduleSettings) toWire(c converter) *millracepb.ScheduleSettings {
 	w := &millracepb.ScheduleSettings{}
 	w.JobType = m.JobType
@@ -2570,11 +2576,6 @@ func jobOptionsFrom(c converter, w *millracepb.JobOptions) (m JobOptions) {
 	return m
 }
 
-func runTagsFrom(c converter, w *millracepb.RunTags) (m RunTags) {
-	m.Values = w.GetValues()
-	return m
-}
-
 func enqueueJobResponseFrom(c converter, w *millracepb.EnqueueJobResponse) (m EnqueueJobResponse) {
 	m.ProcessInstanceKey = w.GetProcessInstanceKey()
 	m.Repeated = w.GetRepeated()
@@ -2896,6 +2897,11 @@ func sendToRunResponseFrom(c converter, w *millracepb.SendToRunResponse) (m Send
 	return m
 }
 
+func scheduleTagsFrom(c converter, w *millracepb.ScheduleTags) (m ScheduleTags) {
+	m.Values = w.GetValues()
+	return m
+}
+
 func scheduleSettingsFrom(c converter, w *millracepb.ScheduleSettings) (m ScheduleSettings) {
 	m.JobType = w.GetJobType()
 	if has(w, "job_options") {
@@ -2930,7 +2936,7 @@ func scheduleSettingsFrom(c converter, w *millracepb.ScheduleSettings) (m Schedu
 		m.Queue = Ptr(w.GetQueue())
 	}
 	if has(w, "tags") {
-		m.Tags = Ptr(runTagsFrom(c, w.GetTags()))
+		m.Tags = Ptr(scheduleTagsFrom(c, w.GetTags()))
 	}
 	if has(w, "wait_when_suspended") {
 		m.WaitWhenSuspended = Ptr(w.GetWaitWhenSuspended())

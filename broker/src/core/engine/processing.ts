@@ -35,7 +35,7 @@ export interface EngineConfig {
   readonly callDepthMax: number;
   /** Whether new runs are plain where they can be; see `enqueue/README.md`. Brokers set it. Without it, an engine is their oracle. */
   readonly hasPlainRuns?: boolean;
-  /** How long a failed run without `keep.failed` stays, ms. Default: 30 days. */
+  /** The longest time that a failed run stays, ms. Default: 30 days. */
   readonly failedRunKeepMs?: number | undefined;
   /** What the failed runs may weigh. Default: see `enqueue/failed-runs.ts`. */
   readonly failedRunBytesMax?: number;

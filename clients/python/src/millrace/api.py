@@ -214,6 +214,7 @@ __all__ = [
     "ScheduleRun",
     "ScheduleRunState",
     "ScheduleSettings",
+    "ScheduleTags",
     "SearchBatchOperationItemsResponse",
     "SearchBatchOperationsResponse",
     "SearchCorrelatedMessageSubscriptionsResponse",
@@ -1516,7 +1517,7 @@ class JobOptions:
 class RunTags:
     """The tags of a run."""
 
-    values: tuple[str, ...] = ()
+    values: Sequence[str] = ()
     """At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
     letters, digits, '_', '-', ':' and '.', beginning with a letter.
     """
@@ -2182,6 +2183,14 @@ class SendToRunResponse:
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
+class ScheduleTags:
+    """The tags of a schedule's runs."""
+
+    values: tuple[str, ...] = ()
+    """As in RunTags."""
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
 class ScheduleSettings:
     """What a schedule starts, and when. It needs one of `job_type` and `process_id`, and one of `cron` and
     `every`.
@@ -2225,7 +2234,7 @@ class ScheduleSettings:
     """Pauses the schedule when a run fails for good. Default: it goes on."""
     queue: str | None = None
     """Only with `job_type`: the queue of its runs, as in EnqueueJobRequest."""
-    tags: RunTags | None = None
+    tags: ScheduleTags | None = None
     """Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none."""
     wait_when_suspended: bool | None = None
     """Only with `job_type`. True: while that type or its queue is suspended, a run starts and waits like
@@ -7084,6 +7093,10 @@ _SEND_TO_RUN_RESPONSE = Shape(
     Field("key", "key", "scalar", "plain"),
     Field("enqueued", "enqueued", "scalar", "plain"),
 )
+_SCHEDULE_TAGS = Shape(
+    ScheduleTags,
+    Field("values", "values", "scalar", "list"),
+)
 _SCHEDULE_SETTINGS = Shape(
     ScheduleSettings,
     Field("job_type", "job_type", "scalar", "plain"),
@@ -7102,7 +7115,7 @@ _SCHEDULE_SETTINGS = Shape(
     Field("end_is_date", "end_is_date", "scalar", "optional"),
     Field("pause_on_failure", "pause_on_failure", "scalar", "optional"),
     Field("queue", "queue", "scalar", "optional"),
-    Field("tags", "tags", _RUN_TAGS, "optional"),
+    Field("tags", "tags", _SCHEDULE_TAGS, "optional"),
     Field("wait_when_suspended", "wait_when_suspended", "scalar", "optional"),
 )
 _SCHEDULE_RUN = Shape(

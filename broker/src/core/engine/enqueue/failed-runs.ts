@@ -13,7 +13,7 @@ import { openRun, viewOfRun } from './open-run.ts';
 const FAILED_RUNS_BYTES_MAX = 256 * 1024 * 1024;
 /** Operators are warned above this share of the limit. */
 const WARNING_SHARE = 0.8;
-/** For a run without `keep.failed`, unless the broker says otherwise. Milliseconds. */
+/** The longest time for which a run is kept, unless the broker's `--keep` has an age. Milliseconds. */
 const KEEP_MS_DEFAULT = 30 * 24 * 3_600_000;
 /** What one command lists, and what it lets expire. It ends with the run that exceeds the bytes. */
 const PAGE = { runsMax: 500, bytesMax: 1024 * 1024 };
@@ -38,7 +38,7 @@ export function keepFailedRun(p: Processing, key: number, error: string): void {
     bpmnProcessId,
     view,
     endedAt: p.nowMs,
-    expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : keepFailedMs),
+    expiresAt: p.nowMs + Math.max(RUN_KEEP_MS_MIN, keepFailedMs < 0 ? failedRunKeepMs : Math.min(keepFailedMs, failedRunKeepMs)),
     options: jobOptions.complete({ attempts, priority, backoffFromMs, backoffToMs, failsWhenExhausted, ...keeps }),
     jobId: customHeaders[JOB_ID_HEADER] ?? String(wireKey(partition, run.jobKey)),
     isSuperseded: rivals.some((rival = -1) => rival > key),

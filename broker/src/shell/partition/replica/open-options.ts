@@ -159,7 +159,7 @@ export interface OpenPartitionOptions {
   readonly jobWaits?: JobWaits;
   /** Counts what each worker holds, over all replicas of the broker. */
   readonly leaseHolders?: LeaseHolders;
-  /** How long a failed run without `keep.failed` stays in the state, ms. Default: 30 days. */
+  /** The longest time that a failed run stays in the state, ms. Default: 30 days. */
   readonly failedRunKeepMs?: number | undefined;
   /** The leader calls it for each run that has ended as failed. */
   readonly runFailed?: (type: string, tenantId: string) => void;

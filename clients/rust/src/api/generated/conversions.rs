@@ -2533,14 +2533,6 @@ impl IntoWire<contract::millrace::v1::latest::RunTags> for RunTags {
     }
 }
 
-impl FromWire<contract::millrace::v1::latest::RunTags> for RunTags {
-    fn from_wire(wire: contract::millrace::v1::latest::RunTags) -> Self {
-        Self {
-            values: wire.values,
-        }
-    }
-}
-
 impl Visit for RunTags {
     fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
         self.values.visit(parts);
@@ -3570,6 +3562,29 @@ impl FromWire<contract::millrace::v1::latest::SendToRunResponse> for SendToRunRe
 }
 
 impl Visit for SendToRunResponse {}
+
+impl IntoWire<contract::millrace::v1::latest::ScheduleTags> for ScheduleTags {
+    fn into_wire(self) -> Result<contract::millrace::v1::latest::ScheduleTags, Error> {
+        Ok(contract::millrace::v1::latest::ScheduleTags {
+            values: self.values,
+            ..Default::default()
+        })
+    }
+}
+
+impl FromWire<contract::millrace::v1::latest::ScheduleTags> for ScheduleTags {
+    fn from_wire(wire: contract::millrace::v1::latest::ScheduleTags) -> Self {
+        Self {
+            values: wire.values,
+        }
+    }
+}
+
+impl Visit for ScheduleTags {
+    fn visit<'a>(&'a mut self, parts: &mut Parts<'a>) {
+        self.values.visit(parts);
+    }
+}
 
 impl IntoWire<contract::millrace::v1::latest::ScheduleSettings> for ScheduleSettings {
     fn into_wire(self) -> Result<contract::millrace::v1::latest::ScheduleSettings, Error> {

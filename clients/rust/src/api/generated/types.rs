@@ -5709,6 +5709,28 @@ pub struct SendToRunResponse {
     pub enqueued: bool,
 }
 
+/// The tags of a schedule's runs.
+#[derive(Debug, Default, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct ScheduleTags {
+    /// As in RunTags.
+    pub values: Vec<String>,
+}
+
+impl ScheduleTags {
+    /// All defaults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// As in RunTags.
+    #[must_use]
+    pub fn values(mut self, values: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.values = values.into_iter().map(Into::into).collect();
+        self
+    }
+}
+
 /// What a schedule starts, and when. It needs one of `job_type` and `process_id`, and one of `cron` and
 /// `every`.
 #[derive(Debug, Default, Clone, PartialEq)]
@@ -5750,7 +5772,7 @@ pub struct ScheduleSettings {
     /// Only with `job_type`: the queue of its runs, as in EnqueueJobRequest.
     pub queue: Option<String>,
     /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
-    pub tags: Option<RunTags>,
+    pub tags: Option<ScheduleTags>,
     /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like
     /// an enqueued one. From feature level 5. Default: the time is dropped.
     pub wait_when_suspended: Option<bool>,
@@ -5879,7 +5901,7 @@ impl ScheduleSettings {
 
     /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
     #[must_use]
-    pub fn tags(mut self, tags: RunTags) -> Self {
+    pub fn tags(mut self, tags: ScheduleTags) -> Self {
         self.tags = Some(tags);
         self
     }

@@ -2554,21 +2554,12 @@ export declare namespace Api {
   }
 
   /** The tags of a run. */
-  export interface RunTagsInput {
-    /**
-     * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-     * letters, digits, '_', '-', ':' and '.', beginning with a letter.
-     */
-    readonly values?: readonly string[] | undefined;
-  }
-
-  /** The tags of a run. */
   export interface RunTags {
     /**
      * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
      * letters, digits, '_', '-', ':' and '.', beginning with a letter.
      */
-    readonly values: readonly string[];
+    readonly values?: readonly string[] | undefined;
   }
 
   /** The job to enqueue. */
@@ -2615,7 +2606,7 @@ export declare namespace Api {
     /** When workers get the job. A time in the past means now. With `delay`, the later time counts. */
     readonly at?: Date | number | string | undefined;
     /** Runs can be found by them. Default (absent): none. */
-    readonly tags?: RunTagsInput | undefined;
+    readonly tags?: RunTags | undefined;
     /**
      * Runs of a tenant with the same value, of any type, run one at a time in the order of their
      * confirmation. 1 to 200 characters. From feature level 5 it can have an id, with KEEP or FAIL.
@@ -3417,6 +3408,18 @@ export declare namespace Api {
     readonly enqueued: boolean;
   }
 
+  /** The tags of a schedule's runs. */
+  export interface ScheduleTagsInput {
+    /** As in RunTags. */
+    readonly values?: readonly string[] | undefined;
+  }
+
+  /** The tags of a schedule's runs. */
+  export interface ScheduleTags {
+    /** As in RunTags. */
+    readonly values: readonly string[];
+  }
+
   /**
    * What a schedule starts, and when. It needs one of `jobType` and `processId`, and one of `cron` and
    * `every`.
@@ -3464,7 +3467,7 @@ export declare namespace Api {
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
     /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
-    readonly tags?: RunTagsInput | undefined;
+    readonly tags?: ScheduleTagsInput | undefined;
     /**
      * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
      * an enqueued one. From feature level 5. Default: the time is dropped.
@@ -3525,7 +3528,7 @@ export declare namespace Api {
     /** Only with `jobType`: the queue of its runs, as in EnqueueJobRequest. */
     readonly queue?: string | undefined;
     /** Only with `jobType`: the tags of its runs. From feature level 5. Default (absent): none. */
-    readonly tags?: RunTags | undefined;
+    readonly tags?: ScheduleTags | undefined;
     /**
      * Only with `jobType`. true: while that type or its queue is suspended, a run starts and waits like
      * an enqueued one. From feature level 5. Default: the time is dropped.

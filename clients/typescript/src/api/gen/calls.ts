@@ -1068,6 +1068,9 @@ const SendToRunResponse: MessageShape = {
   key: { value: VALUES.key },
   enqueued: { value: VALUES.bool },
 };
+const ScheduleTags: MessageShape = {
+  values: { value: VALUES.string, isList: true },
+};
 const ScheduleSettings: MessageShape = {
   jobType: { value: VALUES.string },
   jobOptions: { message: JobOptions, hasPresence: true },
@@ -1085,7 +1088,7 @@ const ScheduleSettings: MessageShape = {
   endIsDate: { value: VALUES.bool, hasPresence: true },
   pauseOnFailure: { value: VALUES.bool, hasPresence: true },
   queue: { value: VALUES.string, hasPresence: true },
-  tags: { message: RunTags, hasPresence: true },
+  tags: { message: ScheduleTags, hasPresence: true },
   waitWhenSuspended: { value: VALUES.bool, hasPresence: true },
 };
 const SetScheduleRequest: MessageShape = {

@@ -6159,11 +6159,18 @@ pub struct ScheduleSettings {
     pub queue: ::core::option::Option<::prost::alloc::string::String>,
     /// Only with `job_type`: the tags of its runs. From feature level 5. Default (absent): none.
     #[prost(message, optional, tag="17")]
-    pub tags: ::core::option::Option<RunTags>,
+    pub tags: ::core::option::Option<ScheduleTags>,
     /// Only with `job_type`. true: while that type or its queue is suspended, a run starts and waits like an enqueued
     /// one. From feature level 5. Default: the time is dropped.
     #[prost(bool, optional, tag="18")]
     pub wait_when_suspended: ::core::option::Option<bool>,
+}
+/// The tags of a schedule's runs.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScheduleTags {
+    /// As in RunTags.
+    #[prost(string, repeated, tag="1")]
+    pub values: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// A schedule and its state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

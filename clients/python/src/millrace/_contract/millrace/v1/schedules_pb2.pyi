@@ -82,9 +82,15 @@ class ScheduleSettings(_message.Message):
     end_is_date: bool
     pause_on_failure: bool
     queue: str
-    tags: _jobs_pb2.RunTags
+    tags: ScheduleTags
     wait_when_suspended: bool
-    def __init__(self, job_type: _Optional[str] = ..., job_options: _Optional[_Union[_jobs_pb2.JobOptions, _Mapping]] = ..., process_id: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., every_ms: _Optional[int] = ..., variables: _Optional[str] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., missed: _Optional[_Union[ScheduleMissed, str]] = ..., jitter_ms: _Optional[int] = ..., start_at_ms: _Optional[int] = ..., end_at_ms: _Optional[int] = ..., start_is_date: bool = ..., end_is_date: bool = ..., pause_on_failure: bool = ..., queue: _Optional[str] = ..., tags: _Optional[_Union[_jobs_pb2.RunTags, _Mapping]] = ..., wait_when_suspended: bool = ...) -> None: ...
+    def __init__(self, job_type: _Optional[str] = ..., job_options: _Optional[_Union[_jobs_pb2.JobOptions, _Mapping]] = ..., process_id: _Optional[str] = ..., cron: _Optional[str] = ..., time_zone: _Optional[str] = ..., every_ms: _Optional[int] = ..., variables: _Optional[str] = ..., overlap: _Optional[_Union[ScheduleOverlap, str]] = ..., missed: _Optional[_Union[ScheduleMissed, str]] = ..., jitter_ms: _Optional[int] = ..., start_at_ms: _Optional[int] = ..., end_at_ms: _Optional[int] = ..., start_is_date: bool = ..., end_is_date: bool = ..., pause_on_failure: bool = ..., queue: _Optional[str] = ..., tags: _Optional[_Union[ScheduleTags, _Mapping]] = ..., wait_when_suspended: bool = ...) -> None: ...
+
+class ScheduleTags(_message.Message):
+    __slots__ = ("values",)
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    values: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Schedule(_message.Message):
     __slots__ = ("id", "tenant_id", "settings", "is_paused", "next_run_at_ms", "last_run", "waiting", "skipped", "paused_by_run_key")

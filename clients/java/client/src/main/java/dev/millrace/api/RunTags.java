@@ -13,18 +13,6 @@ public final class RunTags {
   /** Makes one in which nothing is set. */
   public RunTags() {}
 
-  RunTags(dev.millrace.contract.v1.RunTags wire, ApiCalls calls) {
-    this.values = List.copyOf(wire.getValuesList());
-  }
-
-  /**
-   * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
-   * letters, digits, '_', '-', ':' and '.', beginning with a letter.
-   */
-  public List<String> values() {
-    return this.values == null ? List.of() : this.values;
-  }
-
   /**
    * At most 10, each of 1 to 100 characters without control characters. Below feature level 5, only
    * letters, digits, '_', '-', ':' and '.', beginning with a letter.

@@ -30,7 +30,7 @@ public final class ScheduleSettings {
   private Boolean endIsDate;
   private Boolean pauseOnFailure;
   private String queue;
-  private RunTags tags;
+  private ScheduleTags tags;
   private Boolean waitWhenSuspended;
 
   /** Makes one in which nothing is set. */
@@ -53,7 +53,7 @@ public final class ScheduleSettings {
     this.endIsDate = wire.hasEndIsDate() ? wire.getEndIsDate() : null;
     this.pauseOnFailure = wire.hasPauseOnFailure() ? wire.getPauseOnFailure() : null;
     this.queue = wire.hasQueue() ? wire.getQueue() : null;
-    this.tags = wire.hasTags() ? new RunTags(wire.getTags(), calls) : null;
+    this.tags = wire.hasTags() ? new ScheduleTags(wire.getTags(), calls) : null;
     this.waitWhenSuspended = wire.hasWaitWhenSuspended() ? wire.getWaitWhenSuspended() : null;
   }
 
@@ -259,19 +259,19 @@ public final class ScheduleSettings {
   }
 
   /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
-  public Optional<RunTags> tags() {
+  public Optional<ScheduleTags> tags() {
     return Optional.ofNullable(this.tags);
   }
 
   /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
-  public ScheduleSettings tags(RunTags value) {
+  public ScheduleSettings tags(ScheduleTags value) {
     this.tags = value;
     return this;
   }
 
   /** Only with {@code jobType}: the tags of its runs. From feature level 5. Default (absent): none. */
-  public ScheduleSettings tags(Consumer<RunTags> settings) {
-    this.tags = new RunTags();
+  public ScheduleSettings tags(Consumer<ScheduleTags> settings) {
+    this.tags = new ScheduleTags();
     settings.accept(this.tags);
     return this;
   }
