@@ -160,7 +160,7 @@ test('a deletion takes the former keys along, spares open runs, and revives no e
 
 test('a removal of partitions waits for their failed runs, also without a history', SLOW, async () => {
   const client = clientAt(await started({ flags: { partitions: '2', 'read-model': 'off' } }));
-  const id = [...'abcdefgh'].find((one) => partitionOfMessage(one, 2) === 2);
+  const id = 'abcdefgh'.split('').find((one) => partitionOfMessage(one, 2) === 2);
   await ended(client, 'a', {}, { id });
   await client.removePartitions({ partitionCount: 1 });
   await expect.poll(async () => JSON.stringify(await client.partitionRemoval()), PATIENT).toContain('keep failed runs (1)');

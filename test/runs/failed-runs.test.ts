@@ -79,7 +79,7 @@ describe.each(['plain', 'restarted'] as const)('%s', (mode) => {
 
   test('past the limit the oldest go, after a warning', () => {
     const engines = new RunEngines(mode, FAILS, 'a', { failedRunBytesMax: 5_000 });
-    const keys = [engines.key, ...[...'bcdef'].map((id) => engines.enqueue(FAILS, id))];
+    const keys = [engines.key, ...['b', 'c', 'd', 'e', 'f'].map((id) => engines.enqueue(FAILS, id))];
     const steps = vi.spyOn(engines.engines[0] as Engine, 'process');
     const warnings = engines.offered().map((job) => {
       steps.mockClear();

@@ -51,8 +51,12 @@ function withHistory({ world }: Cluster): { readonly client: Client; readonly hi
   return { client: new Client(world, clusterChannels(world)), history };
 }
 
-function closing(histories: readonly SimHistory[], run: Promise<Outcome>): Promise<Outcome> {
-  return run.finally(() => Promise.all(histories.map((history) => history.close())));
+async function closing(histories: readonly SimHistory[], run: Promise<Outcome>): Promise<Outcome> {
+  try {
+    return await run;
+  } finally {
+    await Promise.all(histories.map((history) => history.close()));
+  }
 }
 
 /** Returns the function that lets them begin. */

@@ -14,7 +14,7 @@ import type { CallOptions } from '../options.ts';
 import { keyFromWire, keyToWire, type ProcessInstanceKey } from '../values/keys.ts';
 import { checkNames, type NamesOf } from '../values/known-names.ts';
 import { CALL_OPTION_NAMES } from '../values/request-fields.ts';
-import { encodeVariables, type Variables } from '../values/variables.ts';
+import { encodeVariables } from '../values/variables.ts';
 import { numberOf, textsOf } from '../values/wire-values.ts';
 import { checkInput, requestOf } from './enqueue-calls.ts';
 import type { EnqueueItem } from './job-definition.ts';
@@ -66,8 +66,8 @@ export function runCalls(transport: Transport, api: Api): Runs {
       if (ifState !== undefined && ifStates.length === 0)
         throw invalidArgument("Expected at least one value in 'ifState', but the list is empty");
       if (input === null) throw invalidArgument("Expected an object in 'input', but got null");
-      if (input !== undefined && typeof ref === 'object' && 'job' in ref) await checkInput(ref.job, encodeVariables(input as object));
-      return runOf(await api.retryRunWith({ ...request, input: input as Variables | undefined, ifStates }, options)) as never;
+      if (input !== undefined && typeof ref === 'object' && 'job' in ref) await checkInput(ref.job, encodeVariables(input));
+      return runOf(await api.retryRunWith({ ...request, input, ifStates }, options)) as never;
     },
     delete: async (ref, options) => (await api.deleteRun({ ref: refToWire(ref, transport) }, options)).deleted,
     send: (ref, name, data, options) => send(transport, ref, name, data, options),

@@ -37,8 +37,7 @@ export async function deleteRun(
 ): Promise<wire.DeleteRunResponse | Refusal> {
   // Whoever may only read the run is told so, and not that there is none.
   const mayRead = requester.caller?.grant(operations.getRun).refusal === undefined;
-  const look = (operation: typeof operations.getRun | typeof operations.deleteRun) =>
-    reach('GET', targetOf(ref, context), context, requester, operation);
+  const look = (operation: typeof operations.getRun) => reach('GET', targetOf(ref, context), context, requester, operation);
   const own = await look(operations.deleteRun);
   const isHidden = !isProblem(own) && (own.open ?? own.ended ?? own.kept) === undefined && requester.caller !== undefined && mayRead;
   const reached = isHidden ? await look(operations.getRun) : own;

@@ -18,7 +18,7 @@ class EditionTest {
 
   @Test
   void marksAfterInACallAndInARow() {
-    var job = NewJob.of("poll", null).id("a").ifExists(IfExists.AFTER);
+    var job = NewJob.of("poll", null).id("a").ifExists(NewJob.IfExists.AFTER);
     assertTrue(Edition.E2027.fill(job).request.hasDebounceMaxMs());
     assertTrue(OutboxOptions.of(Edition.E2027.fill(job), "").contains("\"latestWins\":true"));
     assertFalse(OutboxOptions.of(Edition.NONE.fill(job), "").contains("latestWins"));
