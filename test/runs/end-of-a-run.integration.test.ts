@@ -45,7 +45,7 @@ async function loseHistory(cluster: Cluster<Broker>): Promise<Client> {
 test('without a history, a failed run is read, and goes on with its steps, its mail and its idempotency key', SLOW, async () => {
   const cluster = await started({ flags: { partitions: '2', 'read-model': 'off' } });
   let client = clientAt(cluster);
-  const [paid, jobIds] = [[] as unknown[], new Set<string>()];
+  const [paid, jobIds] = [[] as unknown[], new Set<string | undefined>()];
   const serve = () =>
     worker({ client })
       .task('invoice', async (job, ctx) => {
