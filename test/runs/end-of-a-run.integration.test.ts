@@ -36,6 +36,8 @@ async function loseHistory(cluster: Cluster<Broker>): Promise<Client> {
   for (let count = 0; count < 8; count++) await ended(client, 'padding', { text: 'x'.repeat(40_000) }, {}, 'complete');
   await client.runs.count();
   await cluster.restartAll();
+  // Only a flush cuts the log, and a stop flushes only after a write.
+  await ended(clientAt(cluster), 'padding', {}, {}, 'complete');
   await cluster.stopAll();
   rmSync(join(cluster.dataDir(0), 'exporters', 'read-model'), { recursive: true });
   await cluster.startAll();

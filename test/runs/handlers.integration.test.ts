@@ -307,8 +307,8 @@ test('options and filters that cannot work are refused', async () => {
   const options = [
     { ifExists: 'replace' },
     { id: 'a', ifExists: 'x' },
-    { id: 'a', ifExists: 'after', debounce: 1 },
-    { id: 'a', sequence: 's' },
+    { id: 'a', ifExists: 'replace', debounce: 1 },
+    { id: 'a', sequence: 's', ifExists: 'replace' },
     { sequence: '' },
     { at: 'soon' },
     { at: 1e15 },

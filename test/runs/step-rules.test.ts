@@ -126,7 +126,8 @@ test('a full mailbox refuses, and a message that does not fit the journal stays'
 test('a message that may enqueue goes to a successor of a run that completes beside it, until one takes none', () => {
   const run = new RunEngines('restarted', {}, 'ada');
   const orEnqueue = { input: '{"second":1}', tags: [], options: jobOptions.complete({ idScope: 'job.work' }) };
-  const send = (n: number) => run.send(n, { bpmnProcessId: 'job.work', businessId: 'ada', requestId: `r${n}`, orEnqueue });
+  const byId = { bpmnProcessId: 'job.work', businessId: 'ada', messageName: 'a', orEnqueue };
+  const send = (n: number) => run.give('RUN', 'SEND', -1, { ...byId, variables: `{"n":${n}}`, requestId: `r${n}` });
   const first = run.attempt();
   expect([send(1), send(2)]).toMatchObject(Array(2).fill({ key: run.key, value: { isEnqueued: false } }));
   run.end(first, 'COMPLETE', { variables: '{"total":7}' });

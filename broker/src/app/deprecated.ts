@@ -94,7 +94,11 @@ type LaterField =
   | 'pausesOnFailure'
   | 'queue'
   | 'startAtMs'
-  | 'isAsking';
+  | 'isAsking'
+  | 'lastingDigest'
+  | 'waitsWhenSuspended'
+  | 'latestWins'
+  | 'inSequence';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */
 type LaterFieldOf<T> =

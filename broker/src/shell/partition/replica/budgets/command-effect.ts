@@ -18,8 +18,10 @@ export const ALLOWANCES = {
   ends: { memory: ALL, disk: 1 / 2 },
   /** What a running job has done so far, or a person. */
   records: { memory: 1.75, disk: 3 / 8 },
-  /** Accepted work cannot go on without it: an awaited message, or a job that a handler starts. */
+  /** Accepted work cannot go on without it, such as a job that a handler starts. */
   advances: { memory: 1.75, disk: 1 / 4 },
+  /** A message or a signal that an instance waits for. */
+  wakes: { memory: 1.75, disk: 1 / 4 },
   /** A call that waits in memory, and stores nothing. */
   waits: { memory: 1.25, disk: ALL },
   /** It adds data to accepted work, which may never need it. */
@@ -71,10 +73,10 @@ function carriesPayload({ value }: AnyCommand): boolean {
 
 function effectOfKind(command: AnyCommand, state: State): CommandEffect {
   if (command.valueType === 'MESSAGE' || command.valueType === 'MESSAGE_CORRELATION') {
-    if (state.messageSubscriptions.mayAwait(command.value)) return 'advances';
+    if (state.messageSubscriptions.mayAwait(command.value)) return 'wakes';
     return command.valueType === 'MESSAGE' && command.value.timeToLive > 0 ? 'buffers' : 'begins';
   }
-  if (command.valueType === 'SIGNAL') return state.signalSubscriptions.isAwaited(command.value) ? 'advances' : 'begins';
+  if (command.valueType === 'SIGNAL') return state.signalSubscriptions.isAwaited(command.value) ? 'wakes' : 'begins';
   if (command.valueType === 'RUN' && command.intent === 'SEND') return command.value.orEnqueue.input === '' ? 'continues' : 'begins';
   if (command.valueType === 'JOB' && command.intent === 'SAVE_CHECKPOINT') return 'records';
   if (command.valueType !== 'SCHEDULE') return EFFECTS[command.valueType] ?? 'begins';
