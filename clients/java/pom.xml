@@ -123,7 +123,6 @@
               <excludes>
                 <exclude>**/dev/millrace/api/*.java</exclude>
                 <exclude>**/NotIdempotent.java</exclude>
-                <exclude>**/OutboxSql.java</exclude>
               </excludes>
               <googleJavaFormat>
                 <version>1.28.0</version>

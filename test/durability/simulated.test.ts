@@ -131,7 +131,6 @@ describe('the checker', () => {
     announceSilence: () => sound.announceSilence(),
     append: (batch) => sound.append(batch),
     commit: () => sound.commit(),
-    confirmLead: () => sound.confirmLead(),
     ...changes,
   });
   const answersBeforeCommit = (sound: Replication) =>

@@ -94,11 +94,7 @@ type LaterField =
   | 'pausesOnFailure'
   | 'queue'
   | 'startAtMs'
-  | 'isAsking'
-  | 'lastingDigest'
-  | 'waitsWhenSuspended'
-  | 'latestWins'
-  | 'inSequence';
+  | 'isAsking';
 
 /** Other values had these names before jobs, their options and the entries of journals got them. */
 type LaterFieldOf<T> =
@@ -106,7 +102,6 @@ type LaterFieldOf<T> =
   | (T extends { readonly retries: number } ? 'attempt' : never)
   | (T extends { readonly outcome: unknown; readonly scopes: unknown } ? keyof T : never)
   | (T extends { readonly ifExists: unknown } ? 'atMs' : never)
-  | (T extends { readonly pausesOnFailure: unknown } ? 'tags' : never)
   | (T extends { readonly messageNames: unknown } ? 'tags' | 'timeoutMs' | 'offset' | 'inputs' : never);
 
 /** A value as a program of that release writes it. */

@@ -55,7 +55,6 @@ export const plantedBugs: readonly PlantedReplicaBug[] = [
       isAwaited: sound.isAwaited,
       announceSilence: () => sound.announceSilence(),
       append: (batch) => sound.append(batch),
-      confirmLead: () => sound.confirmLead(),
       commit: () => {
         void sound.commit();
         return Promise.resolve(undefined);

@@ -40,16 +40,7 @@ export interface ReplicaFolder extends ProvenanceStore, LevelStore {
 /** The settings that all replicas of a broker share. */
 export type ReplicaSettings = Pick<
   OpenPartitionOptions,
-  | 'clusterId'
-  | 'firstPartitionCount'
-  | 'platform'
-  | 'timeZone'
-  | 'resetsLogTime'
-  | 'instanceLimits'
-  | 'budgets'
-  | 'onClockMove'
-  | 'log'
-  | 'failedRunKeepMs'
+  'clusterId' | 'firstPartitionCount' | 'platform' | 'timeZone' | 'resetsLogTime' | 'instanceLimits' | 'budgets' | 'onClockMove' | 'log'
 >;
 
 /** How one replica reaches the rest of its cluster. */

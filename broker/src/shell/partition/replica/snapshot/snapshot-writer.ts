@@ -202,9 +202,7 @@ export class SnapshotWriter {
   }
 
   #take(position: number): Changes {
-    const lastOldKey = this.#lastOldKey();
-    // A page is a second copy of its rows until a compaction. So on a full disk, only a lack of memory makes new ones.
-    const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, this.#parts.health.disk.isFull ? -1 : lastOldKey);
+    const pages = this.#parts.machine.pages.take(PAGES_PER_COMMIT, this.#lastOldKey());
     const rows: RowChange[] = [];
     for (const table of this.#parts.machine.engine.state.tables.values()) table.takeDirty(rows);
     const { memory } = this.#parts.machine.pages;

@@ -113,8 +113,7 @@ export function engineConfigOf({
   firstPartitionCount,
   clusterId,
   levels = LEVELS,
-  failedRunKeepMs,
-}: Pick<OpenPartitionOptions, 'id' | 'number' | 'firstPartitionCount' | 'clusterId' | 'levels' | 'failedRunKeepMs'>): EngineConfig {
+}: Pick<OpenPartitionOptions, 'id' | 'number' | 'firstPartitionCount' | 'clusterId' | 'levels'>): EngineConfig {
   return {
     partitionId: id,
     partition: number,
@@ -124,7 +123,6 @@ export function engineConfigOf({
     messageBytesMax: MESSAGE_BYTES_MAX,
     callDepthMax: CALL_DEPTH_MAX,
     hasPlainRuns: true,
-    failedRunKeepMs,
     levels,
   };
 }

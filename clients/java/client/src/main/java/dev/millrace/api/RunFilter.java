@@ -19,13 +19,13 @@ public final class RunFilter {
   /** Makes one in which nothing is set. */
   public RunFilter() {}
 
-  /** Any of these job types, at most 1,000. */
+  /** Any of these job types. */
   public RunFilter types(Collection<String> values) {
     this.types = List.copyOf(values);
     return this;
   }
 
-  /** Any of these job types, at most 1,000. */
+  /** Any of these job types. */
   public RunFilter types(String... values) {
     this.types = List.of(values);
     return this;
@@ -43,13 +43,13 @@ public final class RunFilter {
     return this;
   }
 
-  /** All of these tags, at most 10. */
+  /** All of these tags. */
   public RunFilter tags(Collection<String> values) {
     this.tags = List.copyOf(values);
     return this;
   }
 
-  /** All of these tags, at most 10. */
+  /** All of these tags. */
   public RunFilter tags(String... values) {
     this.tags = List.of(values);
     return this;
